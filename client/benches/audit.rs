@@ -1,19 +1,26 @@
-//! What an audit costs beside the signatures in it: `cargo bench --package tamga-client --bench audit [-- ENTRIES [VOTERS memory]]`.
-//! With `memory` nothing is timed: a long ledger needs one audit only. VOTERS are on the roll beside the few of the small election.
+//! Measures the cost of an audit against the cost of only verifying its signatures.
+//!
+//! ```text
+//! cargo bench --package tamga-client --bench audit [-- ENTRIES [VOTERS memory]]
+//! ```
+//!
+//! VOTERS are added to the small test election's roll. With `memory`, nothing is timed, so that a long ledger is
+//! audited only once.
 //!
 //! # Method
-//! A ledger of ENTRIES reports (default 100,000), each signed by two members of a station, is made once, written as a copy with
-//! `tamga download`'s code, and read from the disk by everything below, in this order and three times over, so that what else runs on the
-//! machine falls on all of them alike. The median of three is printed, with the load of the machine before and after.
+//! A ledger of ENTRIES reports (default 100,000), each signed by two members of a station, is built once and saved with
+//! the code of `tamga download`. The measurements below run in this order, three times over, so that other load on the
+//! machine affects them all alike. The median of the three is printed, with the machine's load before and after.
 //!
-//! - *raw*: the same signatures, keys decompressed beforehand, strictly verified on all cores; nothing else.
-//! - *raw, keys too*: the same, each key decompressed again.
-//! - *audit*: `tamga_client::verify::audit` of the copy: reading, parsing, signatures, every verdict, two trees, all tiles.
-//! - *memory*: the highest resident size of the program `tamga audit` over the copy, from `/proc` while it runs. What grows with the
-//!   ledger is said by running this with two sizes: the state has 9 to 10¼ bytes for each entry and 20 for each voter.
-//! - *proofs*: inclusion in both trees at 8,388,608 leaves, 23 hashes each, leaf hashing included; one core.
-//! - *start*: `tamga --version`, from spawning to its end, median of 50. *size*: of the program as built for this run, and stripped where
-//!   `strip` is there.
+//! - *raw*: strict verification of the same signatures on all cores, with the keys decompressed in advance.
+//! - *raw, keys too*: the same, but each key is decompressed every time.
+//! - *audit*: `tamga_client::verify::audit` of the copy on disk. It covers reading, parsing, signatures, every verdict,
+//!   both trees and all tiles.
+//! - *memory*: the peak resident size of `tamga audit` on the copy, read from `/proc` while it runs. Run with two sizes
+//!   to see what grows with the ledger: the state takes 9 to 10¼ bytes per entry and 20 per voter.
+//! - *proofs*: inclusion in both trees at 8,388,608 leaves, with 23 hashes each plus the leaf hash, on one core.
+//! - *start*: `tamga --version` from spawn to exit, as the median of 50 runs.
+//! - *size*: the program as built for this run, and stripped if `strip` is installed.
 
 #![allow(clippy::unwrap_used, missing_docs, reason = "a measurement")]
 
@@ -48,7 +55,7 @@ const ROUNDS: usize = 3;
 fn main() {
     let mut numbers = std::env::args().skip(1).filter_map(|argument| argument.parse::<usize>().ok());
     let entries = numbers.next().unwrap_or(100_000);
-    println!("load before: {}", load());
+    println!("load before: {}", load_average());
     let mut world = World::with_voters(numbers.next().unwrap_or(0));
     world.seal_roll();
     world.open_all();
@@ -65,7 +72,7 @@ fn main() {
         drop(source);
         println!(
             "memory:         {} KiB at most, {} entries",
-            memory(tamga, folder.path(), &world),
+            peak_memory_kib(tamga, folder.path(), &world),
             world.entries.len()
         );
         return;
@@ -81,10 +88,10 @@ fn main() {
     let mut keys = Vec::new();
     let mut whole = Vec::new();
     for _ in 0..ROUNDS {
-        raw.push(timed(|| {
+        raw.push(measure(|| {
             assert!(signatures.par_iter().all(|one| one.point.verify(Domain::Record, &one.record, &one.signature)))
         }));
-        keys.push(timed(|| {
+        keys.push(measure(|| {
             assert!(signatures.par_iter().all(|one| sign::verify(
                 &one.key,
                 Domain::Record,
@@ -92,7 +99,7 @@ fn main() {
                 &one.signature
             )))
         }));
-        whole.push(timed(|| {
+        whole.push(measure(|| {
             let source = DirectorySource::new(Arc::new(OsDisk), folder.path());
             let opened = Opened::open(&source, world.scribe.election()).unwrap();
             assert!(audit(&opened, |_, _| {}).unwrap().report.ok);
@@ -109,22 +116,26 @@ fn main() {
         100.0 * whole / raw,
         100.0 * whole / keys
     );
-    println!("memory:         {} KiB at most, {} entries", memory(tamga, folder.path(), &world), world.entries.len());
-    println!("proof:          {:.2} us, both trees, 8,388,608 leaves", proof());
-    println!("start:          {:.1} ms", start(tamga).as_secs_f64() * 1e3);
-    size(tamga, folder.path());
-    println!("load after: {}", load());
+    println!(
+        "memory:         {} KiB at most, {} entries",
+        peak_memory_kib(tamga, folder.path(), &world),
+        world.entries.len()
+    );
+    println!("proof:          {:.2} us, both trees, 8,388,608 leaves", proof_microseconds());
+    println!("start:          {:.1} ms", start_time(tamga).as_secs_f64() * 1e3);
+    print_size(tamga, folder.path());
+    println!("load after: {}", load_average());
 }
 
-struct Signed {
+struct SignedMessage {
     key: PublicKey,
     point: VerificationKey,
     record: Vec<u8>,
     signature: Signature,
 }
 
-/// Every signature of every record, with its key.
-fn signatures(world: &World) -> Vec<Signed> {
+/// Returns every signature of every record, with its key.
+fn signatures(world: &World) -> Vec<SignedMessage> {
     let mut all = Vec::new();
     for (bytes, _) in &world.entries {
         let Payload::Full(signed) = Entry::from_bytes(bytes).unwrap().payload else { continue };
@@ -132,13 +143,13 @@ fn signatures(world: &World) -> Vec<Signed> {
         for (id, signature) in record.signers.iter().zip(&signed.signatures) {
             let Some(key) = world.state.key(id).map(|entry| entry.key) else { continue };
             let point = world.state.find(id).unwrap();
-            all.push(Signed { key, point, record: signed.record.clone(), signature: *signature });
+            all.push(SignedMessage { key, point, record: signed.record.clone(), signature: *signature });
         }
     }
     all
 }
 
-fn timed(work: impl FnOnce()) -> Duration {
+fn measure(work: impl FnOnce()) -> Duration {
     let started = Instant::now();
     work();
     started.elapsed()
@@ -149,12 +160,12 @@ fn median(times: &mut [Duration]) -> Duration {
     times[times.len() / 2]
 }
 
-fn load() -> String {
+fn load_average() -> String {
     std::fs::read_to_string("/proc/loadavg").map_or_else(|_| "unknown".to_owned(), |load| load.trim().to_owned())
 }
 
-/// The highest resident size of `tamga audit`, in KiB.
-fn memory(tamga: &Path, folder: &Path, world: &World) -> u64 {
+/// Returns the peak resident size of `tamga audit`, in KiB.
+fn peak_memory_kib(tamga: &Path, folder: &Path, world: &World) -> u64 {
     let mut child = Command::new(tamga)
         .args(["--json", "audit", &folder.display().to_string(), "--genesis", &world.scribe.election().to_string()])
         .stdout(Stdio::null())
@@ -162,7 +173,7 @@ fn memory(tamga: &Path, folder: &Path, world: &World) -> u64 {
         .unwrap();
     let mut highest = 0;
     loop {
-        // What the kernel has counted; gone once the process has ended.
+        // The kernel's figure is only available while the process is running.
         let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
         let now = line.and_then(|line| line.trim().trim_end_matches(" kB").parse().ok()).unwrap_or(0);
@@ -175,12 +186,12 @@ fn memory(tamga: &Path, folder: &Path, world: &World) -> u64 {
     }
 }
 
-/// Microseconds a verification.
-fn proof() -> f64 {
+/// Returns the microseconds that verifying one inclusion proof takes.
+fn proof_microseconds() -> f64 {
     let leaf = LeafIndex::new(5_555_555).unwrap();
     let entry = vec![7; 350];
-    let (sha256, sha256_root) = path::<Sha256Tree>(leaf, Sha256Tree::leaf(&entry));
-    let (blake3, blake3_root) = path::<Blake3Tree>(leaf, Blake3Tree::leaf(&entry));
+    let (sha256, sha256_root) = made_up_proof::<Sha256Tree>(leaf, Sha256Tree::leaf(&entry));
+    let (blake3, blake3_root) = made_up_proof::<Blake3Tree>(leaf, Blake3Tree::leaf(&entry));
     let proof = TwinInclusionProof { sha256, blake3 };
     let roots = Roots { sha256: sha256_root, blake3: blake3_root };
     let head = TreeHead { size: TreeSize::new(1 << 23).unwrap(), roots };
@@ -188,13 +199,13 @@ fn proof() -> f64 {
     assert!(proof.verify_leaf(LeafHashes::of(&entry), leaf, &head).is_ok());
     const TIMES: u32 = 20_000;
     let mut rounds: Vec<Duration> = (0..ROUNDS)
-        .map(|_| timed(|| (0..TIMES).for_each(|_| black_box(&proof).verify(black_box(&entry), leaf, &head).unwrap())))
+        .map(|_| measure(|| (0..TIMES).for_each(|_| black_box(&proof).verify(black_box(&entry), leaf, &head).unwrap())))
         .collect();
     median(&mut rounds).as_secs_f64() * 1e6 / f64::from(TIMES)
 }
 
-/// A path of made-up neighbours in a full tree of 2²³ leaves, and the root that it leads to.
-fn path<H: TreeHash>(leaf: LeafIndex, hash: Hash) -> (InclusionProof<H>, Hash) {
+/// Returns a proof with made-up siblings in a full tree of 2²³ leaves, and the root that it leads to.
+fn made_up_proof<H: TreeHash>(leaf: LeafIndex, hash: Hash) -> (InclusionProof<H>, Hash) {
     let mut at = leaf.get();
     let mut node = hash;
     let mut hashes = Vec::new();
@@ -207,13 +218,13 @@ fn path<H: TreeHash>(leaf: LeafIndex, hash: Hash) -> (InclusionProof<H>, Hash) {
     (InclusionProof::new(hashes).unwrap(), node)
 }
 
-fn start(tamga: &Path) -> Duration {
+fn start_time(tamga: &Path) -> Duration {
     let once =
-        || timed(|| assert!(Command::new(tamga).arg("--version").stdout(Stdio::null()).status().unwrap().success()));
+        || measure(|| assert!(Command::new(tamga).arg("--version").stdout(Stdio::null()).status().unwrap().success()));
     median(&mut (0..50).map(|_| once()).collect::<Vec<_>>())
 }
 
-fn size(tamga: &Path, folder: &Path) {
+fn print_size(tamga: &Path, folder: &Path) {
     let stripped = folder.join("tamga-stripped");
     let strip = Command::new("strip").arg("-o").arg(&stripped).arg(tamga).status();
     let bytes = |path: &Path| std::fs::metadata(path).map_or(0, |file| file.len());

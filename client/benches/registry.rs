@@ -8,8 +8,8 @@
 //!
 //! # Method
 //! A real election is founded, with the whole roll and all device keys in its ledger. The roll is imported and the
-//! service is started with the commands of docs/guides/registry.md, as a separate process with encrypted keys. It reads the
-//! ledger from a local copy, and keeps polling it. Only its rate limit is raised.
+//! service is started with the commands of docs/guides/registry.md, as a separate process with encrypted keys. It reads
+//! the ledger from a local copy, and keeps polling it. Only its rate limit is raised.
 //!
 //! The load comes from the stations' own client, over loopback. Every request has a new TCP connection, a full TLS 1.3
 //! handshake and a signature. Devices take turns, and voters are spread over the whole roll. An answer counts only if
@@ -36,8 +36,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tamga_client::author::Grant;
 use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
-use tamga_client::station::line::RegistryLine;
-use tamga_client::station::{Asking, Attestor as _};
+use tamga_client::station::connection::RegistryClient;
+use tamga_client::station::{AttestationRequest, Attestor as _};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass};
 use tamga_ledger::record::Scope;
@@ -51,7 +51,7 @@ const PACED_INTERVAL: Duration = Duration::from_millis(1);
 const STATIONS: [u32; 3] = [1, 2, 4];
 
 struct Load {
-    devices: Vec<(RegistryLine, Asking)>,
+    devices: Vec<(RegistryClient, AttestationRequest)>,
     voters: u64,
     tags: TagKeys,
     registry_key: PublicKey,
@@ -70,8 +70,8 @@ fn main() {
     println!("start        {:.1} s", started.elapsed().as_secs_f64());
     assert_eq!(instance.printed["voters"], voters);
     let device = |name: &String| {
-        let asking = Asking { unit: unit(1), device: public_key(&key(name)).id(), method: 1 };
-        (installation.client(&instance, Some(name)), asking)
+        let query = AttestationRequest { unit: unit(1), device: public_key(&key(name)).id(), method: 1 };
+        (installation.client(&instance, Some(name)), query)
     };
     let load = Arc::new(Load {
         devices: names.iter().map(device).collect(),
@@ -151,14 +151,14 @@ async fn measure(name: &str, load: &Arc<Load>, interval: Option<Duration>) {
 
 impl Load {
     async fn attest(&self, request: u64) {
-        let (client, asking) = &self.devices[request as usize % self.devices.len()];
+        let (client, query) = &self.devices[request as usize % self.devices.len()];
         // A large prime step visits the roll in a scattered order.
         let voter = request * 2_654_435_761 % self.voters;
         let number = personal_number(voter).parse().unwrap();
-        let attested = client.attest(&number, *asking).await.unwrap().unwrap();
+        let attested = client.attest(&number, *query).await.unwrap().unwrap();
         assert_eq!(attested.voter.home_station, home_station(voter));
         if request.is_multiple_of(64) {
-            let Asking { unit, device, method } = *asking;
+            let AttestationRequest { unit, device, method } = *query;
             let facts =
                 AttestedVoter { unit, device, tag: self.tags.tag(&number), home_station: home_station(voter), method };
             let Attestation { at_ms, nonce, signature, .. } = attested.attestation;

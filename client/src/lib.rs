@@ -1,25 +1,31 @@
 //! The client side of Tamga, for everyone who uses a node without trusting it.
 //!
-//! | module | users | purpose |
+//! This crate re-exports four smaller ones and builds the `tamga` program. Depend on the smaller crates directly to
+//! compile only what you need.
+//!
+//! | crate | re-exported as | purpose |
 //! |---|---|---|
-//! | [`author`] | commissions, devices, scanners | typed builders for every kind of record; only it encodes records |
-//! | [`registry`] | the population register | voter tags, roll import and attestations |
-//! | [`counting`] | scanners, the commission | committed cells, and the totals that may be opened |
-//! | [`holder`] | the holders | checks a holder's shares of hidden cells, and releases their sums |
-//! | [`election`] | commissions | reads and validates hand-written election definitions |
-//! | [`protocols`] | auditors of other elections | checks tables of protocols against a form's relations |
-//! | [`site`] | publishers of a mirror | renders a node's pages as static files |
-//! | [`station`] | polling stations | voter identification and the day's reports, in a browser |
-//! | [`document`], [`streams`] | the modules above | file reading, with every error located by line and column |
+//! | `tamga-author` | [`author`], [`counting`], [`document`], [`drafting`], [`election`], [`holder`], [`protocols`], [`registry`], [`streams`] | builds and signs records |
+//! | `tamga-device` | [`device`], [`pin`], [`proto`] | submits records, and collects promises and receipts |
+//! | `tamga-station` | [`station`] | a polling station's desk and pages, and the registry's server |
+//! | `tamga-verify` | [`court`], [`evidence`], [`mirror`], [`monitor`], [`report`], [`source`], [`verify`] | reads and verifies a ledger |
 //!
-//! Two parts are separate crates, so that their users compile only what they need. Both are re-exported here:
+//! Its only module of its own is [`site`], which renders a node's pages as static files for a mirror.
 //!
-//! - `tamga-verify` reads and verifies a ledger: [`source`], [`verify`], [`report`], [`court`], [`evidence`],
-//!   [`mirror`] and [`monitor`].
-//! - `tamga-device` gives polling devices submission over gRPC, a durable spool, promises and receipts: [`device`],
-//!   [`pin`] and [`proto`].
+//! # Example
 //!
-//! The `tamga` program is a thin shell over [`source`] and [`verify`].
+//! Read and validate one of the built-in election definitions.
+//!
+//! ```
+//! use tamga_client::election::ElectionPlan;
+//!
+//! # fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! let plan = ElectionPlan::from_shipped("example-small")?;
+//! assert!(plan.file().rehearsal);
+//! println!("{} stations in {} records", plan.definition().stations().len(), plan.parts().len());
+//! # Ok(())
+//! # }
+//! ```
 //!
 //! Architecture invariants:
 //! - This crate knows nothing about node internals, only their two public protocols.

@@ -32,14 +32,14 @@ const HOUR_MS: u64 = 3_600_000;
 /// Maximum size of the saved state, which covers thousands of pages and 96 snapshots.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 /// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
-const UNKNOWN: &str = "URL";
+const UNKNOWN_ADDRESS: &str = "URL";
 
-/// The site of one mirror.
+/// The generator of one mirror's website.
 #[derive(Debug)]
 pub struct MirrorSite {
     disk: Arc<dyn Disk>,
     file: PathBuf,
-    own: String,
+    address: String,
     /// `None` until the first update has loaded the saved state.
     files: Option<Files>,
     /// The root over admitted voters from the Voting seal.
@@ -50,7 +50,7 @@ pub struct MirrorSite {
     /// The state that the mirror currently shows.
     shown: Option<Arc<Published>>,
     /// Whether the state being published is the first after an act or seal, and so should be kept as a snapshot.
-    decided: bool,
+    follows_decision: bool,
     record_index: Arc<RecordIndex>,
     /// The protocol entries by leaf, for the pages that compare them with paper copies.
     protocols: Arc<BTreeMap<u64, Vec<u8>>>,
@@ -61,18 +61,18 @@ pub struct MirrorSite {
 
 /// The state saved to disk between updates.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Kept {
+struct SavedState {
     written: Files,
     #[serde(default)]
     has_admitted: bool,
-    moments: Vec<Moment>,
+    moments: Vec<SavedSnapshot>,
     /// The currently shown state in full, since it may become a snapshot when the hour changes.
-    shown: Option<Moment>,
+    shown: Option<SavedSnapshot>,
 }
 
 /// A snapshot: a published checkpoint and its view.
 #[derive(Debug, Serialize, Deserialize)]
-struct Moment {
+struct SavedSnapshot {
     note: String,
     view: View,
     #[serde(default)]
@@ -87,13 +87,13 @@ impl MirrorSite {
         Self {
             disk,
             file: work.join("site"),
-            own: address.unwrap_or(UNKNOWN).trim_end_matches('/').to_owned(),
+            address: address.unwrap_or(UNKNOWN_ADDRESS).trim_end_matches('/').to_owned(),
             files: None,
             admitted_root: None,
             has_admitted: false,
             moments: Arc::default(),
             shown: None,
-            decided: false,
+            follows_decision: false,
             record_index: Arc::default(),
             protocols: Arc::default(),
             views: Views::default(),
@@ -106,19 +106,19 @@ impl MirrorSite {
         if self.files.is_some() && before.is_some() {
             return;
         }
-        let kept = self.disk.read(&self.file, FILE_BYTES_MAX).ok().filter(|_| before.is_some());
-        let kept: Kept = kept.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+        let saved = self.disk.read(&self.file, FILE_BYTES_MAX).ok().filter(|_| before.is_some());
+        let saved: SavedState = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
         let supplements = Arc::clone(self.views.supplements());
-        let published = |Moment { note, view, supplement }: Moment| {
+        let published = |SavedSnapshot { note, view, supplement }: SavedSnapshot| {
             let verified = opened.trust.verify_checkpoint(note.as_bytes()).ok()?;
             let view = Arc::new(view);
             supplements.attach(&view, Arc::new(supplement));
             Some(Arc::new(Published::new(&verified, view)))
         };
         self.moments = Arc::new(Moments::default().with_supplements(Arc::clone(&supplements)));
-        kept.moments.into_iter().filter_map(published).for_each(|moment| self.moments.keep(&moment));
-        self.shown = kept.shown.and_then(published);
-        (self.files, self.has_admitted) = (Some(kept.written), kept.has_admitted);
+        saved.moments.into_iter().filter_map(published).for_each(|moment| self.moments.keep(&moment));
+        self.shown = saved.shown.and_then(published);
+        (self.files, self.has_admitted) = (Some(saved.written), saved.has_admitted);
     }
 
     /// Writes the files of admitted voters once the Voting seal exists. They let a reader look up a tag without
@@ -139,27 +139,27 @@ impl MirrorSite {
     }
 
     fn save(&mut self, files: Files, site: &tamga_site::Site) -> Result<(), MirrorError> {
-        let whole = |moment: &Arc<Published>| Moment {
+        let whole = |moment: &Arc<Published>| SavedSnapshot {
             note: moment.note.clone(),
             view: (*moment.view).clone(),
             supplement: (*site.supplement(moment)).clone(),
         };
         let slim = |moment: &Arc<Published>| {
-            let Moment { note, view, mut supplement } = whole(moment);
+            let SavedSnapshot { note, view, mut supplement } = whole(moment);
             // This snapshot's pages are already written. Later pages only compare its results and acts.
             supplement.units.clear();
-            Moment { note, view: View { units: Vec::new(), equipment: Arc::default(), ..view }, supplement }
+            SavedSnapshot { note, view: View { units: Vec::new(), equipment: Arc::default(), ..view }, supplement }
         };
-        let kept = Kept {
+        let saved = SavedState {
             written: files,
             has_admitted: self.has_admitted,
             moments: self.moments.all().iter().filter_map(|one| site.moment(one.size)).map(|one| slim(&one)).collect(),
             shown: self.shown.as_ref().map(whole),
         };
-        let fault = |error: std::io::Error| MirrorError::Disk { path: self.file.clone(), error };
-        let bytes = serde_json::to_vec(&kept).map_err(|error| fault(error.into()))?;
-        self.disk.replace(&self.file, &bytes).map_err(fault)?;
-        self.files = Some(kept.written);
+        let disk_error = |error: std::io::Error| MirrorError::Disk { path: self.file.clone(), error };
+        let bytes = serde_json::to_vec(&saved).map_err(|error| disk_error(error.into()))?;
+        self.disk.replace(&self.file, &bytes).map_err(disk_error)?;
+        self.files = Some(saved.written);
         Ok(())
     }
 
@@ -215,7 +215,7 @@ impl crate::mirror::Site for MirrorSite {
             sizes.extend(at.checked_sub(1).and_then(|before| published.get(before)));
             sizes.extend(published.get(at).filter(|_| decides));
         }
-        self.decided = sizes.contains(&opened.size());
+        self.follows_decision = sizes.contains(&opened.size());
         let sizes: Vec<TreeSize> = sizes.into_iter().filter(|size| size.get() > known).collect();
         if let Some(shown) = self.shown.take_if(|shown| sizes.contains(&shown.checkpoint.size)) {
             self.moments.keep(&shown);
@@ -230,10 +230,10 @@ impl crate::mirror::Site for MirrorSite {
     fn write(&mut self, opened: &Opened<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
         let latest = Arc::new(Published::new(&opened.checkpoint, self.views.compute(state)));
         self.moments.reach(&latest);
-        if self.decided {
+        if self.follows_decision {
             self.moments.keep(&latest);
         }
-        let copy = Copy {
+        let copy = MirroredLedger {
             trust: Arc::new(opened.trust.clone()),
             genesis: opened.genesis.clone(),
             history: opened.files.history()?.unwrap_or_default(),
@@ -248,10 +248,10 @@ impl crate::mirror::Site for MirrorSite {
         });
         self.write_admitted(state, put)?;
         let mut files = self.files.take().unwrap_or_default();
-        let made = files.write(&site, &latest, &self.own, put)?;
+        let written_pages = files.write(&site, &latest, &self.address, put)?;
         self.shown = Some(latest);
         self.save(files, &site)?;
-        Ok(made)
+        Ok(written_pages)
     }
 
     fn forget(&mut self) {
@@ -271,7 +271,7 @@ fn admitted_root_of(entry: &[u8]) -> Option<Digest> {
 
 /// The parts of the mirrored ledger that pages need.
 #[derive(Debug)]
-struct Copy {
+struct MirroredLedger {
     trust: Arc<Trust>,
     genesis: Vec<u8>,
     history: Vec<u8>,
@@ -279,7 +279,7 @@ struct Copy {
     is_roll_due: bool,
 }
 
-impl Ledger for Copy {
+impl Ledger for MirroredLedger {
     fn trust(&self) -> &Trust {
         &self.trust
     }

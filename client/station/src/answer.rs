@@ -1,13 +1,13 @@
 //! The answer that the desk shows for a voter: a large headline saying what to do, with the reason below it.
 
-use super::{Desk, hour};
+use super::{Desk, format_time_of_day};
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
 /// The instruction that the desk shows for a voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Answer {
+pub enum DeskAnswer {
     /// Admitted now: hand out the ballot of this constituency.
     Ballot {
         /// The constituency whose ballot the voter gets.
@@ -68,7 +68,7 @@ pub enum Answer {
     Disk(String),
 }
 
-impl Answer {
+impl DeskAnswer {
     /// Whether a ballot is to be handed out now.
     #[must_use]
     pub const fn is_ballot(&self) -> bool {
@@ -133,9 +133,9 @@ impl Answer {
         }
     }
 
-    /// Returns the headline and the explanation in the words that fit this desk's election. With only one constituency,
+    /// Returns the headline and the explanation as worded for this desk's election. With only one constituency,
     /// its number is left out.
-    pub(crate) fn text_at(&self, desk: &Desk, language: Language) -> [String; 2] {
+    pub(crate) fn text_for_desk(&self, desk: &Desk, language: Language) -> [String; 2] {
         let has_one_ballot = desk.has_rules_4() && desk.definition().constituencies().len() == 1;
         let headline = match self.is_ballot() && has_one_ballot {
             true => language.say("Ballot").to_owned(),
@@ -157,10 +157,10 @@ impl Answer {
             Self::Ballot { remote: false, .. } => language.say("Admitted. On the list of this station.").to_owned(),
             Self::Ballot { remote: true, .. } => language.say("Admitted. A voter of another constituency.").to_owned(),
             Self::StillDue { at_ms, .. } => {
-                say!(language, "Was here at {time}. The ballot is still due.", time = hour(*at_ms))
+                say!(language, "Was here at {time}. The ballot is still due.", time = format_time_of_day(*at_ms))
             }
             Self::HadBallot { at_ms } => {
-                say!(language, "Was here at {time} and got the ballot.", time = hour(*at_ms))
+                say!(language, "Was here at {time} and got the ballot.", time = format_time_of_day(*at_ms))
             }
             Self::Elsewhere => language.say("Was admitted at another desk or station.").to_owned(),
             Self::SeePaperList { constituency } => {

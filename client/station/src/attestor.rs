@@ -1,5 +1,5 @@
-//! The interface for getting the registry's attestation that a voter is present, from a server ([`super::connection`]) or
-//! from a country's own system.
+//! The interface for getting the registry's attestation that a voter is present, from a server ([`super::connection`])
+//! or from a country's own system.
 
 use std::pin::Pin;
 use tamga_author::registry::{PersonalNumber, Registry, RegistryAdapter, RegistryError, RollEntry};
@@ -9,19 +9,19 @@ use tamga_ledger::record::UnitId;
 
 /// The source of an attestation request, and how the voter was recognised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Asking {
+pub struct AttestationRequest {
     /// The unit where the voter is present.
     pub unit: UnitId,
-    /// The device.
+    /// The id of the device's key.
     pub device: KeyId,
-    /// 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
+    /// How the voter was recognised: 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
     pub method: u8,
 }
 
 /// A voter known to the registry, with a single-use attestation. It does not implement `Debug`, because it holds the
 /// tag.
 #[derive(Clone)]
-pub struct Attested {
+pub struct AttestationResponse {
     /// The voter's tag and home station.
     pub voter: RollEntry,
     /// The attestation to include in the identification.
@@ -29,12 +29,13 @@ pub struct Attested {
 }
 
 /// The future returned by an attestation request.
-pub type Attesting<'a> = Pin<Box<dyn Future<Output = Result<Option<Attested>, RegistryError>> + Send + 'a>>;
+pub type AttestationFuture<'a> =
+    Pin<Box<dyn Future<Output = Result<Option<AttestationResponse>, RegistryError>> + Send + 'a>>;
 
 /// A source of attestations. Retrying is always safe: each has its own nonce, and only one is used.
 pub trait Attestor: Send + Sync {
     /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
-    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a>;
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a>;
 }
 
 /// An in-process registry, for rehearsals and tests.
@@ -52,16 +53,20 @@ impl<A: RegistryAdapter> LocalRegistry<A> {
     ///
     /// # Errors
     /// [`RegistryError::Unavailable`] if the voter cannot be looked up.
-    pub fn attest_now(&self, number: &PersonalNumber, asking: &Asking) -> Result<Option<Attested>, RegistryError> {
+    pub fn attest_now(
+        &self,
+        number: &PersonalNumber,
+        request: &AttestationRequest,
+    ) -> Result<Option<AttestationResponse>, RegistryError> {
         let Some(voter) = self.voters.find(number)? else { return Ok(None) };
-        let Asking { unit, device, method } = *asking;
+        let AttestationRequest { unit, device, method } = *request;
         let attested = AttestedVoter { unit, device, tag: voter.tag, home_station: voter.home_station, method };
-        Ok(Some(Attested { voter, attestation: self.registry.attest(&attested, self.clock.now_ms()) }))
+        Ok(Some(AttestationResponse { voter, attestation: self.registry.attest(&attested, self.clock.now_ms()) }))
     }
 }
 
 impl<A: RegistryAdapter> Attestor for LocalRegistry<A> {
-    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
-        Box::pin(async move { self.attest_now(number, &asking) })
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
+        Box::pin(async move { self.attest_now(number, &request) })
     }
 }

@@ -5,8 +5,8 @@
 //! irreversible.
 
 use super::desk::Desk;
-use super::error::{DeskError, Reported};
-use super::journal::Progress;
+use super::error::{DeskError, ReportOutcome};
+use super::journal::VisitState;
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::kinds::{IdentificationVoid, Setup, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
@@ -15,7 +15,7 @@ use tamga_ledger::verdict::Refusal;
 
 /// A report that members sign during voting.
 #[derive(Clone, Copy)]
-pub(crate) enum ToSign<'a> {
+pub(crate) enum ReportBody<'a> {
     /// A change in the unit's phase.
     Phase(&'a StationPhase),
     /// An admitted voter has left without a ballot.
@@ -27,14 +27,14 @@ pub(crate) enum ToSign<'a> {
 /// The voter whose ballot was announced last. It counts as handed out when the next voter arrives, and can be withdrawn
 /// until then.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Announced {
+pub(crate) struct AnnouncedBallot {
     pub(crate) voter: RollLeaf,
     pub(crate) at_ms: u64,
 }
 
 /// The voter whom an answer is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Subject {
+pub(crate) struct AnswerSubject {
     pub(crate) voter: RollLeaf,
     /// This voter's ballot was the last one announced, so the clerk may still say that it was not handed out.
     pub(crate) holds_ballot: bool,
@@ -42,7 +42,7 @@ pub(crate) struct Subject {
 
 /// Entering the same voter again within this time counts as a retry, for example after a failure or a second press of
 /// Enter. After that, the ballot counts as handed out.
-const SAME_QUESTION_MS: u64 = 2 * 60_000;
+const RETRY_WINDOW_MS: u64 = 2 * 60_000;
 
 impl Desk {
     /// Records that the last announced ballot was handed out.
@@ -50,7 +50,7 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
     pub async fn ballot_given(&self) -> Result<(), DeskError> {
-        self.mark(*self.in_hand.lock().await, Progress::Due, Progress::Given)
+        self.update_last_visit(*self.last_announced.lock().await, VisitState::Due, VisitState::Given)
     }
 
     /// Records that the last announced ballot was not handed out and is still due, even if it had been assumed to be.
@@ -58,9 +58,9 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
     pub async fn keep_ballot(&self) -> Result<(), DeskError> {
-        let mut in_hand = self.in_hand.lock().await;
-        self.mark(*in_hand, Progress::Given, Progress::Due)?;
-        *in_hand = None;
+        let mut last_announced = self.last_announced.lock().await;
+        self.update_last_visit(*last_announced, VisitState::Given, VisitState::Due)?;
+        *last_announced = None;
         Ok(())
     }
 
@@ -68,14 +68,14 @@ impl Desk {
     /// since.
     #[must_use]
     pub fn can_keep_ballot(&self) -> bool {
-        self.in_hand.try_lock().is_ok_and(|last| last.is_some())
+        self.last_announced.try_lock().is_ok_and(|last| last.is_some())
     }
 
     /// Records whether this voter has the ballot, even if another voter has been identified since. Returns `false`
     /// and changes nothing once the members have closed the unit or signed that the voter has left.
     pub(crate) fn record_ballot(
         &self,
-        in_hand: &mut Option<Announced>,
+        last_announced: &mut Option<AnnouncedBallot>,
         voter: RollLeaf,
         handed_out: bool,
     ) -> Result<bool, DeskError> {
@@ -84,28 +84,33 @@ impl Desk {
             return Ok(false);
         }
         if handed_out {
-            self.mark_voter(voter, Progress::Due, Progress::Given)?;
+            self.update_visit(voter, VisitState::Due, VisitState::Given)?;
         } else {
-            self.mark_voter(voter, Progress::Given, Progress::Due)?;
+            self.update_visit(voter, VisitState::Given, VisitState::Due)?;
             // Otherwise the ballot would count as handed out again when the next voter comes.
-            in_hand.take_if(|last| last.voter == voter);
+            last_announced.take_if(|last| last.voter == voter);
         }
         Ok(true)
     }
 
     /// Marks the last announced ballot as handed out once enough time has passed, even if no other voter has come.
-    pub(crate) fn hand_out_late(&self, last: Option<Announced>) -> Result<(), DeskError> {
-        let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > SAME_QUESTION_MS);
-        self.mark(late, Progress::Due, Progress::Given)
+    pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
+        let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
+        self.update_last_visit(late, VisitState::Due, VisitState::Given)
     }
 
     /// Changes the last voter's state to `to`, if it is currently `from`.
-    pub(crate) fn mark(&self, last: Option<Announced>, from: Progress, to: Progress) -> Result<(), DeskError> {
-        last.map_or(Ok(()), |last| self.mark_voter(last.voter, from, to))
+    pub(crate) fn update_last_visit(
+        &self,
+        last: Option<AnnouncedBallot>,
+        from: VisitState,
+        to: VisitState,
+    ) -> Result<(), DeskError> {
+        last.map_or(Ok(()), |last| self.update_visit(last.voter, from, to))
     }
 
-    fn mark_voter(&self, voter: RollLeaf, from: Progress, to: Progress) -> Result<(), DeskError> {
-        Ok(self.book().change(|day| {
+    fn update_visit(&self, voter: RollLeaf, from: VisitState, to: VisitState) -> Result<(), DeskError> {
+        Ok(self.journal().update(|day| {
             if let Some(visit) = day.visits.get_mut(&voter).filter(|visit| visit.progress() == from) {
                 visit.progress = to as u8;
             }
@@ -117,11 +122,11 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn has_ballot(&self, identification: &RecordId) -> Result<(), DeskError> {
-        Ok(self.book().change(|day| {
-            let mut due = day.visits.values_mut().filter(|visit| visit.progress() == Progress::Due);
+    pub fn mark_ballot_given(&self, identification: &RecordId) -> Result<(), DeskError> {
+        Ok(self.journal().update(|day| {
+            let mut due = day.visits.values_mut().filter(|visit| visit.progress() == VisitState::Due);
             if let Some(visit) = due.find(|visit| visit.records.contains(identification)) {
-                visit.progress = Progress::Given as u8;
+                visit.progress = VisitState::Given as u8;
             }
         })?)
     }
@@ -138,24 +143,24 @@ impl Desk {
         members: &[&dyn Signer],
         identification: &RecordId,
         ballot: VoidedBallot,
-    ) -> Result<Reported, DeskError> {
+    ) -> Result<ReportOutcome, DeskError> {
         let day = self.day();
         // Otherwise the ballot would count as handed out when the next voter comes.
-        self.in_hand
+        self.last_announced
             .lock()
             .await
             .take_if(|last| day.visits.get(&last.voter).is_some_and(|visit| visit.records.contains(identification)));
         let visit = day.due().into_iter().find(|visit| visit.records.contains(identification));
         let mut records = visit.map(|visit| visit.records.clone()).unwrap_or_default();
-        let mut reported = Reported::Refused(Refusal::VoidTargetInvalid);
+        let mut outcome = ReportOutcome::Refused(Refusal::VoidTargetInvalid);
         // Try the newest record first. If the connection failed midway, an earlier one may have admitted the voter.
         while let Some(target) = records.pop() {
             let left = IdentificationVoid { target, ballot: ballot as u8 };
-            reported = self.sign(members, ToSign::Left(&left)).await?;
-            if reported != Reported::Refused(Refusal::VoidTargetInvalid) {
+            outcome = self.sign(members, ReportBody::Left(&left)).await?;
+            if outcome != ReportOutcome::Refused(Refusal::VoidTargetInvalid) {
                 break;
             }
         }
-        Ok(reported)
+        Ok(outcome)
     }
 }

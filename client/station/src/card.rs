@@ -44,7 +44,7 @@ impl StationCard {
             station: unit.station,
             unit: unit.unit,
             record_key: sign::public_key(record),
-            opening_key: *OpeningKey::of(record).public(),
+            opening_key: *OpeningKey::from_record_key(record).public(),
             tls_spki_sha256,
             proof: Signature([0; 64]),
         };

@@ -4,10 +4,10 @@
 //!   sequence numbers that members have used.
 //! - A node counts the unit's voters. The journal proposes that count to the members, who confirm it by signing.
 
-use super::attestor::Attested;
+use super::attestor::AttestationResponse;
 use super::desk::{Desk, PATIENCE, RECEIPT_WITHIN};
 use super::error::DeskError;
-use super::journal::{Day, Elsewhere, Progress, Report, Visit, named};
+use super::journal::{Day, Elsewhere, MemberReport, Visit, VisitState, listed_numbers};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -24,31 +24,31 @@ use tamga_ledger::tree::LeafIndex;
 const BATCH: &str = "ballot-batch";
 
 #[derive(Deserialize)]
-struct Records {
-    items: Vec<Line>,
+struct StationRecordPage {
+    items: Vec<StationRecord>,
     next: Option<u64>,
 }
 
 #[derive(Deserialize)]
-struct Line {
+struct StationRecord {
     leaf: u64,
     kind: Option<String>,
 }
 
 #[derive(Deserialize)]
 struct StationView {
-    checkpoint: Published,
-    units: Vec<Unit>,
+    checkpoint: CheckpointSummary,
+    units: Vec<UnitSummary>,
 }
 
 #[derive(Deserialize)]
-struct Published {
+struct CheckpointSummary {
     size: u64,
     sequenced_ms: u64,
 }
 
 #[derive(Deserialize)]
-struct Unit {
+struct UnitSummary {
     unit: UnitId,
     identified_local: u32,
     identified_remote: u32,
@@ -67,20 +67,21 @@ impl Desk {
             self.read_facts().await?;
         }
         loop {
-            let from = self.read_to.load(Ordering::Relaxed);
+            let from = self.next_unread_leaf.load(Ordering::Relaxed);
             let address = format!("/api/v1/stations/{station}/records?from={from}");
-            let Records { items, next } = self.read(&address).await?;
+            let StationRecordPage { items, next } = self.fetch_json(&address).await?;
             let more = next.is_some() && !items.is_empty();
-            for Line { leaf, kind } in items {
+            for StationRecord { leaf, kind } in items {
                 if kind.as_deref() != Some(BATCH)
                     && let Ok(leaf) = LeafIndex::new(leaf)
                 {
                     let receipt = self.device().client().receipt_of_leaf(leaf, RECEIPT_WITHIN).await;
                     let receipt = receipt.map_err(tamga_device::DeliveryError::from)?.receipt;
-                    self.hear(&receipt);
-                    self.book().change(|day| day.learn(receipt.record_id(), receipt.entry(), leaf, self.unit()))?;
+                    self.observe_node_time(&receipt);
+                    self.journal()
+                        .update(|day| day.apply_entry(receipt.record_id(), receipt.entry(), leaf, self.unit()))?;
                 }
-                self.read_to.store(leaf + 1, Ordering::Relaxed);
+                self.next_unread_leaf.store(leaf + 1, Ordering::Relaxed);
             }
             if !more {
                 break;
@@ -88,12 +89,12 @@ impl Desk {
         }
         // The node's count is only comparable with ours when no records are in flight.
         if self.waiting().is_empty() {
-            let StationView { checkpoint, units } = self.read(&format!("/api/v1/stations/{station}")).await?;
+            let StationView { checkpoint, units } = self.fetch_json(&format!("/api/v1/stations/{station}")).await?;
             let own = units.into_iter().find(|one| one.unit == self.unit());
             let counted = own.map_or([0; 2], |own| [own.identified_local, own.identified_remote]);
-            self.book().change(|day| day.count_elsewhere(counted, &checkpoint))?;
+            self.journal().update(|day| day.count_elsewhere(counted, &checkpoint))?;
         }
-        self.has_read.store(true, Ordering::Relaxed);
+        self.has_read_ledger.store(true, Ordering::Relaxed);
         Ok(())
     }
 
@@ -103,7 +104,7 @@ impl Desk {
             return false;
         }
         let address = format!("/api/v1/stations/{}", self.unit().station);
-        let Ok(StationView { units, .. }) = self.read(&address).await else { return false };
+        let Ok(StationView { units, .. }) = self.fetch_json(&address).await else { return false };
         units.iter().any(|one| one.unit == self.unit() && one.batches_complete == Some(false))
     }
 
@@ -113,30 +114,34 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Book`] if the station journal cannot be written.
     pub fn correct_admitted(&self, counted: [u32; 2]) -> Result<(), DeskError> {
-        Ok(self.book().change(|day| {
+        Ok(self.journal().update(|day| {
             if day.before.is_some() {
-                day.count_before(counted);
+                day.set_admitted_before(counted);
             }
         })?)
     }
 
     /// Returns whether an already admitted voter was admitted in this unit, on the machine that this one replaced. If
     /// so, this machine cannot know whether they got a ballot. Returns false if no node answers.
-    pub(crate) async fn was_on_failed_machine(&self, attested: Attested, method: u8) -> Result<bool, DeskError> {
+    pub(crate) async fn was_on_failed_machine(
+        &self,
+        attested: AttestationResponse,
+        method: u8,
+    ) -> Result<bool, DeskError> {
         if self.day().before.is_none() {
             return Ok(false);
         }
-        let Attested { voter: RollEntry { tag, home_station }, attestation } = attested;
+        let AttestationResponse { voter: RollEntry { tag, home_station }, attestation } = attested;
         let unit = self.unit();
         let client = self.device().client();
         let question = Question { home_station, tag, standing: Some(VoterPresence { unit, method, attestation }) };
-        let Ok(answer) = client.inquire(&question, &self.key, self.nodes_ms()).await else { return Ok(false) };
+        let Ok(answer) = client.inquire(&question, &self.key, self.node_time_ms()).await else { return Ok(false) };
         let Some(leaf) = answer.answer.admitted else { return Ok(false) };
         let Ok(receipt) = client.receipt_of_leaf(leaf, PATIENCE.deadline).await else { return Ok(false) };
         let Payload::Full(admission) = &receipt.receipt.entry().payload else { return Ok(false) };
         let here = admission.parse().is_ok_and(|admission| admission.scope == Scope::Unit(unit));
         if here {
-            self.book().change(|day| {
+            self.journal().update(|day| {
                 if let Some(visit) = day.visits.get_mut(&tag.roll_leaf()) {
                     visit.progress = Visit::ON_FAILED_MACHINE;
                 }
@@ -148,10 +153,10 @@ impl Desk {
     /// Returns whether the ledger has been read since the program started.
     #[must_use]
     pub fn knows_the_ledger(&self) -> bool {
-        self.has_read.load(Ordering::Relaxed)
+        self.has_read_ledger.load(Ordering::Relaxed)
     }
 
-    pub(crate) async fn read<T: for<'a> Deserialize<'a>>(&self, address: &str) -> Result<T, DeskError> {
+    pub(crate) async fn fetch_json<T: for<'a> Deserialize<'a>>(&self, address: &str) -> Result<T, DeskError> {
         let client = self.device().client();
         let body = client.document(address).await.map_err(tamga_device::DeliveryError::from)?;
         let unreadable = |_| tamga_device::DeliveryError::from(DeviceError::Closed);
@@ -161,7 +166,7 @@ impl Desk {
 
 impl Day {
     /// Applies an entry about this station. Applying it again has no effect.
-    fn learn(&mut self, record: RecordId, entry: &Entry, leaf: LeafIndex, unit: UnitId) {
+    fn apply_entry(&mut self, record: RecordId, entry: &Entry, leaf: LeafIndex, unit: UnitId) {
         let Payload::Full(signed) = &entry.payload else { return };
         let Ok(parsed) = signed.parse() else { return };
         if let Some(author) = parsed.author_key() {
@@ -177,9 +182,9 @@ impl Day {
             self.extended_ms = self.extended_ms.max(Some(until_ms));
         }
         if entry.verdict.is_accepted() {
-            self.learn_setup(record, &parsed, entry.time_ms, leaf, unit.station);
+            self.apply_setup(record, &parsed, entry.time_ms, leaf, unit.station);
             for count in self.count.iter_mut().chain(&mut self.corrected) {
-                count.learn_complaint(&parsed);
+                count.apply_complaint(&parsed);
             }
         }
         let here = parsed.scope == Scope::Unit(unit) && entry.verdict.is_accepted();
@@ -192,7 +197,7 @@ impl Day {
             let about = IdentificationVoid::from_bytes(&parsed.body).ok().map(|left| left.target);
             let elsewhere = Some(true);
             let named = None;
-            self.reports.push(Report { record, phase: 0, at_ms, leaf, refusal: 0, elsewhere, about, named });
+            self.reports.push(MemberReport { record, phase: 0, at_ms, leaf, refusal: 0, elsewhere, about, named });
             return;
         }
         let phase = match Kind::from_number(parsed.kind) {
@@ -213,26 +218,35 @@ impl Day {
         }
         let elsewhere = Some(true);
         let about = None;
-        let named = named(&phase);
-        self.reports.push(Report { record, phase: phase.phase, at_ms, leaf, refusal: 0, elsewhere, about, named });
+        let named = listed_numbers(&phase);
+        self.reports.push(MemberReport {
+            record,
+            phase: phase.phase,
+            at_ms,
+            leaf,
+            refusal: 0,
+            elsewhere,
+            about,
+            named,
+        });
         // Sort in ledger order, with unrecorded reports last.
         self.reports.sort_by_key(|report| report.leaf.unwrap_or(u64::MAX));
     }
 
     /// Derives how many voters were admitted elsewhere, by subtracting this machine's admissions from the published
     /// counts.
-    fn count_elsewhere(&mut self, counted: [u32; 2], published: &Published) {
+    fn count_elsewhere(&mut self, counted: [u32; 2], checkpoint: &CheckpointSummary) {
         let mut elsewhere = counted;
         for visit in self.visits.values() {
             // The published counts exclude a voter's second admission.
             let first =
-                |leaf: &u64| *leaf < published.size && self.conflicts.iter().all(|conflict| conflict.leaf != *leaf);
-            if matches!(visit.progress(), Progress::Due | Progress::Given) && visit.leaves.iter().any(first) {
+                |leaf: &u64| *leaf < checkpoint.size && self.conflicts.iter().all(|conflict| conflict.leaf != *leaf);
+            if matches!(visit.progress(), VisitState::Due | VisitState::Given) && visit.leaves.iter().any(first) {
                 let count = &mut elsewhere[usize::from(visit.remote)];
                 *count = count.saturating_sub(1);
             }
         }
-        self.elsewhere = Some(Elsewhere { admitted: elsewhere, at_ms: published.sequenced_ms });
+        self.elsewhere = Some(Elsewhere { admitted: elsewhere, at_ms: checkpoint.sequenced_ms });
     }
 }
 
@@ -243,7 +257,7 @@ mod tests {
     use super::*;
     use ed25519_dalek::SigningKey;
     use std::sync::Arc;
-    use tamga_author::author::{Scribe, balance_phase, open_phase, phase};
+    use tamga_author::author::{RecordBuilder, balance_phase, open_phase, phase};
     use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
     use tamga_ledger::kinds::{ClosureReason, Counters, Issuer, VoidedBallot};
     use tamga_ledger::record::SignedRecord;
@@ -255,27 +269,27 @@ mod tests {
 
     #[test]
     fn a_day_that_began_elsewhere_goes_on_here() {
-        let scribe = Scribe::new(ElectionId([1; 32]), Arc::new(SeededEntropy::new(1)));
+        let builder = RecordBuilder::new(ElectionId([1; 32]), Arc::new(SeededEntropy::new(1)));
         let chair = SigningKey::from_bytes(&[2; 32]);
         let mut day = Day::default();
-        let learn = |day: &mut Day, leaf: u64, signed: SignedRecord| {
+        let apply_record = |day: &mut Day, leaf: u64, signed: SignedRecord| {
             let record = signed.id();
             let payload = Payload::Full(signed);
             let entry = Entry { time_ms: leaf, verdict: Verdict::Accepted(Vec::new()), payload };
             for _ in 0..2 {
-                day.learn(record, &entry, LeafIndex::new(leaf).unwrap(), UNIT);
+                day.apply_entry(record, &entry, LeafIndex::new(leaf).unwrap(), UNIT);
             }
         };
-        let hear = |day: &mut Day, leaf: u64, unit: UnitId, phase: &StationPhase| {
-            learn(day, leaf, scribe.phase(&[&chair], unit, phase).unwrap().signed);
+        let apply_phase = |day: &mut Day, leaf: u64, unit: UnitId, phase: &StationPhase| {
+            apply_record(day, leaf, builder.phase(&[&chair], unit, phase).unwrap().signed);
         };
-        hear(&mut day, 5, UnitId { station: 1, unit: 2 }, &phase(Phase::Close));
+        apply_phase(&mut day, 5, UnitId { station: 1, unit: 2 }, &phase(Phase::Close));
         assert!(!day.has_begun() && !day.is_closed(), "another unit's day");
-        hear(&mut day, 7, UNIT, &open_phase(40));
+        apply_phase(&mut day, 7, UNIT, &open_phase(40));
         assert!(day.is_open() && day.is_new_here());
         assert_eq!((day.reports.len(), day.list_total), (1, Some(40)));
 
-        hear(&mut day, 9, UNIT, &phase(Phase::OfflineStart));
+        apply_phase(&mut day, 9, UNIT, &phase(Phase::OfflineStart));
         assert!(day.is_declared_offline() && !day.is_offline(), "this machine has a line");
         assert_eq!(day.numbers.as_ref().unwrap().values().copied().collect::<Vec<_>>(), [3]);
 
@@ -283,11 +297,11 @@ mod tests {
         for (voter, leaf) in [(1, 10), (2, 30)] {
             let records = Vec::new();
             let leaves = vec![leaf];
-            let progress = Progress::Given as u8;
+            let progress = VisitState::Given as u8;
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
             day.visits.insert(RollLeaf([voter; 16]), visit);
         }
-        day.count_elsewhere([4, 1], &Published { size: 20, sequenced_ms: 9 });
+        day.count_elsewhere([4, 1], &CheckpointSummary { size: 20, sequenced_ms: 9 });
         assert_eq!(day.elsewhere.unwrap().admitted, [3, 1]);
         assert_eq!(day.admitted(), [5, 1]);
 
@@ -302,24 +316,24 @@ mod tests {
                 final_act: 0,
                 document: Digest([9; 32]),
             };
-            let act = scribe.legal_act(&[public_key(&chair)], Scope::Station(station), &act).unwrap();
-            learn(&mut day, leaf, act.sign(&[&chair]).unwrap().signed);
+            let act = builder.legal_act(&[public_key(&chair)], Scope::Station(station), &act).unwrap();
+            apply_record(&mut day, leaf, act.sign(&[&chair]).unwrap().signed);
         }
         assert_eq!(day.extended_ms, Some(7_000), "the later hour of those for this station");
 
-        hear(&mut day, 40, UNIT, &phase(Phase::Close));
+        apply_phase(&mut day, 40, UNIT, &phase(Phase::Close));
         assert!(day.is_closed());
 
         // When the commission closes a unit for its members, the midday balance must not be copied into the protocol.
         let mut day = Day::default();
-        hear(&mut day, 5, UNIT, &open_phase(40));
-        hear(&mut day, 6, UNIT, &balance_phase(40, Counters { printed_own: 12, ..Counters::default() }));
+        apply_phase(&mut day, 5, UNIT, &open_phase(40));
+        apply_phase(&mut day, 6, UNIT, &balance_phase(40, Counters { printed_own: 12, ..Counters::default() }));
         assert_eq!(day.counters.map(|counters| counters.printed_own), Some(12));
-        learn(&mut day, 7, scribe.unit_closure(&chair, UNIT, ClosureReason::Connection).unwrap().signed);
+        apply_record(&mut day, 7, builder.unit_closure(&chair, UNIT, ClosureReason::Connection).unwrap().signed);
         assert!(day.is_closed() && day.counters.is_none());
 
         let left = RecordId([6; 32]);
-        learn(&mut day, 8, scribe.void(&[&chair], UNIT, left, VoidedBallot::NotPrinted).unwrap().signed);
+        apply_record(&mut day, 8, builder.void(&[&chair], UNIT, left, VoidedBallot::NotPrinted).unwrap().signed);
         assert_eq!(day.reports.last().unwrap().about, Some(left), "members have signed it with commands");
     }
 }

@@ -24,8 +24,8 @@ pub use attachments::ProofStatus;
 
 use super::desk::Desk;
 use super::error::DeskError;
-use super::journal::{Day, Progress};
-use super::known_lines::{Meaning, meaning};
+use super::journal::{Day, VisitState};
+use super::known_lines::{LineQuantity, line_quantity};
 use super::sheet::{Field, Figures, Sheet};
 use attachments::Attachment;
 use minicbor::{Decode, Encode};
@@ -35,10 +35,10 @@ use tamga_ledger::ids::{KeyId, PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::{Body as _, Form, FormLine, Protocol};
 use tamga_ledger::submission::Submission;
 
-/// One person's figures.
+/// The protocol's figures as one member entered them.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub struct Typed {
+pub struct MemberFigures {
     /// The member's name at this station.
     #[n(0)]
     pub by: String,
@@ -56,7 +56,7 @@ pub struct Count {
     pub form: String,
     /// The members' separate entries. There are at most two.
     #[n(1)]
-    pub typed: Vec<Typed>,
+    pub typed: Vec<MemberFigures>,
     /// Figures that were resolved by checking the paper protocol again.
     #[n(2)]
     pub settled: Figures,
@@ -65,7 +65,7 @@ pub struct Count {
     #[cbor(with = "minicbor::bytes")]
     draft: Vec<u8>,
     #[n(4)]
-    shares: Vec<Signed>,
+    shares: Vec<MemberSignature>,
     /// The protocol's leaf in the ledger, once it is known.
     #[n(5)]
     pub leaf: Option<u64>,
@@ -86,9 +86,10 @@ pub struct Count {
     attachments: Option<Vec<Attachment>>,
 }
 
+/// One member's signature over a draft, as the journal stores it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-struct Signed {
+struct MemberSignature {
     #[n(0)]
     key: PublicKey,
     #[n(1)]
@@ -100,20 +101,20 @@ impl Count {
     #[must_use]
     pub fn figure(&self, field: Field) -> Option<u32> {
         let [first, second] = self.typed.as_slice() else { return None };
-        let typed = |typed: &Typed| typed.figures.get(&field).copied().unwrap_or(0);
+        let typed = |typed: &MemberFigures| typed.figures.get(&field).copied().unwrap_or(0);
         let same = Some(typed(first)).filter(|figure| *figure == typed(second));
         self.settled.get(&field).copied().or(same)
     }
 
     /// Returns the fields in which the two entries differ and that have not been resolved.
     #[must_use]
-    pub fn open(&self) -> Vec<Field> {
+    pub fn unresolved_fields(&self) -> Vec<Field> {
         let typed = || self.typed.iter().flat_map(|typed| typed.figures.keys().copied());
         let all: BTreeSet<Field> = typed().collect();
         all.into_iter().filter(|field| self.typed.len() == 2 && self.figure(*field).is_none()).collect()
     }
 
-    /// Returns the agreed and resolved figures. They are complete once no field is open.
+    /// Returns the agreed and resolved figures. They are complete once no field is unresolved.
     #[must_use]
     pub fn figures(&self) -> Figures {
         let all = self.typed.iter().flat_map(|typed| typed.figures.keys());
@@ -123,10 +124,10 @@ impl Count {
     /// Returns the drafted protocol, or `None` if there is no draft yet.
     #[must_use]
     pub fn protocol(&self) -> Option<Protocol> {
-        Protocol::from_bytes(&self.to_sign()?.record().body).ok()
+        Protocol::from_bytes(&self.decode_draft()?.record().body).ok()
     }
 
-    fn to_sign(&self) -> Option<Draft> {
+    fn decode_draft(&self) -> Option<Draft> {
         Draft::from_bytes(&self.draft).ok()
     }
 
@@ -140,7 +141,7 @@ impl Count {
     #[must_use]
     pub fn signers(&self) -> Vec<(KeyId, bool)> {
         let signed = |id: &KeyId| self.shares.iter().any(|share| share.key.id() == *id);
-        let signers = self.to_sign().map(|draft| draft.record().signers.clone()).unwrap_or_default();
+        let signers = self.decode_draft().map(|draft| draft.record().signers.clone()).unwrap_or_default();
         signers.into_iter().map(|id| (id, signed(&id))).collect()
     }
 
@@ -171,11 +172,11 @@ impl Count {
 
     fn submission(&self) -> Option<Submission> {
         let shares = self.shares.iter().map(|one| Share { key: one.key, signature: one.signature });
-        self.to_sign()?.merge(&shares.collect::<Vec<_>>()).ok()
+        self.decode_draft()?.merge(&shares.collect::<Vec<_>>()).ok()
     }
 
     /// Discards the draft, its signatures and its verdict, but keeps the figures.
-    fn unsigned(&mut self) {
+    fn discard_draft(&mut self) {
         self.draft.clear();
         self.shares.clear();
         self.attachments = self.accepted_proofs();
@@ -184,18 +185,19 @@ impl Count {
 }
 
 /// Returns a form line's figure if the station already knows it.
-fn known(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
+fn known_figure(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
     // Exclude voters who left without a ballot, or the lines would not add up.
-    let ([own, other], [own_left, other_left]) = (day.admitted(), day.without_ballot());
+    let [own, other] = day.admitted();
+    let [own_left, other_left] = day.without_ballot();
     // Before the unit closes, the counters come from an interim balance and may be out of date.
     let counters = day.counters.as_ref().filter(|_| day.is_closed());
-    match meaning(line)? {
-        Meaning::Listed => day.list_total.or(listed),
-        Meaning::AdmittedOwn => Some(own.saturating_sub(own_left)),
-        Meaning::AdmittedOther => Some(other.saturating_sub(other_left)),
-        Meaning::PrintedOwn => counters.map(|counters| counters.printed_own),
-        Meaning::PrintedOther => counters.map(|counters| counters.printed_other),
-        Meaning::Spoiled => counters.map(|counters| counters.spoiled),
+    match line_quantity(line)? {
+        LineQuantity::Listed => day.list_total.or(listed),
+        LineQuantity::AdmittedOwn => Some(own.saturating_sub(own_left)),
+        LineQuantity::AdmittedOther => Some(other.saturating_sub(other_left)),
+        LineQuantity::PrintedOwn => counters.map(|counters| counters.printed_own),
+        LineQuantity::PrintedOther => counters.map(|counters| counters.printed_other),
+        LineQuantity::Spoiled => counters.map(|counters| counters.spoiled),
     }
 }
 
@@ -220,7 +222,8 @@ impl Desk {
         let code = typed.filter(|count| !count.typed.is_empty()).map(|count| count.form.as_str()).or(form);
         let form = *forms.iter().find(|form| code == Some(form.code.as_str())).or_else(|| forms.first())?;
         let home = self.definition().shown_constituency(self.unit().station);
-        let admitted = day.visits.values().filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given));
+        let admitted =
+            day.visits.values().filter(|visit| matches!(visit.progress(), VisitState::Due | VisitState::Given));
         let handed_out = admitted.map(|visit| visit.constituency);
         let fields = typed.into_iter().flat_map(|count| &count.typed).flat_map(|typed| typed.figures.keys());
         let others: BTreeSet<u32> =
@@ -236,7 +239,9 @@ impl Desk {
         let day = self.day();
         let listed = self.listed().and_then(|listed| u32::try_from(listed).ok());
         let lines = (0..).zip(&sheet.form.lines);
-        lines.filter_map(|(place, line)| Some((Field { constituency: 0, place }, known(&day, listed, line)?))).collect()
+        lines
+            .filter_map(|(place, line)| Some((Field { constituency: 0, place }, known_figure(&day, listed, line)?)))
+            .collect()
     }
 
     /// Stores one member's figures and returns whether they were accepted. Only two entries are accepted, and they must
@@ -245,29 +250,29 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
     pub fn type_in(&self, sheet: &Sheet<'_>, by: &str, figures: Figures) -> Result<bool, DeskError> {
-        let mut taken = false;
-        self.book().change(|day| {
+        let mut is_accepted = false;
+        self.journal().update(|day| {
             let count = day.count.get_or_insert_default();
-            taken = count.typed.len() < 2 && count.typed.iter().all(|typed| typed.by != by);
-            if taken {
+            is_accepted = count.typed.len() < 2 && count.typed.iter().all(|typed| typed.by != by);
+            if is_accepted {
                 count.form.clone_from(&sheet.form.code);
-                count.typed.push(Typed { by: by.to_owned(), figures });
+                count.typed.push(MemberFigures { by: by.to_owned(), figures });
             }
         })?;
-        Ok(taken)
+        Ok(is_accepted)
     }
 
     /// Stores figures that were checked again on paper. Has no effect once the protocol has been drafted for signing.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
-    pub fn settle_figures(&self, figures: Figures) -> Result<(), DeskError> {
-        let settle = |day: &mut Day| {
+    pub fn resolve_figures(&self, figures: Figures) -> Result<(), DeskError> {
+        let resolve = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| count.draft.is_empty()) {
                 count.settled.extend(figures);
             }
         };
-        Ok(self.book().change(settle)?)
+        Ok(self.journal().update(resolve)?)
     }
 
     /// Discards the entered figures, unless the protocol is fully signed and has not been refused.
@@ -275,14 +280,14 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
     pub fn type_again(&self) -> Result<(), DeskError> {
-        let again = |day: &mut Day| {
+        let reset = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
                 let attachments = count.accepted_proofs();
                 *count =
                     Count { corrects: count.corrects, explanation: count.explanation, attachments, ..Count::default() };
             }
         };
-        Ok(self.book().change(again)?)
+        Ok(self.journal().update(reset)?)
     }
 
     /// Discards the draft so that other signers can be chosen, for example when a member has gone home or the ledger
@@ -293,18 +298,19 @@ impl Desk {
     pub fn choose_signers(&self) -> Result<(), DeskError> {
         let choose = |day: &mut Day| {
             if let Some(count) = day.count.as_mut().filter(|count| !count.is_signed() || count.refusal > 0) {
-                count.unsigned();
+                count.discard_draft();
             }
         };
-        Ok(self.book().change(choose)?)
+        Ok(self.journal().update(choose)?)
     }
 
-    /// Starts a correction of the protocol in the ledger. `explanation` is a reason code from 1 to 7 (docs/guides/election-day.md).
+    /// Starts a correction of the protocol in the ledger. `explanation` is a reason code from 1 to 7
+    /// (docs/guides/election-day.md).
     ///
     /// # Errors
     /// [`DeskError::Book`] if the station's files cannot be written.
     pub fn correct(&self, explanation: u32) -> Result<(), DeskError> {
-        self.keep_part()?;
+        self.promote_corrected_part()?;
         let correct = |day: &mut Day| {
             if let Some(count) = day.count.take_if(|count| count.is_recorded()) {
                 let attachments = count.accepted_proofs();
@@ -312,7 +318,7 @@ impl Desk {
                 day.corrected = Some(count);
             }
         };
-        Ok(self.book().change(correct)?)
+        Ok(self.journal().update(correct)?)
     }
 
     /// Abandons a correction that is not fully signed or was refused. The protocol in the ledger stays in force and can
@@ -321,29 +327,29 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Book`] if the station's files cannot be written.
     pub fn keep_protocol(&self) -> Result<(), DeskError> {
-        let mut book = self.book();
-        let day = book.day();
+        let mut journal = self.journal();
+        let day = journal.day();
         if day.corrected.is_none() || !day.count.as_ref().is_some_and(Count::can_be_given_up) {
             return Ok(());
         }
         // Remove the correction's part first, or it could be mistaken for that of the protocol that stays.
         self.discard_next_part()?;
-        book.change(|day| day.count = day.corrected.take())?;
-        self.refuse_protocol(None);
+        journal.update(|day| day.count = day.corrected.take())?;
+        self.set_protocol_refusal(None);
         Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::journal::{Report, Visit};
+    use super::super::journal::{MemberReport, Visit};
     use super::*;
     use tamga_ledger::ids::RollLeaf;
     use tamga_ledger::record::Title;
 
     #[test]
     fn who_left_without_a_ballot_is_not_in_the_lines_that_have_to_add_up_with_ballots() {
-        let visit = |id: u8, progress: Progress| {
+        let visit = |id: u8, progress: VisitState| {
             let records = vec![RecordId([id; 32])];
             let leaves = Vec::new();
             let progress = progress as u8;
@@ -353,18 +359,18 @@ mod tests {
         let title = ["?", "?", "Identified, own constituency"].map(str::to_owned);
         let [ky, ru, en] = title;
         let line = FormLine { code: "2".to_owned(), title: Title { ky, ru, en }, discloses: 0 };
-        let mut day = Day { visits: [visit(1, Progress::Given), visit(2, Progress::Due)].into(), ..Day::default() };
-        assert_eq!((known(&day, None, &line), day.due().len()), (Some(2), 1));
+        let mut day = Day { visits: [visit(1, VisitState::Given), visit(2, VisitState::Due)].into(), ..Day::default() };
+        assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(2), 1));
 
         let record = RecordId([3; 32]);
         let about = Some(RecordId([2; 32]));
         let leaf = None;
         let elsewhere = None;
         let named = None;
-        day.reports.push(Report { record, phase: 0, at_ms: 2, leaf, refusal: 0, elsewhere, about, named });
-        assert_eq!((known(&day, None, &line), day.due().len()), (Some(1), 0));
+        day.reports.push(MemberReport { record, phase: 0, at_ms: 2, leaf, refusal: 0, elsewhere, about, named });
+        assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(1), 0));
         assert_eq!(day.admitted(), [2, 0], "nothing undoes that");
         day.reports[0].refusal = 159;
-        assert_eq!((known(&day, None, &line), day.due().len()), (Some(2), 1), "the ledger has refused it");
+        assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(2), 1), "the ledger has refused it");
     }
 }

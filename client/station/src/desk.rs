@@ -9,12 +9,12 @@ mod identify;
 mod reports;
 
 use super::attestor::Attestor;
-use super::ballots::Announced;
+use super::ballots::AnnouncedBallot;
 use super::count::Count;
 use super::error::DeskError;
-use super::journal::{Book, Day, Progress};
+use super::journal::{Day, StationJournal, VisitState};
 use super::ledger_facts::LedgerFacts;
-use super::voter_list::StationPack;
+use super::voter_list::OfflineVoterList;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::io;
@@ -22,7 +22,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tamga_author::author::Scribe;
+use tamga_author::author::RecordBuilder;
 use tamga_author::counting::OpeningKey;
 use tamga_device::{Device, DeviceClient, DeviceOptions, Waiting};
 use tamga_ledger::codec;
@@ -47,7 +47,7 @@ pub const PATIENCE: DeviceOptions = DeviceOptions {
     backoff_max: Duration::from_secs(1),
     window: 16,
 };
-/// How long a receipt may take.
+/// How long to wait for a receipt.
 pub const RECEIPT_WITHIN: Duration = Duration::from_secs(30);
 /// The interval between attempts to deliver stored records.
 pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
@@ -67,7 +67,7 @@ pub struct DeskPlan {
     /// The client for the registry, or `None` if the station has no connection to it at all.
     pub attestor: Option<Arc<dyn Attestor>>,
     /// The offline voter list, which has the station's own voters.
-    pub pack: Option<StationPack>,
+    pub pack: Option<OfflineVoterList>,
     /// The device's disk.
     pub disk: Arc<dyn Disk>,
     /// The device's clock.
@@ -78,7 +78,7 @@ pub struct DeskPlan {
 
 /// A voter on the station's own list.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Listed {
+pub struct ListedVoter {
     /// The voter's name, as in the register.
     pub name: String,
     /// When the voter was admitted here, in milliseconds since the Unix epoch.
@@ -92,26 +92,27 @@ pub struct Desk {
     definition: Definition,
     offline_max: u32,
     pub(crate) key: SigningKey,
-    scribe: Scribe,
+    builder: RecordBuilder,
     device: Device,
     attestor: Option<Arc<dyn Attestor>>,
-    pack: Option<StationPack>,
-    book: Mutex<Book>,
+    voter_list: Option<OfflineVoterList>,
+    journal: Mutex<StationJournal>,
     disk: Arc<dyn Disk>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     folder: PathBuf,
-    pub(crate) in_hand: tokio::sync::Mutex<Option<Announced>>,
+    /// The voter whose ballot was announced last. Holding this lock also keeps identifications from overlapping.
+    pub(crate) last_announced: tokio::sync::Mutex<Option<AnnouncedBallot>>,
     /// How far this machine's clock is ahead of the nodes', judging by their answers.
-    ahead_ms: AtomicU64,
+    clock_ahead_ms: AtomicU64,
     /// A time that the nodes' clocks had reached (Unix milliseconds), and when this machine learned of it.
-    heard: Mutex<Option<(u64, Instant)>>,
+    last_node_time: Mutex<Option<(u64, Instant)>>,
     /// Why the nodes rejected the last signed protocol. The members may have gone home before it was sent.
     pub(crate) protocol_refusal: Mutex<Option<String>>,
     /// The first leaf that has not been searched for this unit's reports yet.
-    pub(crate) read_to: AtomicU64,
+    pub(crate) next_unread_leaf: AtomicU64,
     /// Whether the ledger has been read since the program started.
-    pub(crate) has_read: AtomicBool,
+    pub(crate) has_read_ledger: AtomicBool,
     /// The progress of reading the election's holders, and its legal acts.
     pub(crate) facts: Mutex<LedgerFacts>,
 }
@@ -134,31 +135,37 @@ impl Desk {
         let election = *client.trust().election_id();
         let offline_max = client.trust().election().offline_identifications_max;
         let (device, _) = Device::open(Arc::clone(&disk), folder, client)?;
-        let book = Book::open(Arc::clone(&disk), Arc::clone(&entropy), folder, OpeningKey::of(&key), &election)?;
-        let scribe = Scribe::new(election, Arc::clone(&entropy));
+        let journal = StationJournal::open(
+            Arc::clone(&disk),
+            Arc::clone(&entropy),
+            folder,
+            OpeningKey::from_record_key(&key),
+            &election,
+        )?;
+        let builder = RecordBuilder::new(election, Arc::clone(&entropy));
         let author = sign::public_key(&key).id();
-        scribe.resume(author, device.used_numbers(&author)?.sequence);
+        builder.resume(author, device.used_numbers(&author)?.sequence);
         Ok(Self {
             unit,
             station,
             definition,
             offline_max,
             key,
-            scribe,
+            builder,
             device,
             attestor,
-            pack,
-            book: Mutex::new(book),
+            voter_list: pack,
+            journal: Mutex::new(journal),
             disk,
             clock,
             entropy,
             folder: folder.to_owned(),
-            in_hand: tokio::sync::Mutex::default(),
-            ahead_ms: AtomicU64::new(0),
-            heard: Mutex::default(),
+            last_announced: tokio::sync::Mutex::default(),
+            clock_ahead_ms: AtomicU64::new(0),
+            last_node_time: Mutex::default(),
             protocol_refusal: Mutex::default(),
-            read_to: AtomicU64::new(0),
-            has_read: AtomicBool::new(false),
+            next_unread_leaf: AtomicU64::new(0),
+            has_read_ledger: AtomicBool::new(false),
             facts: Mutex::default(),
         })
     }
@@ -194,7 +201,7 @@ impl Desk {
     /// Returns when voting ends here, including any extension by a legal act, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn closes_ms(&self) -> u64 {
-        self.station.closes_ms.max(self.book().day().extended_ms.unwrap_or(0))
+        self.station.closes_ms.max(self.journal().day().extended_ms.unwrap_or(0))
     }
 
     /// Whether a closed unit can reopen. This needs rules version 2 or later, and is only possible before counting has
@@ -205,26 +212,28 @@ impl Desk {
         let day = self.day();
         // After counting, the members know the votes, and a signed protocol would be sent with outdated figures.
         let is_counted = day.count.as_ref().is_some_and(Count::has_begun);
-        rules > 1 && day.is_closed() && !is_counted && self.nodes_ms() < self.closes_ms()
+        rules > 1 && day.is_closed() && !is_counted && self.node_time_ms() < self.closes_ms()
     }
 
-    /// Returns the number of voters on the offline voter list, if there is one.
+    /// Returns the number of voters on the offline voter list, or `None` if the desk has no such list.
     #[must_use]
     pub fn listed(&self) -> Option<usize> {
-        self.pack.as_ref().map(StationPack::voters)
+        self.voter_list.as_ref().map(OfflineVoterList::voters)
     }
 
     /// Returns the station's own voters sorted by name, with their admission times. Empty unless the offline voter list
     /// has names.
     #[must_use]
-    pub fn list(&self) -> Vec<Listed> {
+    pub fn list(&self) -> Vec<ListedVoter> {
         let visits = self.day().visits.into_values();
-        let admitted = visits.filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given));
+        let admitted = visits.filter(|visit| matches!(visit.progress(), VisitState::Due | VisitState::Given));
         let admitted: BTreeMap<_, _> = admitted.filter_map(|visit| Some((visit.listed?, visit.at_ms))).collect();
-        let voters = self.pack.iter().flat_map(StationPack::names).filter(|(_, name)| !name.is_empty());
-        let listed =
-            |(place, name): (&_, &String)| Listed { name: name.clone(), admitted_ms: admitted.get(place).copied() };
-        let mut voters: Vec<Listed> = voters.map(listed).collect();
+        let voters = self.voter_list.iter().flat_map(OfflineVoterList::names).filter(|(_, name)| !name.is_empty());
+        let listed = |(place, name): (&_, &String)| ListedVoter {
+            name: name.clone(),
+            admitted_ms: admitted.get(place).copied(),
+        };
+        let mut voters: Vec<ListedVoter> = voters.map(listed).collect();
         voters.sort_by(|one, other| one.name.cmp(&other.name));
         voters
     }
@@ -232,7 +241,7 @@ impl Desk {
     /// Returns a copy of the station journal's content.
     #[must_use]
     pub fn day(&self) -> Day {
-        self.book().day().clone()
+        self.journal().day().clone()
     }
 
     /// Returns the records that have no receipt yet.
@@ -249,31 +258,31 @@ impl Desk {
 
     /// Estimates the nodes' time by correcting this machine's clock with their answers. Without the correction, a
     /// machine that is a day slow would send its protocol a day late.
-    pub(crate) fn nodes_ms(&self) -> u64 {
-        self.now_ms().saturating_sub(self.ahead_ms.load(Ordering::Relaxed)).max(self.heard_ms())
+    pub(crate) fn node_time_ms(&self) -> u64 {
+        self.now_ms().saturating_sub(self.clock_ahead_ms.load(Ordering::Relaxed)).max(self.node_time_lower_bound_ms())
     }
 
     /// Returns the nodes' time if this machine's clock is wrong.
     #[must_use]
     pub fn right_time_ms(&self) -> Option<u64> {
-        Some(self.nodes_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)
+        Some(self.node_time_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)
     }
 
     /// Returns a lower bound on the nodes' time: the last time learned plus the time elapsed since, or 0 if none is
     /// known.
-    fn heard_ms(&self) -> u64 {
-        let heard = *self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+    fn node_time_lower_bound_ms(&self) -> u64 {
+        let last_node_time = *self.last_node_time.lock().unwrap_or_else(PoisonError::into_inner);
         let passed_ms = |at: Instant| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        heard.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
+        last_node_time.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
     }
 
     /// Learns the nodes' time from a receipt's checkpoint. It uses the earliest cosignature, so that one node with a
     /// fast clock cannot cause the counts to be sent during the embargo.
-    pub(crate) fn hear(&self, receipt: &VerifiedReceipt) {
+    pub(crate) fn observe_node_time(&self, receipt: &VerifiedReceipt) {
         let earliest_s = receipt.checkpoint().cosignatures().iter().map(|one| one.time_s).min();
         let time_ms = earliest_s.unwrap_or(0).saturating_mul(1_000);
-        if time_ms > self.heard_ms() {
-            *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some((time_ms, Instant::now()));
+        if time_ms > self.node_time_lower_bound_ms() {
+            *self.last_node_time.lock().unwrap_or_else(PoisonError::into_inner) = Some((time_ms, Instant::now()));
         }
     }
 
@@ -281,8 +290,8 @@ impl Desk {
         &self.device
     }
 
-    pub(crate) const fn scribe(&self) -> &Scribe {
-        &self.scribe
+    pub(crate) const fn builder(&self) -> &RecordBuilder {
+        &self.builder
     }
 
     pub(crate) fn disk(&self) -> &dyn Disk {
@@ -301,17 +310,17 @@ impl Desk {
         sign::public_key(&self.key).id()
     }
 
-    pub(crate) fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn journal(&self) -> MutexGuard<'_, StationJournal> {
+        self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn settle(&self, record: &RecordId, judged: &Judged) -> io::Result<()> {
-        self.book().change(|day| day.settle(record, judged))
+    fn apply_verdict(&self, record: &RecordId, judged: &Judged) -> io::Result<()> {
+        self.journal().update(|day| day.apply_verdict(record, judged))
     }
 }
 
 /// Returns the confidential part of an online identification, which has an attestation, or `None` for an offline one.
-pub(crate) fn permission(identification: &Submission) -> Option<IdentificationSecret> {
+pub(crate) fn attested_secret(identification: &Submission) -> Option<IdentificationSecret> {
     let secret = codec::decode::<IdentificationSecret>(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
     Some(secret).filter(|secret| !secret.attestation.is_empty())
 }

@@ -10,7 +10,7 @@ use tamga_ledger::verdict::Refusal;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DeskError {
-    /// A unit that is not in the definition.
+    /// The definition has no such unit.
     #[error("the election has no unit {0}")]
     UnknownUnit(UnitId),
     /// The device could not store or deliver a record.
@@ -29,12 +29,12 @@ pub enum DeskError {
 
 /// The outcome of submitting a report.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Reported {
+pub enum ReportOutcome {
     /// The report is in the ledger, with these flag codes.
     Recorded(Vec<u16>),
     /// The station is offline, so the report is stored and will be sent later.
     Kept,
-    /// The ledger refuses it.
+    /// The ledger refused the report.
     Refused(Refusal),
     /// The nodes rejected it, so nothing was recorded.
     NotTaken(String),

@@ -1,4 +1,4 @@
-//! The station journal: whom the station has identified, whose ballot is still due, and what the ledger said later.
+//! The station journal: identified voters, ballots that are still due, and the ledger's later verdicts.
 //!
 //! The journal is one file, encrypted to the device's key and replaced atomically before an answer is shown. Voters are
 //! indexed by the first bytes of their keyed tags, as on the ledger's roll. It contains no personal numbers, votes or
@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_author::counting::{OpeningKey, seal_to};
+use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_ledger::ids::{ElectionId, KeyId, RecordId, RollLeaf};
 use tamga_ledger::kinds::{Counters, Phase, StationPhase};
 use tamga_ledger::promise::Judged;
@@ -40,7 +40,7 @@ pub struct Visit {
     /// The leaves of these records, as far as they are known.
     #[n(4)]
     pub leaves: Vec<u64>,
-    /// A [`Progress`] value, or a more specific refusal: 4 if the voter was already admitted elsewhere, and 5 if they
+    /// A [`VisitState`] value, or a more specific refusal: 4 if the voter was already admitted elsewhere, and 5 if they
     /// were admitted here by the machine that this one replaced.
     #[n(5)]
     pub progress: u8,
@@ -52,26 +52,26 @@ pub struct Visit {
 /// The state of a visit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub enum Progress {
-    /// The ledger was asked, and has not answered yet.
+pub enum VisitState {
+    /// The identification has been built, and its verdict is not known yet.
     Asked = 0,
     /// Admitted; the ballot is due.
     Due = 1,
     /// Admitted; the ballot was handed out.
     Given = 2,
-    /// Not admitted.
+    /// The voter was not admitted.
     Refused = 3,
 }
 
 impl Visit {
     /// Returns the state of the visit.
     #[must_use]
-    pub const fn progress(&self) -> Progress {
+    pub const fn progress(&self) -> VisitState {
         match self.progress {
-            1 => Progress::Due,
-            2 => Progress::Given,
-            3 | Self::ELSEWHERE | Self::ON_FAILED_MACHINE => Progress::Refused,
-            _ => Progress::Asked,
+            1 => VisitState::Due,
+            2 => VisitState::Given,
+            3 | Self::ELSEWHERE | Self::ON_FAILED_MACHINE => VisitState::Refused,
+            _ => VisitState::Asked,
         }
     }
 
@@ -112,12 +112,12 @@ pub struct Conflict {
 /// A report that members of the unit have signed.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub struct Report {
+pub struct MemberReport {
     /// The id of the report's record.
     #[n(0)]
     pub record: RecordId,
     /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 are unit
-    /// setups: see [`Report::setup`].
+    /// setups: see [`MemberReport::setup`].
     #[n(1)]
     pub phase: u8,
     /// When it was signed, in milliseconds since the Unix epoch.
@@ -140,8 +140,9 @@ pub struct Report {
     pub named: Option<Vec<String>>,
 }
 
-/// Returns the value of [`Report::named`] for a phase: serial numbers for an opening or replacement, otherwise seals.
-pub(crate) fn named(phase: &StationPhase) -> Option<Vec<String>> {
+/// Returns the value of [`MemberReport::named`] for a phase: serial numbers for an opening or replacement, otherwise
+/// seals.
+pub(crate) fn listed_numbers(phase: &StationPhase) -> Option<Vec<String>> {
     let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
     Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
 }
@@ -164,8 +165,8 @@ pub struct Elsewhere {
 pub struct Day {
     /// The reports that members have signed, in order.
     #[n(0)]
-    pub reports: Vec<Report>,
-    /// Voters by roll leaf.
+    pub reports: Vec<MemberReport>,
+    /// The voters' visits, by roll leaf.
     #[n(1)]
     pub visits: BTreeMap<RollLeaf, Visit>,
     /// The conflicts that the commission must resolve.
@@ -206,7 +207,7 @@ pub struct Day {
 }
 
 impl Day {
-    fn last_of(&self, phases: &[Phase]) -> Option<Phase> {
+    fn last_phase_among(&self, phases: &[Phase]) -> Option<Phase> {
         let numbers = self.reports.iter().rev().filter(|report| report.refusal == 0).map(|report| report.phase);
         numbers.filter_map(Phase::from_number).find(|phase| phases.contains(phase))
     }
@@ -214,7 +215,7 @@ impl Day {
     /// Whether the unit has opened and is neither closed nor suspended.
     #[must_use]
     pub fn is_open(&self) -> bool {
-        match self.last_of(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close]) {
+        match self.last_phase_among(&[Phase::Open, Phase::Suspend, Phase::Resume, Phase::Close]) {
             Some(last) => matches!(last, Phase::Open | Phase::Resume),
             // This machine may have replaced the one that opened the unit.
             None => self.has_begun(),
@@ -230,19 +231,19 @@ impl Day {
     /// Whether the unit has opened, regardless of what happened afterwards.
     #[must_use]
     pub fn has_begun(&self) -> bool {
-        self.last_of(&[Phase::Open, Phase::Replace]).is_some()
+        self.last_phase_among(&[Phase::Open, Phase::Replace]).is_some()
     }
 
     /// Whether the mobile ballot box is out.
     #[must_use]
     pub fn is_box_out(&self) -> bool {
-        self.last_of(&[Phase::BoxOut, Phase::BoxIn]) == Some(Phase::BoxOut)
+        self.last_phase_among(&[Phase::BoxOut, Phase::BoxIn]) == Some(Phase::BoxOut)
     }
 
     /// Whether the unit has closed.
     #[must_use]
     pub fn is_closed(&self) -> bool {
-        self.last_of(&[Phase::Open, Phase::Resume, Phase::Close]) == Some(Phase::Close)
+        self.last_phase_among(&[Phase::Open, Phase::Resume, Phase::Close]) == Some(Phase::Close)
     }
 
     /// Whether the members have declared this machine offline.
@@ -250,7 +251,7 @@ impl Day {
     pub fn is_offline(&self) -> bool {
         let phases = [Phase::OfflineStart as u8, Phase::OfflineEnd as u8, Phase::Close as u8];
         // Another machine of the unit may be offline while this one is online.
-        let here = |report: &&Report| report.elsewhere != Some(true) || report.phase == Phase::Close as u8;
+        let here = |report: &&MemberReport| report.elsewhere != Some(true) || report.phase == Phase::Close as u8;
         let last =
             self.reports.iter().rev().filter(here).find(|report| report.refusal == 0 && phases.contains(&report.phase));
         last.is_some_and(|report| report.phase == Phase::OfflineStart as u8)
@@ -259,7 +260,7 @@ impl Day {
     /// Whether the members have declared the unit offline, on this machine or another.
     #[must_use]
     pub fn is_declared_offline(&self) -> bool {
-        self.last_of(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
+        self.last_phase_among(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
     }
 
     /// Returns the earlier numbers that the ledger will compare with a report of this phase: the seals from when the
@@ -288,29 +289,29 @@ impl Day {
     }
 
     /// Adds a report that the members have signed.
-    pub(crate) fn report(&mut self, report: Report, phase: &StationPhase) {
+    pub(crate) fn add_report(&mut self, report: MemberReport, phase: &StationPhase) {
         match Phase::from_number(report.phase) {
             Some(Phase::Open) => self.list_total = Some(phase.list_total),
             // This machine is replacing another one.
             Some(Phase::Replace) if phase.list_total > 0 => {
                 self.list_total = Some(phase.list_total);
-                self.count_before([phase.counters.identified_local, phase.counters.identified_remote]);
+                self.set_admitted_before([phase.counters.identified_local, phase.counters.identified_remote]);
             }
             Some(Phase::Balance | Phase::Close) => self.counters = Some(phase.counters),
             _ => {}
         }
-        self.reports.push(Report { named: named(phase), ..report });
+        self.reports.push(MemberReport { named: listed_numbers(phase), ..report });
     }
 
     /// Records the members' count of all voters admitted in this unit so far, from its own and from other
     /// constituencies.
-    pub(crate) fn count_before(&mut self, [own, other]: [u32; 2]) {
-        let [own_here, other_here] = self.here();
+    pub(crate) fn set_admitted_before(&mut self, [own, other]: [u32; 2]) {
+        let [own_here, other_here] = self.admitted_here();
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
     }
 
     /// Applies the ledger's verdict on one of this station's records. This is idempotent.
-    pub(crate) fn settle(&mut self, record: &RecordId, judged: &Judged) {
+    pub(crate) fn apply_verdict(&mut self, record: &RecordId, judged: &Judged) {
         let leaf = judged.leaf.get();
         let refusal = match &judged.verdict {
             Verdict::Refused(refusal) => refusal.number(),
@@ -325,10 +326,10 @@ impl Day {
             return;
         }
         for count in self.count.iter_mut().chain(&mut self.corrected) {
-            count.settle_attachment(record, judged);
+            count.apply_attachment_verdict(record, judged);
         }
         let Some(visit) = self.visits.values_mut().find(|visit| visit.records.contains(record)) else { return };
-        let had_ballot = matches!(visit.progress(), Progress::Due | Progress::Given);
+        let had_ballot = matches!(visit.progress(), VisitState::Due | VisitState::Given);
         let conflict = Conflict { at_ms: visit.at_ms, leaf, first: None, refusal };
         let conflict = match &judged.verdict {
             Verdict::Accepted(flags) => {
@@ -336,7 +337,7 @@ impl Day {
                     visit.leaves.push(leaf);
                 }
                 if !had_ballot {
-                    visit.progress = Progress::Due as u8;
+                    visit.progress = VisitState::Due as u8;
                 }
                 let collision = flags.iter().find(|flag| flag.code == FlagCode::OfflineCollision.number());
                 // A collision with this station's own retry after a lost connection is no conflict: only one ballot was
@@ -352,7 +353,7 @@ impl Day {
             Verdict::Refused(_) if visit.was_on_failed_machine() => None,
             Verdict::Refused(refusal) => {
                 let elsewhere = *refusal == Refusal::AlreadyAdmitted;
-                visit.progress = if elsewhere { Visit::ELSEWHERE } else { Progress::Refused as u8 };
+                visit.progress = if elsewhere { Visit::ELSEWHERE } else { VisitState::Refused as u8 };
                 None
             }
         };
@@ -360,11 +361,11 @@ impl Day {
         self.conflicts.extend(conflict.filter(|_| !known));
     }
 
-    /// Like [`settle`](Self::settle), for a record that the device is about to discard. It can no longer be replaced by
-    /// an offline identification, so a refusal is a conflict if the voter has a ballot.
-    pub(crate) fn settle_for_good(&mut self, record: &RecordId, judged: &Judged) {
+    /// Like [`apply_verdict`](Self::apply_verdict), for a record that the device is about to discard. It can no longer
+    /// be replaced by an offline identification, so a refusal is a conflict if the voter has a ballot.
+    pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judged) {
         self.forget_unanswered(record);
-        self.settle(record, judged);
+        self.apply_verdict(record, judged);
     }
 
     /// Stops tracking an in-flight identification, because the ledger has answered or never will.
@@ -376,25 +377,27 @@ impl Day {
     #[must_use]
     pub fn admitted(&self) -> [u32; 2] {
         let elsewhere = self.before.or(self.elsewhere.map(|elsewhere| elsewhere.admitted));
-        self.here_and(elsewhere.unwrap_or_default())
+        self.admitted_here_plus(elsewhere.unwrap_or_default())
     }
 
     /// Returns the admitted voters using only the ledger's count for other machines, or `None` if that has not been
     /// read.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
-        self.elsewhere.map(|elsewhere| self.here_and(elsewhere.admitted))
+        self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))
     }
 
-    fn here_and(&self, [own_elsewhere, other_elsewhere]: [u32; 2]) -> [u32; 2] {
-        let [own, other] = self.here();
+    fn admitted_here_plus(&self, [own_elsewhere, other_elsewhere]: [u32; 2]) -> [u32; 2] {
+        let [own, other] = self.admitted_here();
         [own + own_elsewhere, other + other_elsewhere]
     }
 
     /// Returns the number of voters admitted on this machine, from its own and from other constituencies.
-    fn here(&self) -> [u32; 2] {
+    fn admitted_here(&self) -> [u32; 2] {
         let mut admitted = [0; 2];
-        for visit in self.visits.values().filter(|visit| matches!(visit.progress(), Progress::Due | Progress::Given)) {
+        for visit in
+            self.visits.values().filter(|visit| matches!(visit.progress(), VisitState::Due | VisitState::Given))
+        {
             admitted[usize::from(visit.remote)] += 1;
         }
         admitted
@@ -411,7 +414,7 @@ impl Day {
     #[must_use]
     pub fn without_ballot(&self) -> [u32; 2] {
         let mut left = [0; 2];
-        for visit in self.visits.values().filter(|visit| visit.progress() == Progress::Due && self.has_left(visit)) {
+        for visit in self.visits.values().filter(|visit| visit.progress() == VisitState::Due && self.has_left(visit)) {
             left[usize::from(visit.remote)] += 1;
         }
         left
@@ -420,7 +423,7 @@ impl Day {
     /// Returns the admitted voters who are still due a ballot, earliest first. Voters who have left are excluded.
     #[must_use]
     pub fn due(&self) -> Vec<&Visit> {
-        let due = self.visits.values().filter(|visit| visit.progress() == Progress::Due && !self.has_left(visit));
+        let due = self.visits.values().filter(|visit| visit.progress() == VisitState::Due && !self.has_left(visit));
         let mut due: Vec<&Visit> = due.collect();
         due.sort_by_key(|visit| visit.at_ms);
         due
@@ -429,16 +432,16 @@ impl Day {
 
 /// The station journal and its file.
 #[derive(Debug)]
-pub(crate) struct Book {
+pub(crate) struct StationJournal {
     disk: Arc<dyn Disk>,
     entropy: Arc<dyn Entropy>,
     path: PathBuf,
     key: OpeningKey,
-    about: Vec<u8>,
+    associated_data: Vec<u8>,
     day: Day,
 }
 
-impl Book {
+impl StationJournal {
     /// Opens the journal, or starts an empty one if there is no file.
     pub(crate) fn open(
         disk: Arc<dyn Disk>,
@@ -448,19 +451,19 @@ impl Book {
         election: &ElectionId,
     ) -> io::Result<Self> {
         let path = folder.join("book");
-        let about = [HEADER, election.as_ref()].concat();
+        let associated_data = [HEADER, election.as_ref()].concat();
         let damaged = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
         let day = match disk.read(&path, BYTES_MAX as u64) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Day::default(),
             Err(error) => return Err(error),
             Ok(bytes) => {
-                let sealed = bytes.strip_prefix(HEADER).ok_or_else(|| damaged("this is no station's book"))?;
-                let plain = key.open(sealed, &about);
+                let ciphertext = bytes.strip_prefix(HEADER).ok_or_else(|| damaged("this is no station's book"))?;
+                let plain = key.decrypt(ciphertext, &associated_data);
                 let plain = plain.map_err(|_| damaged("the book is of another device or election, or damaged"))?;
                 minicbor::decode(&plain).map_err(|error| damaged(&error.to_string()))?
             }
         };
-        Ok(Self { disk, entropy, path, key, about, day })
+        Ok(Self { disk, entropy, path, key, associated_data, day })
     }
 
     pub(crate) const fn day(&self) -> &Day {
@@ -468,15 +471,16 @@ impl Book {
     }
 
     /// Updates the journal. On success the change is durable, and on failure it is not applied.
-    pub(crate) fn change(&mut self, change: impl FnOnce(&mut Day)) -> io::Result<()> {
+    pub(crate) fn update(&mut self, change: impl FnOnce(&mut Day)) -> io::Result<()> {
         let mut day = self.day.clone();
         change(&mut day);
         if day == self.day {
             return Ok(());
         }
         let plain = minicbor::to_vec(&day).map_err(io::Error::other)?;
-        let sealed = seal_to(self.key.public(), &plain, &self.about, &*self.entropy).map_err(io::Error::other)?;
-        self.disk.replace(&self.path, &[HEADER, &sealed].concat())?;
+        let ciphertext =
+            encrypt_to(self.key.public(), &plain, &self.associated_data, &*self.entropy).map_err(io::Error::other)?;
+        self.disk.replace(&self.path, &[HEADER, &ciphertext].concat())?;
         self.day = day;
         Ok(())
     }
@@ -496,16 +500,16 @@ mod tests {
         let after = |refusal| {
             let records = vec![record];
             let leaves = Vec::new();
-            let progress = Progress::Asked as u8;
+            let progress = VisitState::Asked as u8;
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
             let mut day = Day { visits: BTreeMap::from([(voter, visit)]), ..Day::default() };
             let verdict = Verdict::Refused(refusal);
-            day.settle(&record, &Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict });
+            day.apply_verdict(&record, &Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict });
             let visit = &day.visits[&voter];
             (visit.progress(), visit.was_elsewhere())
         };
-        assert_eq!(after(Refusal::AlreadyAdmitted), (Progress::Refused, true));
-        assert_eq!(after(Refusal::AttestationExpired), (Progress::Refused, false), "may be asked about again");
+        assert_eq!(after(Refusal::AlreadyAdmitted), (VisitState::Refused, true));
+        assert_eq!(after(Refusal::AttestationExpired), (VisitState::Refused, false), "may be asked about again");
     }
 
     /// The voter got a ballot offline while the record was in flight, and the ledger then refused the record.
@@ -514,15 +518,15 @@ mod tests {
         let record = RecordId([2; 32]);
         let records = vec![record];
         let leaves = Vec::new();
-        let progress = Progress::Given as u8;
+        let progress = VisitState::Given as u8;
         let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
         let visits = BTreeMap::from([(RollLeaf([1; 16]), visit)]);
         let mut day = Day { visits, unanswered: Some(vec![record]), ..Day::default() };
         let refusal = Refusal::AttestationExpired;
         let judged = Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict: Verdict::Refused(refusal) };
-        day.settle(&record, &judged);
+        day.apply_verdict(&record, &judged);
         assert_eq!(day.conflicts, [], "a fact follows");
-        day.settle_for_good(&record, &judged);
+        day.apply_final_verdict(&record, &judged);
         assert_eq!(day.conflicts, [Conflict { at_ms: 1, leaf: 7, first: None, refusal: refusal.number() }]);
     }
 }

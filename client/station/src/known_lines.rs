@@ -9,7 +9,7 @@ use tamga_ledger::kinds::FormLine;
 
 /// A quantity that a form line can hold and that the station already knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Meaning {
+pub(crate) enum LineQuantity {
     Listed,
     AdmittedOwn,
     AdmittedOther,
@@ -21,9 +21,9 @@ pub(crate) enum Meaning {
 /// The known line titles, as they appear in forms.
 const TITLES: &str = include_str!("../../data/known-lines.txt");
 
-impl Meaning {
+impl LineQuantity {
     /// Parses a meaning's name in the titles file.
-    fn named(name: &str) -> Option<Self> {
+    fn from_name(name: &str) -> Option<Self> {
         Some(match name {
             "listed" => Self::Listed,
             "admitted-own" => Self::AdmittedOwn,
@@ -37,21 +37,22 @@ impl Meaning {
 }
 
 /// Returns what a line counts, or `None` if no title is recognised or two titles disagree.
-pub(crate) fn meaning(line: &FormLine) -> Option<Meaning> {
-    let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| plain(title));
+pub(crate) fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
+    let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| normalise_title(title));
     let rows = || TITLES.lines().filter_map(|row| row.split_once(": "));
-    let known =
-        |title: &String| rows().find(|(_, known)| plain(known) == *title).and_then(|(name, _)| Meaning::named(name));
+    let known = |title: &String| {
+        rows().find(|(_, known)| normalise_title(known) == *title).and_then(|(name, _)| LineQuantity::from_name(name))
+    };
     let mut found = titles.iter().filter_map(known);
     let first = found.next()?;
     found.all(|other| other == first).then_some(first)
 }
 
 /// Normalises a title to lower-case words with single spaces, treating Russian ё as е.
-fn plain(title: &str) -> String {
+fn normalise_title(title: &str) -> String {
     let one = |letter| if letter == '\u{451}' { '\u{435}' } else { letter };
     let title: String = title.to_lowercase().chars().map(one).collect();
-    let words = title.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty());
+    let words = title.split(|character: char| !character.is_alphanumeric()).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join(" ")
 }
 
@@ -70,29 +71,29 @@ mod tests {
     #[test]
     fn shipped_lines_are_known_by_each_title_alone() {
         let form = shipped("kg-2025-rehearsal");
-        let due = [
-            Some(Meaning::Listed),
-            Some(Meaning::AdmittedOwn),
-            Some(Meaning::AdmittedOther),
-            Some(Meaning::PrintedOwn),
-            Some(Meaning::PrintedOther),
-            Some(Meaning::Spoiled),
+        let expected = [
+            Some(LineQuantity::Listed),
+            Some(LineQuantity::AdmittedOwn),
+            Some(LineQuantity::AdmittedOther),
+            Some(LineQuantity::PrintedOwn),
+            Some(LineQuantity::PrintedOther),
+            Some(LineQuantity::Spoiled),
         ];
         for language in 0..3 {
             let found = form.lines.iter().map(|line| {
                 let mut line = line.clone();
-                for (place, title) in
+                for (index, title) in
                     [&mut line.title.ky, &mut line.title.ru, &mut line.title.en].into_iter().enumerate()
                 {
-                    *title = if place == language { title.to_uppercase().replace(',', " –") } else { "?".to_owned() };
+                    *title = if index == language { title.to_uppercase().replace(',', " –") } else { "?".to_owned() };
                 }
-                meaning(&line)
+                line_quantity(&line)
             });
             let found: Vec<_> = found.collect();
-            assert_eq!(found[..6], due);
+            assert_eq!(found[..6], expected);
             assert!(found[6..].iter().all(Option::is_none));
         }
-        assert_eq!(meaning(&shipped("ru-20fz-12").lines[0]), Some(Meaning::Listed));
+        assert_eq!(line_quantity(&shipped("ru-20fz-12").lines[0]), Some(LineQuantity::Listed));
     }
 
     #[test]
@@ -100,6 +101,6 @@ mod tests {
         let lines = shipped("kg-2025-rehearsal").lines;
         let mut line = lines[5].clone();
         line.title.ru.clone_from(&lines[0].title.ru);
-        assert_eq!(meaning(&line), None);
+        assert_eq!(line_quantity(&line), None);
     }
 }

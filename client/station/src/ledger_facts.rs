@@ -83,7 +83,7 @@ impl Desk {
     async fn read_entries(&self, kind: &str, mut from: u64) -> Result<Vec<(u64, Entry)>, DeskError> {
         let mut entries = Vec::new();
         loop {
-            let page: RecordPage = self.read(&format!("/api/v1/records?kind={kind}&from={from}")).await?;
+            let page: RecordPage = self.fetch_json(&format!("/api/v1/records?kind={kind}&from={from}")).await?;
             let start = from;
             for ListedRecord { leaf } in page.items {
                 let Some(index) = LeafIndex::new(leaf).ok().filter(|_| leaf >= from) else { continue };
@@ -122,7 +122,7 @@ impl Desk {
     /// own encryption keys and read the unit's shares.
     fn holders_tag(&self, content: &[u8]) -> blake3::Hash {
         let key = Zeroizing::new(blake3::derive_key("tamga station holders v1", self.key.as_bytes()));
-        blake3::Hasher::new_keyed(&key).update(self.scribe().election().as_ref()).update(content).finalize()
+        blake3::Hasher::new_keyed(&key).update(self.builder().election().as_ref()).update(content).finalize()
     }
 
     /// Returns the holders that this machine last read from the ledger.
@@ -132,7 +132,7 @@ impl Desk {
 
     /// Returns when the embargo on this unit's counts ends, in milliseconds since the Unix epoch.
     pub(crate) fn embargo_end_ms(&self) -> u64 {
-        let now_ms = self.nodes_ms();
+        let now_ms = self.node_time_ms();
         let closes_ms = self.closes_ms();
         let facts = self.ledger_facts();
         let acts = facts.acts.as_deref().unwrap_or_default();

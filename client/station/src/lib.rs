@@ -6,14 +6,41 @@
 //!                                                                └► journal (ballots due), offline voter list
 //! ```
 //!
+//! # Example
+//!
+//! Open a desk and serve one voter. [`pages::Pages`] puts the same desk behind a browser interface.
+//!
+//! ```no_run
+//! use std::path::Path;
+//! use tamga_author::registry::PersonalNumber;
+//! use tamga_station::{Desk, DeskPlan};
+//! use tamga_words::Language;
+//!
+//! /// The identification method for a voter who has shown a document.
+//! const DOCUMENT_SHOWN: u8 = 4;
+//!
+//! async fn serve_voter(plan: DeskPlan) -> Result<(), Box<dyn std::error::Error>> {
+//!     let desk = Desk::open(Path::new("station-14"), plan)?;
+//!     let number = PersonalNumber::parse_grouped("1 0101 1990 00001")?;
+//!     let answer = desk.identify(&number, DOCUMENT_SHOWN).await;
+//!     println!("{}", answer.headline(Language::En));
+//!     if answer.is_ballot() {
+//!         desk.ballot_given().await?;
+//!     }
+//!     Ok(())
+//! }
+//! ```
+//!
+//! # Modules
+//!
 //! | module | purpose |
 //! |---|---|
 //! | `desk` | [`Desk`]: identifies voters one at a time, and sends the members' reports |
-//! | `error` | [`DeskError`]: why a desk fails; [`Reported`]: the outcome of a report |
-//! | `answer` | [`Answer`]: what to do with the voter, in three languages |
+//! | `error` | [`DeskError`]: why a desk fails; [`ReportOutcome`]: the outcome of a report |
+//! | `answer` | [`DeskAnswer`]: what to do with the voter, in three languages |
 //! | `attestor` | [`Attestor`]: gets the registry's attestation for a voter who is present |
-//! | `voter_list` | [`StationPack`]: the offline voter list (a "pack"), encrypted for one device |
-//! | `voter_list_file` | [`PackFile`]: the registry's signature on that list |
+//! | `voter_list` | [`OfflineVoterList`]: the station's own voters, encrypted for one device |
+//! | `voter_list_file` | [`VoterListFile`]: the registry's signature on that list |
 //! | `card` | [`StationCard`]: a device's public details, for the registry |
 //! | [`connection`] | the client and server for the registry, over mutual TLS |
 //! | `journal` | the station journal, encrypted on disk |
@@ -36,6 +63,7 @@ mod attestor;
 mod ballots;
 mod card;
 mod catch_up;
+mod compat;
 pub mod connection;
 mod count;
 mod desk;
@@ -53,23 +81,22 @@ mod voter_list_file;
 
 use tamga_author::author::time_in_words;
 
-pub use answer::Answer;
 #[doc(hidden)]
-pub use connection as line;
-
-pub use attestor::{Asking, Attested, Attesting, Attestor, LocalRegistry};
+pub use crate::compat::root::*;
+pub use answer::DeskAnswer;
+pub use attestor::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, LocalRegistry};
 pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
-pub use count::{Count, ProofStatus, Typed};
-pub use desk::{DELIVER_EVERY, Desk, DeskPlan, Listed, PATIENCE, RECEIPT_WITHIN};
-pub use error::{DeskError, Reported};
-pub use journal::{Conflict, Day, Elsewhere, Progress, Report, Visit};
+pub use count::{Count, MemberFigures, ProofStatus};
+pub use desk::{DELIVER_EVERY, Desk, DeskPlan, ListedVoter, PATIENCE, RECEIPT_WITHIN};
+pub use error::{DeskError, ReportOutcome};
+pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
 pub use sheet::{Field, Figures, Remark, Sheet};
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};
-pub use voter_list::{PACK_BYTES_MAX, PackError, StationPack};
-pub use voter_list_file::PackFile;
+pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListError};
+pub use voter_list_file::VoterListFile;
 
 /// Formats a local time of day, such as `10:12`, for contexts in which the date is obvious.
-fn hour(at_ms: u64) -> String {
+fn format_time_of_day(at_ms: u64) -> String {
     let time = time_in_words(at_ms);
     time.split(' ').nth(1).unwrap_or(&time).to_owned()
 }

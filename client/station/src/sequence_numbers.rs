@@ -1,9 +1,9 @@
 //! Picks sequence numbers for members who sign on several machines, which cannot coordinate while offline.
 //!
 //! Each of an author's records needs a unique number, and the ledger accepts numbers up to 255 below the highest it has
-//! seen (docs/reference/RULES.md §3). If two machines pick the same number, one report is refused. If that was the report of
-//! going offline, voters who were legitimately identified offline get flagged. Each machine therefore uses its own
-//! lane:
+//! seen (docs/reference/RULES.md §3). If two machines pick the same number, one report is refused. If that was the
+//! report of going offline, voters who were legitimately identified offline get flagged. Each machine therefore uses
+//! its own lane:
 //!
 //! ```text
 //! unit 1    0 . . . 4 . . .   8 . …      the original machine; the device's key picks one of the two lanes
@@ -25,16 +25,16 @@ const HOUR_MS: u64 = 60 * MINUTE_MS;
 
 /// The inputs that determine a machine's lane.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Lane {
+pub(crate) struct SequenceLane {
     pub(crate) unit: u32,
     /// Whether this machine replaced one that failed.
     pub(crate) takes_over: bool,
     pub(crate) device: KeyId,
-    /// When the station opens, ms UTC: the same for all its machines.
+    /// When the station opens, in Unix milliseconds. It is the same for all its machines.
     pub(crate) opens_ms: u64,
 }
 
-impl Lane {
+impl SequenceLane {
     /// Returns the author's next number in this lane. `used` is the highest known number, locally or in the ledger.
     pub(crate) fn next(&self, used: u64, now_ms: u64) -> u64 {
         let unit = u64::from(self.unit.is_multiple_of(2));
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     /// Returns whether the ledger would accept all these numbers in this order.
-    fn taken(numbers: &[u64]) -> bool {
+    fn are_all_accepted(numbers: &[u64]) -> bool {
         let mut used = Vec::new();
         let mut highest = 0;
         numbers.iter().all(|number| {
@@ -69,7 +69,7 @@ mod tests {
     fn machines_of_a_station_never_choose_one_number_in_whatever_order_their_reports_come() {
         let opens_ms = 1_764_468_000_000;
         let day = |unit, takes_over, byte: u8, hours: std::ops::Range<u64>| {
-            let lane = Lane { unit, takes_over, device: KeyId([byte; 16]), opens_ms };
+            let lane = SequenceLane { unit, takes_over, device: KeyId([byte; 16]), opens_ms };
             let mut used = 0;
             let signed = hours.map(|hour| {
                 used = lane.next(used, opens_ms + hour * HOUR_MS);
@@ -81,14 +81,14 @@ mod tests {
             let hall = day(1, false, devices % 2, 0..12);
             let another = day(1, true, devices / 2 % 2, 6..16);
             let mobile = day(2, false, devices / 4, 0..6);
-            assert!(taken(&[&hall[..], &another, &mobile].concat()), "{hall:?} {another:?} {mobile:?}");
-            assert!(taken(&[mobile, another, hall].concat()));
+            assert!(are_all_accepted(&[&hall[..], &another, &mobile].concat()), "{hall:?} {another:?} {mobile:?}");
+            assert!(are_all_accepted(&[mobile, another, hall].concat()));
         }
     }
 
     #[test]
     fn numbers_go_on_from_what_the_ledger_has() {
-        let lane = Lane { unit: 1, takes_over: true, device: KeyId([0; 16]), opens_ms: 0 };
+        let lane = SequenceLane { unit: 1, takes_over: true, device: KeyId([0; 16]), opens_ms: 0 };
         assert_eq!([0, 2, 3, 10, 1_000].map(|used| lane.next(used, 0)), [2, 10, 10, 18, 1_002]);
         assert_eq!(lane.next(0, 3 * HOUR_MS), 26);
     }

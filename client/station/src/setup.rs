@@ -2,20 +2,20 @@
 //!
 //! UnitSetup records are kept among the journal's reports, whether they were signed here or elsewhere.
 
-use super::ballots::ToSign;
+use super::ballots::ReportBody;
 use super::desk::Desk;
-use super::error::{DeskError, Reported};
-use super::journal::{Day, Report};
+use super::error::{DeskError, ReportOutcome};
+use super::journal::{Day, MemberReport};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Body as _, Kind, Setup, UnitSetup};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::tree::LeafIndex;
 
-/// The offset of a [`Setup`]'s number in [`Report::phase`], which keeps it apart from the numbers of phases.
+/// The offset of a [`Setup`]'s number in [`MemberReport::phase`], which keeps it apart from the numbers of phases.
 const SETUP_OFFSET: u8 = 100;
 
-impl Report {
+impl MemberReport {
     /// Returns the unit's number and the stated fact, if this report is a unit setup.
     #[must_use]
     pub fn setup(&self) -> Option<(u32, Setup)> {
@@ -31,12 +31,12 @@ impl Report {
 impl Day {
     /// Returns the setups of one of the station's units that the ledger has not refused, oldest first.
     fn setups(&self, unit: UnitId) -> impl DoubleEndedIterator<Item = Setup> {
-        let setups = self.reports.iter().filter(|report| report.refusal == 0).filter_map(Report::setup);
+        let setups = self.reports.iter().filter(|report| report.refusal == 0).filter_map(MemberReport::setup);
         setups.filter(move |(number, _)| *number == unit.unit).map(|(_, setup)| setup)
     }
 
     /// Adds an accepted record to the reports if it is a new setup of one of this station's units.
-    pub(crate) fn learn_setup(&mut self, id: RecordId, record: &Record, at_ms: u64, leaf: LeafIndex, station: u32) {
+    pub(crate) fn apply_setup(&mut self, id: RecordId, record: &Record, at_ms: u64, leaf: LeafIndex, station: u32) {
         let Scope::Unit(unit) = record.scope else { return };
         let is_known = self.reports.iter().any(|report| report.record == id);
         if record.kind != Kind::UnitSetup as u16 || unit.station != station || is_known {
@@ -47,8 +47,16 @@ impl Day {
             return;
         };
         let leaf = Some(leaf.get());
-        let report =
-            Report { record: id, phase: 0, at_ms, leaf, refusal: 0, elsewhere: Some(true), about: None, named: None };
+        let report = MemberReport {
+            record: id,
+            phase: 0,
+            at_ms,
+            leaf,
+            refusal: 0,
+            elsewhere: Some(true),
+            about: None,
+            named: None,
+        };
         self.reports.push(report.with_setup(unit, setup));
     }
 }
@@ -84,8 +92,8 @@ impl Desk {
     ///
     /// # Errors
     /// Same as [`report`](Self::report).
-    pub async fn report_scanner_failure(&self, members: &[&dyn Signer]) -> Result<Reported, DeskError> {
-        self.sign(members, ToSign::Setup(self.unit(), Setup::ScannerFailed)).await
+    pub async fn report_scanner_failure(&self, members: &[&dyn Signer]) -> Result<ReportOutcome, DeskError> {
+        self.sign(members, ReportBody::Setup(self.unit(), Setup::ScannerFailed)).await
     }
 
     /// Signs and sends the members' statement that a mobile box never opened. Without it, the result has to allow for
@@ -93,7 +101,7 @@ impl Desk {
     ///
     /// # Errors
     /// Same as [`report`](Self::report).
-    pub async fn report_unused_box(&self, members: &[&dyn Signer], unit: UnitId) -> Result<Reported, DeskError> {
-        self.sign(members, ToSign::Setup(unit, Setup::Unused)).await
+    pub async fn report_unused_box(&self, members: &[&dyn Signer], unit: UnitId) -> Result<ReportOutcome, DeskError> {
+        self.sign(members, ReportBody::Setup(unit, Setup::Unused)).await
     }
 }

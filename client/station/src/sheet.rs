@@ -1,6 +1,6 @@
 //! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
 
-use super::known_lines::meaning;
+use super::known_lines::line_quantity;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 use tamga_author::counting::CountsByConstituency;
@@ -10,7 +10,7 @@ use tamga_ledger::judge::Disclosure;
 use tamga_ledger::kinds::{Cell, Constituency, Form, FormLine, LineValue, Protocol, ProtocolBasis, Relation, Term};
 use tamga_words::{Language, say};
 
-/// A field of the paper: a line of the form, or a position on the ballot of a constituency.
+/// A field of the paper protocol: a line of the form, or a position on the ballot of a constituency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(array)]
 pub struct Field {
@@ -56,7 +56,7 @@ pub struct Remark<'a> {
 }
 
 impl<'a> Sheet<'a> {
-    /// All fields, in the order of the paper.
+    /// Returns all fields, in the order of the paper protocol.
     #[must_use]
     pub fn fields(&self) -> Vec<Field> {
         let lines = fields_of(0, self.form.lines.len());
@@ -64,13 +64,13 @@ impl<'a> Sheet<'a> {
         lines.chain(ballots).collect()
     }
 
-    /// Whether the station knows what at least one line counts, by its title.
+    /// Whether the station recognises at least one of the form's lines by its title.
     #[must_use]
     pub fn has_known_lines(&self) -> bool {
-        self.form.lines.iter().any(|line| meaning(line).is_some())
+        self.form.lines.iter().any(|line| line_quantity(line).is_some())
     }
 
-    /// The fields whose figures are part of a relation.
+    /// Returns the fields whose figures appear in the remark's relation.
     #[must_use]
     pub fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
         let terms = || remark.relation.left.iter().chain(&remark.relation.right);
@@ -159,7 +159,7 @@ impl Remark<'_> {
     #[must_use]
     pub fn text(&self, language: Language) -> String {
         let side = |terms: &[Term], sum: u128| {
-            let terms: Vec<String> = terms.iter().map(|term| in_words(term, language)).collect();
+            let terms: Vec<String> = terms.iter().map(|term| describe_term(term, language)).collect();
             if terms.is_empty() { sum.to_string() } else { format!("{} = {sum}", terms.join(" + ")) }
         };
         let left = side(&self.relation.left, self.sides.left);
@@ -176,7 +176,7 @@ impl Remark<'_> {
     }
 }
 
-fn in_words(term: &Term, language: Language) -> String {
+fn describe_term(term: &Term, language: Language) -> String {
     let operand = match Operand::of(&term.line) {
         Some(Operand::Valid) => language.say("all votes").to_owned(),
         Some(Operand::Invalid) => language.say("invalid papers").to_owned(),

@@ -7,7 +7,7 @@
 //! The second record cannot be written earlier: if only the response was lost, the ledger would have two admissions of
 //! one voter by this unit.
 
-use super::desk::{Desk, permission};
+use super::desk::{Desk, attested_secret};
 use super::error::DeskError;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::IdentificationSecret;
@@ -17,43 +17,47 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::Device`] if the station is offline. They are retried later.
-    pub(crate) async fn hear_unanswered(&self) -> Result<(), DeskError> {
+    pub(crate) async fn resend_unanswered(&self) -> Result<(), DeskError> {
         for record in self.day().unanswered.unwrap_or_default() {
-            if let Some(asked) = self.device().submission(&record)? {
-                let answered = self.device().submit_for_verdict(&asked).await?;
+            if let Some(submission) = self.device().submission(&record)? {
+                let answered = self.device().submit_for_verdict(&submission).await?;
                 if !answered.outcome.is_accepted()
-                    && let Some(secret) = permission(&asked)
+                    && let Some(secret) = attested_secret(&submission)
                 {
                     // Take the same lock as a normal identification, so that no two get the same number.
-                    let _one_at_a_time = self.in_hand.lock().await;
-                    self.report_fact(&record, &secret)?;
+                    let _one_at_a_time = self.last_announced.lock().await;
+                    self.replace_with_offline_identification(&record, &secret)?;
                 }
                 if answered.outcome.judged().is_none() {
                     // Every node rejected it, so it is not in the ledger.
                     self.device().withdraw(&record)?;
                 }
             }
-            self.book().change(|day| day.forget_unanswered(&record))?;
+            self.journal().update(|day| day.forget_unanswered(&record))?;
         }
         Ok(())
     }
 
     /// Writes an offline identification to replace the refused record.
-    fn report_fact(&self, refused: &RecordId, secret: &IdentificationSecret) -> Result<(), DeskError> {
+    fn replace_with_offline_identification(
+        &self,
+        refused: &RecordId,
+        secret: &IdentificationSecret,
+    ) -> Result<(), DeskError> {
         let voter = secret.tag.roll_leaf();
         let newest = self.day().visits.get(&voter).and_then(|visit| visit.records.last().copied());
         if newest.is_some_and(|newest| newest != *refused && self.device().waiting().contains(&newest)) {
             // It was already written before a power cut.
             return Ok(());
         }
-        let fact = self.fact(secret.tag, secret.method)?;
-        self.book().change(|day| {
+        let identification = self.build_offline_identification(secret.tag, secret.method)?;
+        self.journal().update(|day| {
             if let Some(visit) = day.visits.get_mut(&voter) {
-                visit.records.push(fact.signed.id());
+                visit.records.push(identification.signed.id());
             }
             day.identified_offline += 1;
         })?;
-        self.device().keep(&fact)?;
+        self.device().keep(&identification)?;
         Ok(())
     }
 }

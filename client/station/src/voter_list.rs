@@ -1,4 +1,5 @@
-//! The offline voter list ("pack"): a station's own voters, in a file that only its device can decrypt.
+//! The offline voter list: a station's own voters, in a file that only its device can decrypt. The file format and the
+//! command line call it a pack.
 //!
 //! ```text
 //! encrypted to the device's key (HPKE): pack key (32) ‖ per voter, ascending: place (16) ‖ masked tag (32)
@@ -15,9 +16,9 @@ use super::card::StationCard;
 use ed25519_dalek::SigningKey;
 use std::fmt;
 use std::io::{BufRead, Read};
-use tamga_author::counting::{HolderError, OpeningKey, seal_to};
+use tamga_author::counting::{HolderError, OpeningKey, encrypt_to};
 use tamga_author::registry::{
-    PersonalNumber, RollFile, RollFileError, RollLine, TagKeys, named_voters, number_in_table,
+    PersonalNumber, RollFile, RollFileError, RollLine, TagKeys, find_name_columns, parse_number_cell,
 };
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
@@ -27,19 +28,19 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 const HEADER: &[u8] = b"tamga station pack v1\n";
 const HEADER_NAMES: &[u8] = b"tamga station pack v2\n";
-const PLACE: usize = 16;
-const ENTRY: usize = PLACE + 32;
+const LOOKUP_HASH_BYTES: usize = 16;
+const ENTRY_BYTES: usize = LOOKUP_HASH_BYTES + 32;
 /// Maximum number of voters per station. The largest have about 3,000.
 const VOTERS_MAX: usize = 100_000;
 /// Maximum length of a name.
 const NAME_BYTES_MAX: usize = 200;
-/// Maximum file size.
-pub const PACK_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY + NAME_BYTES_MAX + 2) + 4_096) as u64;
+/// The maximum size of an offline voter list's file.
+pub const VOTER_LIST_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY_BYTES + NAME_BYTES_MAX + 2) + 4_096) as u64;
 
 /// The reason an offline voter list could not be created or used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-pub enum PackError {
+pub enum VoterListError {
     /// The table of voters is unreadable or invalid.
     #[error(transparent)]
     Table(#[from] RollFileError),
@@ -49,7 +50,7 @@ pub enum PackError {
     /// The key on the device's card is unusable.
     #[error(transparent)]
     Key(#[from] HolderError),
-    /// Nobody is on that station's list.
+    /// The table has no voters for this station.
     #[error("the table has no voters of station {0}")]
     NoVoters(u32),
     /// The station has too many voters.
@@ -63,34 +64,40 @@ pub enum PackError {
 }
 
 /// A station's offline voter list, which its device uses to look up tags.
-pub struct StationPack {
+pub struct OfflineVoterList {
     key: Zeroizing<[u8; 32]>,
-    /// Each voter's lookup hash (`place`) and masked tag, sorted by hash.
-    voters: Vec<([u8; PLACE], [u8; 32])>,
+    /// Each voter's lookup hash and masked tag, sorted by hash.
+    voters: Vec<([u8; LOOKUP_HASH_BYTES], [u8; 32])>,
     /// The names in the same order, or empty if there are none.
     names: Vec<String>,
 }
 
-impl fmt::Debug for StationPack {
+impl fmt::Debug for OfflineVoterList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "StationPack({} voters, secret)", self.voters.len())
     }
 }
 
-impl Drop for StationPack {
+impl Drop for OfflineVoterList {
     fn drop(&mut self) {
         self.voters.iter_mut().for_each(|(_, tag)| tag.zeroize());
         self.names.zeroize();
     }
 }
 
-impl StationPack {
-    /// Builds a station's list from the registry's table of voters (docs/guides/voter-roll.md), skipping other stations' voters.
+impl OfflineVoterList {
+    /// Builds a station's list from the registry's table of voters (docs/guides/voter-roll.md), skipping other
+    /// stations' voters.
     ///
     /// # Errors
-    /// [`PackError::Table`] for the first error in the table, or [`PackError::NoVoters`] or [`PackError::TooMany`] if
-    /// the station has no voters or too many.
-    pub fn make(table: impl BufRead, keys: &TagKeys, station: u32, entropy: &dyn Entropy) -> Result<Self, PackError> {
+    /// [`VoterListError::Table`] for the first error in the table, or [`VoterListError::NoVoters`] or
+    /// [`VoterListError::TooMany`] if the station has no voters or too many.
+    pub fn make(
+        table: impl BufRead,
+        keys: &TagKeys,
+        station: u32,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, VoterListError> {
         Self::make_of(RollFile::new(table), keys, station, entropy)
     }
 
@@ -103,36 +110,36 @@ impl StationPack {
         keys: &TagKeys,
         station: u32,
         entropy: &dyn Entropy,
-    ) -> Result<Self, PackError> {
+    ) -> Result<Self, VoterListError> {
         let key = Zeroizing::new(random_bytes(entropy));
         let mut voters = Vec::new();
         for line in table {
             let line = line?.map_err(|fault| RollFileError::Faults { faults: vec![fault], total: 1 })?;
             let RollLine { number, station: home, .. } = line;
             if home == station {
-                voters.push((place(&key, &number), masked(&key, &number, &keys.tag(&number).0)));
+                voters.push((lookup_hash(&key, &number), mask_tag(&key, &number, &keys.tag(&number).0)));
             }
             if voters.len() > VOTERS_MAX {
-                return Err(PackError::TooMany);
+                return Err(VoterListError::TooMany);
             }
         }
         voters.sort_unstable();
         voters.dedup();
         let names = Vec::new();
-        if voters.is_empty() { Err(PackError::NoVoters(station)) } else { Ok(Self { key, voters, names }) }
+        if voters.is_empty() { Err(VoterListError::NoVoters(station)) } else { Ok(Self { key, voters, names }) }
     }
 
     /// Adds names from a table with `pin` and `name` columns, or the headings that registers use for them. Other
     /// stations' voters are skipped. Returns how many of this station's voters now have a name.
     ///
     /// # Errors
-    /// [`PackError::Names`] if the table cannot be read or lacks those columns.
-    pub fn add_names(&mut self, table: impl Read) -> Result<usize, PackError> {
+    /// [`VoterListError::Names`] if the table cannot be read or lacks those columns.
+    pub fn add_names(&mut self, table: impl Read) -> Result<usize, VoterListError> {
         let mut table = Table::open(table, &Format::default())?;
-        let (pin, names) = named_voters(&mut table)?;
+        let (pin, names) = find_name_columns(&mut table)?;
         self.names = vec![String::new(); self.voters.len()];
         while let Some(row) = table.next_row()? {
-            let Some(found) = number_in_table(&row.text(pin)).ok().and_then(|number| self.place_of(&number)) else {
+            let Some(found) = parse_number_cell(&row.text(pin)).ok().and_then(|number| self.index_of(&number)) else {
                 continue;
             };
             let mut text = plain(&names.iter().map(|name| row.text(*name)).collect::<Vec<_>>().join(" "));
@@ -147,14 +154,14 @@ impl StationPack {
     /// Encrypts the list for one device.
     ///
     /// # Errors
-    /// [`PackError::Key`] if the key on the card is unusable.
+    /// [`VoterListError::Key`] if the key on the card is unusable.
     pub fn seal(
         &self,
         device: &StationCard,
         election: &ElectionId,
         entropy: &dyn Entropy,
-    ) -> Result<Vec<u8>, PackError> {
-        let mut plain = Zeroizing::new(Vec::with_capacity(32 + self.voters.len() * ENTRY));
+    ) -> Result<Vec<u8>, VoterListError> {
+        let mut plain = Zeroizing::new(Vec::with_capacity(32 + self.voters.len() * ENTRY_BYTES));
         plain.extend_from_slice(&*self.key);
         for (place, tag) in &self.voters {
             plain.extend_from_slice(place);
@@ -166,74 +173,81 @@ impl StationPack {
             // Append the voter count, so that a reader can find the end of the fixed-length entries.
             plain.extend_from_slice(&(self.voters.len() as u64).to_be_bytes());
         }
-        let sealed = seal_to(&device.opening_key, &plain, &about(header, election, device.station), entropy)?;
-        Ok([header, &sealed].concat())
+        let ciphertext =
+            encrypt_to(&device.opening_key, &plain, &associated_data(header, election, device.station), entropy)?;
+        Ok([header, &ciphertext].concat())
     }
 
     /// Decrypts the list for this device and station.
     ///
     /// # Errors
-    /// [`PackError::NotOpened`] if it is for another election, station or device, or is damaged.
-    pub fn open(bytes: &[u8], device: &SigningKey, election: &ElectionId, station: u32) -> Result<Self, PackError> {
+    /// [`VoterListError::NotOpened`] if it is for another election, station or device, or is damaged.
+    pub fn open(
+        bytes: &[u8],
+        device: &SigningKey,
+        election: &ElectionId,
+        station: u32,
+    ) -> Result<Self, VoterListError> {
         let header = if bytes.starts_with(HEADER_NAMES) { HEADER_NAMES } else { HEADER };
-        let sealed = bytes.strip_prefix(header).ok_or(PackError::NotOpened)?;
-        let plain = OpeningKey::of(device).open(sealed, &about(header, election, station));
-        let plain = plain.map_err(|_| PackError::NotOpened)?;
-        let (key, mut voters) = plain.split_first_chunk::<32>().ok_or(PackError::NotOpened)?;
+        let ciphertext = bytes.strip_prefix(header).ok_or(VoterListError::NotOpened)?;
+        let plain =
+            OpeningKey::from_record_key(device).decrypt(ciphertext, &associated_data(header, election, station));
+        let plain = plain.map_err(|_| VoterListError::NotOpened)?;
+        let (key, mut voters) = plain.split_first_chunk::<32>().ok_or(VoterListError::NotOpened)?;
         let mut names = Vec::new();
         if header == HEADER_NAMES {
-            let (rest, count) = voters.split_last_chunk::<8>().ok_or(PackError::NotOpened)?;
-            let end = usize::try_from(u64::from_be_bytes(*count)).ok().and_then(|count| count.checked_mul(ENTRY));
-            let (first, last) = end.and_then(|end| rest.split_at_checked(end)).ok_or(PackError::NotOpened)?;
-            names = codec::decode(last, last.len()).map_err(|_| PackError::NotOpened)?;
+            let (rest, count) = voters.split_last_chunk::<8>().ok_or(VoterListError::NotOpened)?;
+            let end = usize::try_from(u64::from_be_bytes(*count)).ok().and_then(|count| count.checked_mul(ENTRY_BYTES));
+            let (first, last) = end.and_then(|end| rest.split_at_checked(end)).ok_or(VoterListError::NotOpened)?;
+            names = codec::decode(last, last.len()).map_err(|_| VoterListError::NotOpened)?;
             voters = first;
         }
         let entry = |entry: &[u8]| Some((*entry.first_chunk()?, *entry.last_chunk()?));
-        let voters: Option<Vec<_>> = voters.chunks(ENTRY).map(entry).collect();
+        let voters: Option<Vec<_>> = voters.chunks(ENTRY_BYTES).map(entry).collect();
         let voters = voters.filter(|voters| names.is_empty() || names.len() == voters.len());
-        Ok(Self { key: Zeroizing::new(*key), voters: voters.ok_or(PackError::NotOpened)?, names })
+        Ok(Self { key: Zeroizing::new(*key), voters: voters.ok_or(VoterListError::NotOpened)?, names })
     }
 
-    /// Voters on the station's list when the pack was made.
+    /// Returns the number of voters on the list.
     #[must_use]
     pub const fn voters(&self) -> usize {
         self.voters.len()
     }
 
-    /// The tag of one of the station's own voters.
+    /// Returns the voter's tag, or `None` if they are not on the list.
     #[must_use]
     pub fn find(&self, number: &PersonalNumber) -> Option<Tag> {
-        Some(Tag(masked(&self.key, number, &self.voters.get(self.place_of(number)?)?.1)))
+        Some(Tag(mask_tag(&self.key, number, &self.voters.get(self.index_of(number)?)?.1)))
     }
 
-    fn place_of(&self, number: &PersonalNumber) -> Option<usize> {
-        self.voters.binary_search_by_key(&place(&self.key, number), |(place, _)| *place).ok()
+    fn index_of(&self, number: &PersonalNumber) -> Option<usize> {
+        self.voters.binary_search_by_key(&lookup_hash(&self.key, number), |(place, _)| *place).ok()
     }
 
     /// Returns a voter's lookup hash, which identifies them in this list only.
-    pub(crate) fn listed(&self, number: &PersonalNumber) -> Option<[u8; PLACE]> {
-        Some(self.voters.get(self.place_of(number)?)?.0)
+    pub(crate) fn lookup_hash_of(&self, number: &PersonalNumber) -> Option<[u8; LOOKUP_HASH_BYTES]> {
+        Some(self.voters.get(self.index_of(number)?)?.0)
     }
 
     /// Returns each voter's lookup hash and name. Empty if the list has no names.
-    pub(crate) fn names(&self) -> impl Iterator<Item = (&[u8; PLACE], &String)> {
+    pub(crate) fn names(&self) -> impl Iterator<Item = (&[u8; LOOKUP_HASH_BYTES], &String)> {
         self.voters.iter().map(|(place, _)| place).zip(&self.names)
     }
 }
 
-fn about(header: &[u8], election: &ElectionId, station: u32) -> Vec<u8> {
+fn associated_data(header: &[u8], election: &ElectionId, station: u32) -> Vec<u8> {
     [header, election.as_ref(), &station.to_be_bytes()].concat()
 }
 
-fn place(key: &[u8; 32], number: &PersonalNumber) -> [u8; PLACE] {
-    let mut place = [0; PLACE];
-    place.copy_from_slice(&number.keyed(key, b"place")[..PLACE]);
+fn lookup_hash(key: &[u8; 32], number: &PersonalNumber) -> [u8; LOOKUP_HASH_BYTES] {
+    let mut place = [0; LOOKUP_HASH_BYTES];
+    place.copy_from_slice(&number.keyed_hash(key, b"place")[..LOOKUP_HASH_BYTES]);
     place
 }
 
 /// Masks or unmasks a tag; the operation is its own inverse.
-fn masked(key: &[u8; 32], number: &PersonalNumber, tag: &[u8; 32]) -> [u8; 32] {
-    let mut masked = number.keyed(key, b"tag");
+fn mask_tag(key: &[u8; 32], number: &PersonalNumber, tag: &[u8; 32]) -> [u8; 32] {
+    let mut masked = number.keyed_hash(key, b"tag");
     masked.iter_mut().zip(tag).for_each(|(byte, other)| *byte ^= other);
     masked
 }
@@ -255,9 +269,10 @@ mod tests {
             "Жеке номери;Шайлоочунун аты-жөнү\n10000000000001;Мисалова Үлгү\n",
             "Фамилиясы;Аты;Жеке номери\nМисалова;Үлгү;10000000000001\n",
         ] {
-            let mut pack = StationPack::make(&b"pin,station\n10000000000001,1\n"[..], &keys, 1, &OsEntropy).unwrap();
-            assert_eq!(pack.add_names(table.as_bytes()).unwrap(), 1, "{table}");
-            assert_eq!(pack.names, ["Мисалова Үлгү"], "{table}");
+            let mut list =
+                OfflineVoterList::make(&b"pin,station\n10000000000001,1\n"[..], &keys, 1, &OsEntropy).unwrap();
+            assert_eq!(list.add_names(table.as_bytes()).unwrap(), 1, "{table}");
+            assert_eq!(list.names, ["Мисалова Үлгү"], "{table}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The registry's signature on a station's offline voter list, which the code calls a pack.
+//! The registry's signature on a station's offline voter list, which the file format calls a pack.
 //!
 //! A pack is encrypted to a public key from the device's card, so anyone who has the card can make one that decrypts.
 //! The signature shows who made it.
@@ -10,7 +10,7 @@
 //!
 //! The encryption already binds the pack to its station and device.
 
-use super::voter_list::PackError;
+use super::voter_list::VoterListError;
 use ed25519_dalek::{Signature, VerifyingKey};
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::sign::{Signer, SignerError};
@@ -18,15 +18,15 @@ use tamga_ledger::sign::{Signer, SignerError};
 const HEADER: &[u8] = b"tamga signed station pack v1\n";
 const DOMAIN: &[u8] = b"tamga/station-pack/v1\n";
 
-/// The contents of a pack file, signed or not.
+/// The contents of an offline voter list's file, signed or not.
 #[derive(Debug, Clone, Copy)]
-pub struct PackFile<'a> {
+pub struct VoterListFile<'a> {
     signer: Option<PublicKey>,
     encrypted: &'a [u8],
 }
 
-impl<'a> PackFile<'a> {
-    /// Signs the output of [`StationPack::seal`](super::StationPack::seal) and returns the signed file.
+impl<'a> VoterListFile<'a> {
+    /// Signs the output of [`OfflineVoterList::seal`](super::OfflineVoterList::seal) and returns the signed file.
     ///
     /// # Errors
     /// [`SignerError`], if the key is in a device that does not sign.
@@ -35,11 +35,11 @@ impl<'a> PackFile<'a> {
         Ok([HEADER, &registry.public_key().0, &signature.0, encrypted].concat())
     }
 
-    /// Reads a pack file and verifies its signature, if it has one.
+    /// Reads the file and verifies its signature, if it has one.
     ///
     /// # Errors
-    /// [`PackError::NotOpened`], if the signature is invalid or is for another election.
-    pub fn from_bytes(bytes: &'a [u8], election: &ElectionId) -> Result<Self, PackError> {
+    /// [`VoterListError::NotOpened`], if the signature is invalid or is for another election.
+    pub fn from_bytes(bytes: &'a [u8], election: &ElectionId) -> Result<Self, VoterListError> {
         let Some(signed) = bytes.strip_prefix(HEADER) else { return Ok(Self { signer: None, encrypted: bytes }) };
         let verify = || {
             let (key, rest) = signed.split_first_chunk::<32>()?;
@@ -48,16 +48,17 @@ impl<'a> PackFile<'a> {
             verifier.verify_strict(&message(election, encrypted), &Signature::from_bytes(signature)).ok()?;
             Some(Self { signer: Some(PublicKey(*key)), encrypted })
         };
-        verify().ok_or(PackError::NotOpened)
+        verify().ok_or(VoterListError::NotOpened)
     }
 
-    /// The key that signed the file. Anyone can sign: check it with [`is_registry_key`](super::is_registry_key).
+    /// Returns the key that signed the file. Anyone can sign, so check it with
+    /// [`is_registry_key`](super::is_registry_key).
     #[must_use]
     pub const fn signer(&self) -> Option<PublicKey> {
         self.signer
     }
 
-    /// The input for [`StationPack::open`](super::StationPack::open).
+    /// Returns the encrypted list, to be passed to [`OfflineVoterList::open`](super::OfflineVoterList::open).
     #[must_use]
     pub const fn encrypted(&self) -> &'a [u8] {
         self.encrypted

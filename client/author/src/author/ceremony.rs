@@ -19,7 +19,7 @@ pub use error::CeremonyError;
 use super::definition;
 use super::error::AuthorError;
 use super::genesis::{GenesisDraft, GenesisPlan, NEW_ELECTIONS_RULES, policy_text};
-use crate::election::Stated;
+use crate::election::GenesisValues;
 use serde::Serialize;
 use tamga_keys::{OrganisationCard, grouped};
 use tamga_ledger::definition::{CHOICES_PART_KIND, Definition, DefinitionError};
@@ -196,9 +196,9 @@ pub fn review(
         real: election.real != 0,
         quorum,
         organisations: election.organisations.iter().map(fingerprint).collect(),
-        lines: description::in_words(election, &definition, quorum, Language::En),
+        lines: description::describe_draft(election, &definition, quorum, Language::En),
         translated: [Language::Ky, Language::Ru]
-            .map(|language| description::in_words(election, &definition, quorum, language)),
+            .map(|language| description::describe_draft(election, &definition, quorum, language)),
     })
 }
 
@@ -207,13 +207,13 @@ pub fn review(
 /// # Errors
 /// Fails in the same cases as [`review`], and if such a value differs.
 pub fn review_against(
-    definition: &Stated,
+    definition: &GenesisValues,
     draft: &GenesisDraft,
     cards: &[OrganisationCard],
     parts: &[DefinitionPart],
 ) -> Result<Review, CeremonyError> {
     let review = review(draft, cards, parts)?;
-    let contradiction = Stated::by_election(draft.election()).contradiction(definition);
+    let contradiction = GenesisValues::by_election(draft.election()).contradiction(definition);
     contradiction.map_or(Ok(review), |contradiction| Err(CeremonyError::Contradiction(contradiction)))
 }
 

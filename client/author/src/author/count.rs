@@ -1,6 +1,6 @@
 //! Builds ballot batches and openings of sums. The arithmetic is in [`crate::counting`].
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::error::AuthorError;
 use crate::counting::Opening;
 use ed25519_dalek::SigningKey;
@@ -8,11 +8,11 @@ use tamga_ledger::kinds::BallotBatch;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 
-impl Scribe {
+impl RecordBuilder {
     /// Builds a ballot batch, signed by the unit's scanner.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn ballot_batch(
         &self,
         scanner: &SigningKey,
@@ -25,7 +25,7 @@ impl Scribe {
     /// Builds the opening of a unit's machine count for its own constituency, signed by its members.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn own_opening(
         &self,
         members: &[&SigningKey],
@@ -39,7 +39,7 @@ impl Scribe {
     /// that are not shown per unit.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn remote_opening(&self, commission: &SigningKey, opening: &Opening) -> Result<Submission, AuthorError> {
         self.write(Scope::Constituency(opening.constituency), &[commission], &opening.body())
     }

@@ -1,6 +1,6 @@
 //! Splits the election definition into parts that each fit in a record.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
@@ -80,7 +80,7 @@ impl DefinitionPlan {
     }
 }
 
-/// The digests that the genesis record lists.
+/// Returns the parts' digests, as the genesis record lists them.
 pub(super) fn digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
@@ -113,11 +113,11 @@ fn split<T: Encode<()> + for<'b> Decode<'b, ()>>(
     Ok(lists)
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Builds the definition's records, in the order in which they must be submitted.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn definition(
         &self,
         commission: &SigningKey,

@@ -92,7 +92,7 @@ impl Draft {
     ///
     /// # Errors
     /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
-    pub fn numbered(self, sequence: u64) -> Result<Self, AuthorError> {
+    pub fn with_sequence(self, sequence: u64) -> Result<Self, AuthorError> {
         let draft = Self::new(Record { sequence, ..self.record })?;
         Ok(Self { confidential: self.confidential, ..draft })
     }
@@ -106,7 +106,7 @@ impl Draft {
         Ok(Self { confidential: self.confidential, ..draft })
     }
 
-    /// The record.
+    /// Returns the unsigned record.
     #[must_use]
     pub const fn record(&self) -> &Record {
         &self.record
@@ -124,7 +124,7 @@ impl Draft {
         &self.confidential
     }
 
-    /// The id the record will have.
+    /// Returns the id that the record will have once it is signed.
     #[must_use]
     pub fn id(&self) -> RecordId {
         RecordId::of(&self.bytes)
@@ -168,7 +168,7 @@ impl Draft {
             }
             signatures.push(share.signature);
         }
-        Ok(self.signed(signatures))
+        Ok(self.into_submission(signatures))
     }
 
     /// Signs the draft with all its signers' keys at once.
@@ -184,10 +184,10 @@ impl Draft {
             let share = shares.iter().find(|share| share.key.id() == *id).ok_or(AuthorError::ShareMissing(*id))?;
             signatures.push(share.signature);
         }
-        Ok(self.signed(signatures))
+        Ok(self.into_submission(signatures))
     }
 
-    fn signed(self, signatures: Vec<Signature>) -> Submission {
+    fn into_submission(self, signatures: Vec<Signature>) -> Submission {
         Submission { signed: SignedRecord { record: self.bytes, signatures }, confidential: self.confidential }
     }
 }

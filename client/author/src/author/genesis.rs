@@ -125,7 +125,7 @@ impl GenesisDraft {
         Ok(Self { election, draft })
     }
 
-    /// The body, for the organisations to read before they sign.
+    /// Returns the record's body, for the organisations to read before they sign.
     #[must_use]
     pub const fn election(&self) -> &Election {
         &self.election
@@ -137,7 +137,7 @@ impl GenesisDraft {
         ElectionId::of_genesis(self.draft.bytes())
     }
 
-    /// The record without signatures.
+    /// Returns the record without signatures.
     #[must_use]
     pub const fn draft(&self) -> &Draft {
         &self.draft
@@ -177,16 +177,16 @@ impl GenesisDraft {
 }
 
 fn policy_of(plan: &GenesisPlan) -> Result<Policy, AuthorError> {
-    policy_over(&groups(&plan.organisations), plan.quorum)
+    policy_over(&cosigner_groups(&plan.organisations), plan.quorum)
 }
 
 /// Returns the text of the policy in which any `k` of these organisations form a quorum.
 pub(super) fn policy_text(organisations: &[Organisation], k: usize) -> Result<String, AuthorError> {
-    policy_over(&groups(organisations), Some(k)).map(|policy| policy.to_string())
+    policy_over(&cosigner_groups(organisations), Some(k)).map(|policy| policy.to_string())
 }
 
 /// Lists each organisation's cosigners as (name, key): one per node, plus its standby key.
-fn groups(organisations: &[Organisation]) -> Vec<(String, Vec<(String, PublicKey)>)> {
+fn cosigner_groups(organisations: &[Organisation]) -> Vec<(String, Vec<(String, PublicKey)>)> {
     let group = |one: &Organisation| {
         let nodes = one.nodes.iter().map(|node| (node.cosigner_name.clone(), node.cosigner_key));
         let standby = (standby_cosigner_name(&one.name), one.standby_cosigner_key);
@@ -200,22 +200,22 @@ pub(super) fn policy_over(
     groups: &[(String, Vec<(String, PublicKey)>)],
     quorum: Option<usize>,
 ) -> Result<Policy, AuthorError> {
-    let fault = |what: String| AuthorError::Policy(what);
+    let policy_error = |what: String| AuthorError::Policy(what);
     let witness = |name: &str, key: &[u8; 32]| -> Result<Witness, AuthorError> {
-        let key_name = KeyName::new(name).map_err(|error| fault(format!("cosigner {name:?}: {error}")))?;
+        let key_name = KeyName::new(name).map_err(|error| policy_error(format!("cosigner {name:?}: {error}")))?;
         let key = VerifierKey::new(key_name, KeyRole::Cosigner, key);
         Ok(Witness {
-            name: Name::new(name).map_err(|error| fault(format!("cosigner {name:?}: {error}")))?,
-            key: key.map_err(|error| fault(format!("cosigner {name:?}: {error}")))?,
+            name: Name::new(name).map_err(|error| policy_error(format!("cosigner {name:?}: {error}")))?,
+            key: key.map_err(|error| policy_error(format!("cosigner {name:?}: {error}")))?,
             url: None,
         })
     };
     let mut organisations = Vec::new();
     for (name, cosigners) in groups {
-        let group = Name::new(name).map_err(|error| fault(format!("organisation {name:?}: {error}")))?;
+        let group = Name::new(name).map_err(|error| policy_error(format!("organisation {name:?}: {error}")))?;
         let witnesses = cosigners.iter().map(|(name, key)| witness(name, &key.0)).collect::<Result<Vec<_>, _>>()?;
         organisations.push((group, witnesses));
     }
     let k = quorum.unwrap_or_else(|| smallest_intersecting_k(organisations.len()));
-    Policy::of_organisations(&[], &organisations, k).map_err(|error| fault(error.to_string()))
+    Policy::of_organisations(&[], &organisations, k).map_err(|error| policy_error(error.to_string()))
 }

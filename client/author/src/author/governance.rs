@@ -1,7 +1,7 @@
 //! Builds the organisations' decisions about their cluster. A [`Draft`] is circulated, so that each organisation can
 //! sign it where its key is kept.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::draft::Draft;
 use super::error::AuthorError;
 use super::genesis::{policy_over, standby_cosigner_name};
@@ -96,12 +96,12 @@ pub fn policy_text(trust: &Trust, quorum: Option<usize>, without: &[String]) -> 
     Ok(policy.to_string())
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Drafts a decision for these organisations' record keys to sign. The first key is the author, and the record gets
     /// its next sequence number.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn governance(&self, organisations: &[PublicKey], change: &Governance) -> Result<Draft, AuthorError> {
         self.draft(Scope::Election, organisations, change)
     }
@@ -109,7 +109,7 @@ impl Scribe {
     /// Drafts a revocation of `keys`, to be signed by the commission alone or by the given organisations.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn revoke_keys(
         &self,
         organisations: &[PublicKey],

@@ -1,6 +1,6 @@
 //! Key registration. The holder proves possession of a key, and the commission registers it.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::codec::INTEGER_MAX;
@@ -34,7 +34,7 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     }
 }
 
-/// Adds the kinds of rules version 4 that belong with those that a request asks for.
+/// Extends a key request with the record kinds of rules version 4 that accompany the kinds it asks for.
 ///
 /// A request is made offline, without knowing the election's rules. Its proof of possession does not cover the kinds,
 /// so whoever drafts the registration adds them.
@@ -137,7 +137,7 @@ impl Grant {
     pub fn possess(self, election: &ElectionId, holder: &SigningKey) -> KeyGrant {
         let key = sign::public_key(holder);
         let possession = sign::sign(holder, Domain::Possession, &self.message(election, &key));
-        self.granted(key, possession)
+        self.into_key_grant(key, possession)
     }
 
     /// Like [`possess`](Self::possess), but the key may be held in a hardware device.
@@ -147,14 +147,14 @@ impl Grant {
     pub fn possess_with(self, election: &ElectionId, holder: &dyn Signer) -> Result<KeyGrant, AuthorError> {
         let key = holder.public_key();
         let possession = sign::sign_with(holder, Domain::Possession, &self.message(election, &key))?;
-        Ok(self.granted(key, possession))
+        Ok(self.into_key_grant(key, possession))
     }
 
     fn message(&self, election: &ElectionId, key: &PublicKey) -> Vec<u8> {
         KeyGrant::possession_message(election, key, self.class as u8, self.scope)
     }
 
-    fn granted(self, key: PublicKey, possession: Signature) -> KeyGrant {
+    fn into_key_grant(self, key: PublicKey, possession: Signature) -> KeyGrant {
         KeyGrant {
             key,
             class: self.class as u8,
@@ -167,11 +167,11 @@ impl Grant {
     }
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Builds the records that register these keys, with at most 64 keys per record.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn register_keys(&self, commission: &SigningKey, grants: &[KeyGrant]) -> Result<Vec<Submission>, AuthorError> {
         let registration = |grants: &[KeyGrant]| KeyRegistration { grants: grants.to_vec() };
         grants
@@ -184,7 +184,7 @@ impl Scribe {
     /// key, then a second organisation. Each grant is extended by [`with_version_4_kinds`].
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn register_keys_jointly(
         &self,
         signers: &[&SigningKey],

@@ -1,18 +1,18 @@
 //! Builds legal acts and cases. An act is drafted, reviewed and signed like a governance decision, but usually by the
 //! commission alone.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::draft::Draft;
 use super::error::AuthorError;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Case, LegalAct};
 use tamga_ledger::record::Scope;
 
-impl Scribe {
+impl RecordBuilder {
     /// Drafts an act about `scope`, for these organisations' record keys to sign. The first key is the author.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn legal_act(&self, organisations: &[PublicKey], scope: Scope, act: &LegalAct) -> Result<Draft, AuthorError> {
         self.draft(scope, organisations, act)
     }
@@ -20,7 +20,7 @@ impl Scribe {
     /// Drafts a step in a case about `scope`, for one key to sign: an organisation's, a member's or an observer's.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn case(&self, author: PublicKey, scope: Scope, case: &Case) -> Result<Draft, AuthorError> {
         self.draft(scope, &[author], case)
     }

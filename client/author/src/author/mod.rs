@@ -18,8 +18,8 @@
 //! | `seal` | Seal, and the checks for its missing prerequisites |
 //! | `time` | parsing and formatting of times for users |
 //!
-//! A [`Scribe`] assigns sequence numbers per key. If a key signs in more than one process, or again after a restart,
-//! call [`Scribe::resume`] so that its numbers continue where they stopped.
+//! A [`RecordBuilder`] assigns sequence numbers per key. If a key signs in more than one process, or again after a
+//! restart, call [`RecordBuilder::resume`] so that its numbers continue where they stopped.
 
 pub mod ceremony;
 
@@ -40,6 +40,8 @@ mod set;
 mod station;
 mod time;
 
+#[doc(hidden)]
+pub use crate::compat::author::*;
 pub use definition::{DefinitionPlan, PART_CONTENT_BYTES_MAX};
 pub use draft::{Draft, Share};
 pub use embargo::embargo_end_ms;
@@ -75,14 +77,14 @@ use tamga_platform::entropy::{Entropy, random_bytes};
 ///
 /// Invariant: no two drafts by the same author have the same sequence number.
 #[derive(Debug)]
-pub struct Scribe {
+pub struct RecordBuilder {
     election: ElectionId,
     entropy: Arc<dyn Entropy>,
     /// The last sequence number used by each author.
     sequences: Mutex<BTreeMap<KeyId, u64>>,
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Creates a builder that assumes no key has signed anything yet.
     #[must_use]
     pub fn new(election: ElectionId, entropy: Arc<dyn Entropy>) -> Self {
@@ -139,7 +141,7 @@ impl Scribe {
     /// Drafts and signs a record in one step, for a caller that holds all the signers' keys.
     ///
     /// # Errors
-    /// Same as [`Scribe::draft`].
+    /// Same as [`RecordBuilder::draft`].
     pub fn write<B: Body>(&self, scope: Scope, keys: &[&SigningKey], body: &B) -> Result<Submission, AuthorError> {
         self.draft(scope, &public_keys(keys), body)?.sign(keys)
     }

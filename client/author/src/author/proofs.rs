@@ -1,7 +1,7 @@
 //! Builds the Holders record, and the CellProof records that follow a hand protocol (rules version 4).
 
 use super::error::AuthorError;
-use super::{Draft, Scribe, public_keys};
+use super::{Draft, RecordBuilder, public_keys};
 use crate::counting::{Opening, ShareRecipients};
 use ed25519_dalek::SigningKey;
 use tamga_ledger::hidden::{self, CellOpening, ProvenRecord};
@@ -11,12 +11,12 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 use zeroize::Zeroizing;
 
-impl Scribe {
+impl RecordBuilder {
     /// Drafts the record that names the holders, of whom `threshold` can open a total. `organisations` must be a quorum
     /// that includes each holder's organisation.
     ///
     /// # Errors
-    /// Same as [`Scribe::draft`].
+    /// Same as [`RecordBuilder::draft`].
     pub fn draft_holders(
         &self,
         organisations: &[PublicKey],
@@ -30,7 +30,7 @@ impl Scribe {
     /// Submit these after the protocol.
     ///
     /// # Errors
-    /// [`AuthorError::Proof`] if a cell cannot be proven, and otherwise the same as [`Scribe::draft`].
+    /// [`AuthorError::Proof`] if a cell cannot be proven, and otherwise the same as [`RecordBuilder::draft`].
     pub fn draft_cell_proofs(
         &self,
         signers: &[PublicKey],
@@ -57,6 +57,7 @@ impl Scribe {
         drafts.into_iter().map(|draft| draft.sign(members)).collect()
     }
 
+    /// Proves the cells and encrypts their shares, without drafting the records yet.
     #[doc(hidden)]
     pub fn prove_cells(
         &self,
@@ -72,7 +73,7 @@ impl Scribe {
     /// Drafts the CellProof for cells that are already proven.
     ///
     /// # Errors
-    /// Same as [`Scribe::draft`].
+    /// Same as [`RecordBuilder::draft`].
     pub fn draft_proven(
         &self,
         signers: &[PublicKey],

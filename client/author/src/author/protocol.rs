@@ -1,7 +1,7 @@
 //! Builds protocols. The ledger records whatever a quorum signed, so the figures are checked here before signing.
 
 use super::error::AuthorError;
-use super::{Scribe, public_keys};
+use super::{RecordBuilder, public_keys};
 use ed25519_dalek::SigningKey;
 use std::fmt;
 use tamga_ledger::forms::{Sides, in_words, sides};
@@ -104,12 +104,12 @@ fn describe(
     Some(BrokenRelation { number, hard, relation: in_words(relation), left, right })
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Checks a protocol and signs it with the members' keys. The first member is the author. `corrects` names the
     /// protocol in force that this one replaces.
     ///
     /// # Errors
-    /// Same as [`check_protocol`] and [`Scribe::draft`].
+    /// Same as [`check_protocol`] and [`RecordBuilder::draft`].
     pub fn protocol(
         &self,
         members: &[&SigningKey],
@@ -126,7 +126,7 @@ impl Scribe {
     /// ledger flags such a protocol and excludes it from the summary.
     ///
     /// # Errors
-    /// Same as [`Scribe::draft`].
+    /// Same as [`RecordBuilder::draft`].
     pub fn protocol_unchecked(
         &self,
         members: &[&SigningKey],

@@ -1,6 +1,6 @@
 //! Builds roll records: a station's roll as sorted chunks, and amendments to several stations' rolls.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::draft::Draft;
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
@@ -24,13 +24,13 @@ pub struct RollChange {
     pub added: Vec<RollLeaf>,
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Drafts amendments to several stations' rolls, in the order in which they must be submitted. All removals come
     /// before any addition, so that a voter who moves is never on two rolls.
     ///
     /// # Errors
     /// Returns [`AuthorError::RollTooLong`] if a roll would have too many voters. Also fails in the same cases as
-    /// [`Scribe::draft`].
+    /// [`RecordBuilder::draft`].
     pub fn amendment_drafts(
         &self,
         registry: PublicKey,
@@ -40,18 +40,18 @@ impl Scribe {
     ) -> Result<Vec<Draft>, AuthorError> {
         let mut drafts = Vec::new();
         let mut totals: BTreeMap<u32, usize> = changes.iter().map(|(station, one)| (*station, one.before)).collect();
-        for coming in [false, true] {
+        for is_addition in [false, true] {
             for (station, change) in changes {
-                let mut leaves = if coming { change.added.clone() } else { change.removed.clone() };
+                let mut leaves = if is_addition { change.added.clone() } else { change.removed.clone() };
                 leaves.sort_unstable();
                 for part in leaves.chunks(ROLL_AMENDMENT_LEAVES_MAX) {
                     let total = totals.entry(*station).or_default();
-                    *total = if coming { *total + part.len() } else { total.saturating_sub(part.len()) };
+                    *total = if is_addition { *total + part.len() } else { total.saturating_sub(part.len()) };
                     let voters = *total;
                     let total = u32::try_from(voters);
                     let total = total.map_err(|_| AuthorError::RollTooLong { station: *station, voters })?;
                     let bytes: Vec<u8> = part.iter().flat_map(|leaf| leaf.0).collect();
-                    let (removed, added) = if coming { (Vec::new(), bytes) } else { (bytes, Vec::new()) };
+                    let (removed, added) = if is_addition { (Vec::new(), bytes) } else { (bytes, Vec::new()) };
                     let list_version = change.list_version;
                     let document = Maybe(document);
                     let body = RollAmendment { list_version, basis: basis as u8, document, removed, added, total };
@@ -67,7 +67,7 @@ impl Scribe {
     ///
     /// # Errors
     /// Returns [`AuthorError::RollDuplicate`] if a voter is listed twice, and [`AuthorError::RollTooLong`] if there are
-    /// too many voters. Also fails in the same cases as [`Scribe::draft`].
+    /// too many voters. Also fails in the same cases as [`RecordBuilder::draft`].
     pub fn roll(
         &self,
         registry: &SigningKey,
@@ -79,10 +79,10 @@ impl Scribe {
         drafts.into_iter().map(|draft| draft.sign(&[registry])).collect()
     }
 
-    /// Like [`Scribe::roll`], but returns unsigned drafts, for a registry whose key is kept elsewhere.
+    /// Like [`RecordBuilder::roll`], but returns unsigned drafts, for a registry whose key is kept elsewhere.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::roll`].
+    /// Fails in the same cases as [`RecordBuilder::roll`].
     pub fn roll_drafts(
         &self,
         registry: PublicKey,

@@ -1,6 +1,6 @@
 //! Builds stage seals over a checkpoint's tree head, and lists what is still missing before a stage can be sealed.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
@@ -261,11 +261,11 @@ fn lacking_decisions(state: &State) -> Vec<Lack> {
     if open > 0 { vec![Lack::Cases { open }] } else { Vec::new() }
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Builds a seal record, signed by the commission.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn seal(&self, commission: &SigningKey, seal: &Seal) -> Result<Submission, AuthorError> {
         self.write(Scope::Election, &[commission], seal)
     }
@@ -273,7 +273,7 @@ impl Scribe {
     /// Builds the Voting seal that lists the units that never opened, signed by the commission.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn seal_voting(&self, commission: &SigningKey, seal: &VotingSeal) -> Result<Submission, AuthorError> {
         self.write(Scope::Election, &[commission], seal)
     }

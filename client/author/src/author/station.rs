@@ -1,6 +1,6 @@
 //! Builds the records that a polling station sends during voting: phase reports and identifications.
 
-use super::Scribe;
+use super::RecordBuilder;
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::codec;
@@ -78,21 +78,21 @@ pub struct IdentificationFacts {
     pub tag: Tag,
     /// The station on whose roll the voter is listed.
     pub home_station: u32,
-    /// 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
+    /// How the voter was recognised: 1 fingerprint, 2 face, 3 Tunduk application, 4 document shown.
     pub method: u8,
     /// Which ballot the voter gets.
     pub mode: Mode,
-    /// The device's own counter.
+    /// The device's running count of its identifications, including this one.
     pub device_counter: u64,
     /// The registry's attestation, or `None` if the device is offline.
     pub attestation: Option<Attestation>,
 }
 
-impl Scribe {
+impl RecordBuilder {
     /// Builds a unit's phase report, signed by its members. The first member is the author.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn phase(
         &self,
         members: &[&SigningKey],
@@ -105,7 +105,7 @@ impl Scribe {
     /// Builds the commission's closure of a unit whose members cannot close it. Requires rules version 2 or later.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn unit_closure(
         &self,
         commission: &SigningKey,
@@ -119,7 +119,7 @@ impl Scribe {
     /// author.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn void(
         &self,
         members: &[&SigningKey],
@@ -133,7 +133,7 @@ impl Scribe {
     /// Builds an identification. The voter's tag and the attestation go into the confidential body, with a fresh salt.
     ///
     /// # Errors
-    /// Fails in the same cases as [`Scribe::draft`].
+    /// Fails in the same cases as [`RecordBuilder::draft`].
     pub fn identification(&self, device: &SigningKey, facts: &IdentificationFacts) -> Result<Submission, AuthorError> {
         let public = Identification {
             mode: u8::from(facts.mode == Mode::Remote),

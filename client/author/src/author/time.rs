@@ -60,8 +60,8 @@ impl FromStr for TypedTime {
             return if plausible { Ok(Self::At(ms)) } else { Err(TimeError::Implausible(ms)) };
         }
         let read = match text.split_once(['T', ' ']) {
-            Some((date, time)) => dated(date, time.trim_start()).map(Self::At),
-            None => of_day(text).map(|(hour, minute, second)| {
+            Some((date, time)) => parse_date_time(date, time.trim_start()).map(Self::At),
+            None => parse_time_of_day(text).map(|(hour, minute, second)| {
                 Self::OfDay((u64::from(hour) * 3_600 + u64::from(minute) * 60 + u64::from(second)) * 1_000)
             }),
         };
@@ -87,50 +87,50 @@ pub fn iso_date(text: &str) -> Result<String, DateError> {
 fn calendar_date(text: &str) -> Option<(u16, u16, u16)> {
     let text = text.trim().trim_end_matches('.').trim_end_matches(['г', 'ж']).trim_end_matches([' ', '-']);
     let separator = text.chars().find(|letter| matches!(letter, '-' | '.' | '/'))?;
-    let short = |part: &str| digits(part, 2).or_else(|| digits(part, 1));
+    let short = |part: &str| parse_digits(part, 2).or_else(|| parse_digits(part, 1));
     let (year, month, day) = match text.split(separator).collect::<Vec<_>>()[..] {
-        [year, month, day] if year.len() == 4 => (digits(year, 4)?, short(month)?, short(day)?),
+        [year, month, day] if year.len() == 4 => (parse_digits(year, 4)?, short(month)?, short(day)?),
         [day, month, year] => {
             let day = short(day)?;
             let month = short(month)?;
             // Without dots the month may come first, as in the United States.
             let is_certain = separator == '.' || day > 12 || day == month;
-            (digits(year, 4).filter(|_| is_certain)?, month, day)
+            (parse_digits(year, 4).filter(|_| is_certain)?, month, day)
         }
         _ => return None,
     };
     instant((year, month, day, 0, 0, 0), 0).map(|_| (year, month, day))
 }
 
-fn dated(date: &str, time: &str) -> Option<u64> {
+fn parse_date_time(date: &str, time: &str) -> Option<u64> {
     let (year, month, day) = calendar_date(date)?;
     let (time, offset_minutes) = match (time.strip_suffix('Z'), time.find(['+', '-'])) {
         (Some(time), _) => (time, 0),
-        (None, Some(place)) => (time.get(..place)?, offset(time.get(place..)?)?),
+        (None, Some(place)) => (time.get(..place)?, parse_offset(time.get(place..)?)?),
         (None, None) => (time, CLOCK_OFFSET_MINUTES),
     };
-    let (hour, minute, second) = of_day(time)?;
+    let (hour, minute, second) = parse_time_of_day(time)?;
     instant((year, month, day, hour, minute, second), offset_minutes)
 }
 
 /// Parses a UTC offset such as `+06:00` or `-03:30` into minutes.
-fn offset(text: &str) -> Option<i64> {
+fn parse_offset(text: &str) -> Option<i64> {
     let (sign, rest) = text.split_at_checked(1)?;
-    let (hour, minute, _) = of_day(rest).filter(|(hour, _, second)| *hour <= 14 && *second == 0)?;
+    let (hour, minute, _) = parse_time_of_day(rest).filter(|(hour, _, second)| *hour <= 14 && *second == 0)?;
     let minutes = i64::from(hour) * 60 + i64::from(minute);
     Some(if sign == "-" { -minutes } else { minutes })
 }
 
 /// Parses a time of day such as `20:45` or `20:45:30`.
-fn of_day(text: &str) -> Option<(u16, u16, u16)> {
+fn parse_time_of_day(text: &str) -> Option<(u16, u16, u16)> {
     let mut parts = text.split(':');
-    let hour = digits(parts.next()?, 2)?;
-    let minute = digits(parts.next()?, 2)?;
-    let second = parts.next().map_or(Some(0), |second| digits(second, 2))?;
+    let hour = parse_digits(parts.next()?, 2)?;
+    let minute = parse_digits(parts.next()?, 2)?;
+    let second = parts.next().map_or(Some(0), |second| parse_digits(second, 2))?;
     (parts.next().is_none() && hour < 24 && minute < 60 && second < 60).then_some((hour, minute, second))
 }
 
-fn digits(text: &str, count: usize) -> Option<u16> {
+fn parse_digits(text: &str, count: usize) -> Option<u16> {
     let fits = text.len() == count && text.bytes().all(|byte| byte.is_ascii_digit());
     fits.then(|| text.parse().ok()).flatten()
 }

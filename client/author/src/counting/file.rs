@@ -104,18 +104,18 @@ impl CountsReader {
             return Ok(());
         }
         // A spreadsheet error value also starts with #, but unlike a comment it is followed by counts.
-        let has_figures = (1..row.width()).any(|place| row.figure(place).is_ok());
+        let has_figures = (1..row.width()).any(|index| row.figure(index).is_ok());
         if row.text(0).starts_with('#') && !(has_figures && row.cell_defect(0).is_some()) && !self.starts_heading(row) {
             return Ok(());
         }
-        if (0..KEY_COLUMNS).any(|place| is_total(&row.text(place))) {
+        if (0..KEY_COLUMNS).any(|index| is_total(&row.text(index))) {
             let constituency = row.figure(self.constituency_column()).ok();
-            let figures = (KEY_COLUMNS..row.width()).map(|place| row.figure(place).ok()).collect();
+            let figures = (KEY_COLUMNS..row.width()).map(|index| row.figure(index).ok()).collect();
             let position = self.sums.entry(constituency).or_default().mark();
             self.stated.push(StatedTotal { line: row.line as usize, constituency, position, figures });
             return Ok(());
         }
-        if let Some(defect) = row.defect().or_else(|| (0..row.width()).find_map(|place| row.cell_defect(place))) {
+        if let Some(defect) = row.defect().or_else(|| (0..row.width()).find_map(|index| row.cell_defect(index))) {
             return Err(defect.to_string());
         }
         if self.is_heading(row) {
@@ -128,7 +128,7 @@ impl CountsReader {
         }
         let follows_heading = std::mem::take(&mut self.heading_rows) > 0;
         self.has_counts = true;
-        if follows_heading && row.width() > 4 && (0..row.width()).all(|place| row.figure(place) == Ok(place as u64 + 1))
+        if follows_heading && row.width() > 4 && (0..row.width()).all(|index| row.figure(index) == Ok(index as u64 + 1))
         {
             return Err(
                 "this row seems to number the columns: delete it, or delete the heading if these are counts".into()
@@ -149,13 +149,13 @@ impl CountsReader {
     /// Whether a row is a heading: its batch and constituency cells are words or empty. Candidates may be labelled 1,
     /// 2, 3.
     fn is_heading(&self, row: &Row<'_>) -> bool {
-        let is_words = |place: usize| row.figure(place) == Err(NotWhole::Other);
-        let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|place| !row.text(*place).is_empty()).collect();
-        let names = counts.iter().filter(|place| is_words(**place) && !row.is_blank(**place)).count();
-        let mut numbers: Vec<u64> = counts.iter().filter_map(|place| row.figure(*place).ok()).collect();
+        let is_text = |index: usize| row.figure(index) == Err(NotWhole::Other);
+        let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|index| !row.text(*index).is_empty()).collect();
+        let names = counts.iter().filter(|index| is_text(**index) && !row.is_blank(**index)).count();
+        let mut numbers: Vec<u64> = counts.iter().filter_map(|index| row.figure(*index).ok()).collect();
         numbers.sort_unstable();
         let numbers_positions = numbers.iter().copied().eq(1..=numbers.len() as u64);
-        (0..KEY_COLUMNS).all(|place| is_words(place) || row.text(place).is_empty())
+        (0..KEY_COLUMNS).all(|index| is_text(index) || row.text(index).is_empty())
             && self.heading_rows < ROWS_ABOVE
             && numbers_positions
             && (names > 0 || !self.has_counts)
@@ -163,13 +163,13 @@ impl CountsReader {
 
     fn read_batch_row(&mut self, row: &Row<'_>, definition: &Definition) -> Result<(), String> {
         // Spreadsheets pad every row to the width of the widest, so ignore trailing empty cells.
-        let width = (0..row.width()).rposition(|place| !row.text(place).is_empty()).map_or(0, |last| last + 1);
-        let figure = |place: usize| {
-            let field = row.text(place);
-            row.figure(place).map_err(|_| format!("{field:?} is not a figure"))
+        let width = (0..row.width()).rposition(|index| !row.text(index).is_empty()).map_or(0, |last| last + 1);
+        let figure = |index: usize| {
+            let field = row.text(index);
+            row.figure(index).map_err(|_| format!("{field:?} is not a figure"))
         };
         let keys = (0..width.min(KEY_COLUMNS)).map(figure).collect::<Result<Vec<u64>, String>>()?;
-        let count = |place: usize| if row.is_blank(place) { Ok(None) } else { figure(place).map(Some) };
+        let count = |index: usize| if row.is_blank(index) { Ok(None) } else { figure(index).map(Some) };
         let cells = (KEY_COLUMNS..width).map(count).collect::<Result<Vec<Option<u64>>, String>>()?;
         let (batch, number) = match keys[..] {
             [number, batch] if self.heading.constituency_first => (batch, number),

@@ -28,7 +28,7 @@ use zeroize::Zeroizing;
 
 /// The number of holders. Any two of them can decrypt the counts.
 pub const HOLDERS: usize = 3;
-/// The HPKE `info` string. The type of file is identified at the start of the associated data, `about`.
+/// The HPKE `info` string. The type of file is identified at the start of the associated data, `associated_data`.
 const INFO: &[u8] = b"tamga/holders/v1";
 
 /// An error in a holder's card, a holder list, a drill answer or an encrypted part.
@@ -38,7 +38,7 @@ pub enum HolderError {
     /// The file is not of the expected type, or its content is invalid.
     #[error("{0}")]
     Malformed(&'static str),
-    /// A card or an answer whose signature does not verify.
+    /// The signature on a card or an answer does not verify.
     #[error("{0} did not sign this: it was altered, or made with another key")]
     Signature(String),
     /// Decryption failed: the key is wrong or the data was altered.
@@ -50,13 +50,13 @@ pub enum HolderError {
     /// The same holder appears twice.
     #[error("{0} is named twice; two different holders are needed")]
     Twice(String),
-    /// A holder whose key the commission has not registered for this duty.
+    /// The commission has not registered this holder's key as a custodian for the whole election.
     #[error("the key of {0} is not registered as a custodian for the whole election")]
     NotRegistered(String),
-    /// A holder whose key is revoked.
+    /// This holder's key has been revoked.
     #[error("the key of {0} has been revoked")]
     Revoked(String),
-    /// A list that was checked against another ledger.
+    /// The list of holders was checked against another election's ledger.
     #[error("these holders belong to another election")]
     OtherElection,
 }
@@ -70,7 +70,7 @@ pub struct OpeningKey {
 impl OpeningKey {
     /// Derives the opening key from a record key.
     #[must_use]
-    pub fn of(record: &SigningKey) -> Self {
+    pub fn from_record_key(record: &SigningKey) -> Self {
         Self::new(Zeroizing::new(blake3::derive_key("tamga 2026-12 a holder's opening key", record.as_bytes())))
     }
 
@@ -84,13 +84,13 @@ impl OpeningKey {
         &self.public
     }
 
-    /// Decrypts data that was encrypted to this key with the associated data `about`.
+    /// Decrypts data that was encrypted to this key with the associated data `associated_data`.
     ///
     /// # Errors
-    /// [`HolderError::NotOpened`] if the key or `about` is wrong, or the data was altered.
+    /// [`HolderError::NotOpened`] if the key or `associated_data` is wrong, or the data was altered.
     #[doc(hidden)]
-    pub fn open(&self, sealed: &[u8], about: &[u8]) -> Result<Zeroizing<Vec<u8>>, HolderError> {
-        hpke::open(&self.secret, INFO, about, sealed).ok_or(HolderError::NotOpened)
+    pub fn decrypt(&self, sealed: &[u8], associated_data: &[u8]) -> Result<Zeroizing<Vec<u8>>, HolderError> {
+        hpke::decrypt(&self.secret, INFO, associated_data, sealed).ok_or(HolderError::NotOpened)
     }
 }
 
@@ -100,11 +100,17 @@ impl fmt::Debug for OpeningKey {
     }
 }
 
-/// Encrypts to a public opening key. `about` is associated data: it is not encrypted, and must match when decrypting.
+/// Encrypts to a public opening key. `associated_data` is associated data: it is not encrypted, and must match when
+/// decrypting.
 #[doc(hidden)]
-pub fn seal(to: &Digest, plain: &[u8], about: &[u8], entropy: &dyn Entropy) -> Result<Vec<u8>, HolderError> {
-    let once = Zeroizing::new(random_bytes(entropy));
-    let sealed = hpke::seal(&to.0, &once, INFO, about, plain);
+pub fn encrypt_to(
+    to: &Digest,
+    plain: &[u8],
+    associated_data: &[u8],
+    entropy: &dyn Entropy,
+) -> Result<Vec<u8>, HolderError> {
+    let ephemeral = Zeroizing::new(random_bytes(entropy));
+    let sealed = hpke::encrypt(&to.0, &ephemeral, INFO, associated_data, plain);
     sealed.ok_or(HolderError::Malformed("nothing can be encrypted to one of these opening keys"))
 }
 
@@ -137,7 +143,7 @@ impl HolderCard {
             format: Self::FORMAT.to_owned(),
             name: name.to_owned(),
             record_key: sign::public_key(record),
-            opening_key: *OpeningKey::of(record).public(),
+            opening_key: *OpeningKey::from_record_key(record).public(),
             proof: Signature([0; 64]),
         };
         card.proof = sign::sign(record, Domain::Card, card.text().as_bytes());
@@ -164,10 +170,10 @@ impl HolderCard {
     }
 }
 
-/// The three holders, and a probe for each.
+/// The three holders' cards, each with an encrypted probe that tests the holder's key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Holders {
+#[serde(deny_unknown_fields, expecting = "struct Holders")]
+pub struct HolderList {
     format: String,
     /// The holders' cards.
     pub holders: Vec<HolderCard>,
@@ -184,7 +190,7 @@ struct Probe {
     digest: Digest,
 }
 
-impl Holders {
+impl HolderList {
     const FORMAT: &str = "tamga-holders/v1";
 
     /// Creates the list, encrypting a fresh probe to each holder.
@@ -192,13 +198,13 @@ impl Holders {
     /// # Errors
     /// [`HolderError`] unless the cards are valid and belong to three different holders.
     pub fn make(holders: Vec<HolderCard>, entropy: &dyn Entropy) -> Result<Self, HolderError> {
-        let mut made = Self { format: Self::FORMAT.to_owned(), holders, probes: Vec::new() };
-        for card in &made.holders {
+        let mut list = Self { format: Self::FORMAT.to_owned(), holders, probes: Vec::new() };
+        for card in &list.holders {
             let value = Zeroizing::new(random_bytes::<32>(entropy));
-            let sealed = hex::encode(seal(&card.opening_key, &*value, card.text().as_bytes(), entropy)?);
-            made.probes.push(Probe { sealed, digest: Digest(*blake3::hash(&*value).as_bytes()) });
+            let sealed = hex::encode(encrypt_to(&card.opening_key, &*value, card.text().as_bytes(), entropy)?);
+            list.probes.push(Probe { sealed, digest: Digest(*blake3::hash(&*value).as_bytes()) });
         }
-        made.check().map(|()| made)
+        list.check().map(|()| list)
     }
 
     /// Checks the list's format and cards.
@@ -251,60 +257,60 @@ impl Holders {
     /// # Errors
     /// [`HolderError::Stranger`] if no holder has the key.
     pub fn place_of(&self, key: &PublicKey) -> Result<usize, HolderError> {
-        let place = self.holders.iter().position(|card| card.record_key == *key);
-        place.ok_or_else(|| HolderError::Stranger(key.to_string()))
+        let index = self.holders.iter().position(|card| card.record_key == *key);
+        index.ok_or_else(|| HolderError::Stranger(key.to_string()))
     }
 
     /// Decrypts this holder's probe and signs its value.
     ///
     /// # Errors
     /// [`HolderError`] if the key is not a holder's, or the probe cannot be decrypted or does not match its digest.
-    pub fn answer(&self, record: &SigningKey) -> Result<Answer, HolderError> {
-        let place = self.place_of(&sign::public_key(record))?;
-        let card = &self.holders[place];
-        let probe = &self.probes[place];
+    pub fn answer(&self, record: &SigningKey) -> Result<DrillAnswer, HolderError> {
+        let index = self.place_of(&sign::public_key(record))?;
+        let card = &self.holders[index];
+        let probe = &self.probes[index];
         let sealed = hex::decode(&probe.sealed).map_err(|_| HolderError::NotOpened)?;
-        let value = OpeningKey::of(record).open(&sealed, card.text().as_bytes())?;
+        let value = OpeningKey::from_record_key(record).decrypt(&sealed, card.text().as_bytes())?;
         let value = value.as_slice().try_into().map_err(|_| HolderError::NotOpened)?;
-        let mut answer = Answer {
-            format: Answer::FORMAT.to_owned(),
+        let mut answer = DrillAnswer {
+            format: DrillAnswer::FORMAT.to_owned(),
             holder: card.name.clone(),
             value: Digest(value),
             signature: Signature([0; 64]),
         };
         answer.signature = sign::sign(record, Domain::Card, answer.text().as_bytes());
-        self.opened(&answer).map(|_| answer)
+        self.verify_answer(&answer).map(|_| answer)
     }
 
     /// Verifies a drill answer and returns the index of the holder who gave it.
     ///
     /// # Errors
     /// [`HolderError`] if the answer is malformed, is not signed by a listed holder, or belongs to another drill.
-    pub fn opened(&self, answer: &Answer) -> Result<usize, HolderError> {
-        if answer.format != Answer::FORMAT {
+    pub fn verify_answer(&self, answer: &DrillAnswer) -> Result<usize, HolderError> {
+        if answer.format != DrillAnswer::FORMAT {
             return Err(HolderError::Malformed("this is no answer of a drill"));
         }
-        let place = self.holders.iter().position(|card| card.name == answer.holder);
-        let place = place.ok_or_else(|| HolderError::Stranger(answer.holder.clone()))?;
-        let card = &self.holders[place];
+        let index = self.holders.iter().position(|card| card.name == answer.holder);
+        let index = index.ok_or_else(|| HolderError::Stranger(answer.holder.clone()))?;
+        let card = &self.holders[index];
         if !sign::verify(&card.record_key, Domain::Card, answer.text().as_bytes(), &answer.signature) {
             return Err(HolderError::Signature(answer.holder.clone()));
         }
-        if *blake3::hash(&answer.value.0).as_bytes() != self.probes[place].digest.0 {
+        if *blake3::hash(&answer.value.0).as_bytes() != self.probes[index].digest.0 {
             return Err(HolderError::Malformed("it answers the probe of another drill"));
         }
-        Ok(place)
+        Ok(index)
     }
 }
 
-/// A list of holders that [`Holders::confirm`] has checked against the ledger. Only read one back from a place that you
-/// trust, such as a station's own folder.
+/// A list of holders that [`HolderList::confirm`] has checked against the ledger. Only read one back from a place that
+/// you trust, such as a station's own folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmedHolders {
     pub(super) election: ElectionId,
     pub(super) embargo_ms: u64,
-    pub(super) list: Holders,
+    pub(super) list: HolderList,
 }
 
 impl ConfirmedHolders {
@@ -320,8 +326,8 @@ impl ConfirmedHolders {
 
 /// A holder's signed answer to a drill.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Answer {
+#[serde(deny_unknown_fields, expecting = "struct Answer")]
+pub struct DrillAnswer {
     format: String,
     /// The name of the holder who decrypted the probe.
     pub holder: String,
@@ -330,7 +336,7 @@ pub struct Answer {
     signature: Signature,
 }
 
-impl Answer {
+impl DrillAnswer {
     const FORMAT: &str = "tamga-probe-opened/v1";
 
     fn text(&self) -> String {

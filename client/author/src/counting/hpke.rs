@@ -24,26 +24,32 @@ pub(super) fn public_of(secret: &[u8; 32]) -> [u8; 32] {
 
 /// Encrypts `plain` to the key `to`. `ephemeral` must be 32 fresh random bytes. Returns `None` for a low-order key,
 /// whose shared secret everyone would know.
-pub(super) fn seal(to: &[u8; 32], ephemeral: &[u8; 32], info: &[u8], about: &[u8], plain: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn encrypt(
+    to: &[u8; 32],
+    ephemeral: &[u8; 32],
+    info: &[u8],
+    context: &[u8],
+    plain: &[u8],
+) -> Option<Vec<u8>> {
     let public = public_of(ephemeral);
-    let (key, nonce) = schedule(&shared(ephemeral, to, &public, to)?, info)?;
-    let mut sealed = plain.to_vec();
-    key.seal_in_place_append_tag(nonce, Aad::from(about), &mut sealed).ok()?;
-    Some([&public[..], &sealed].concat())
+    let (key, nonce) = key_schedule(&shared_secret(ephemeral, to, &public, to)?, info)?;
+    let mut ciphertext = plain.to_vec();
+    key.seal_in_place_append_tag(nonce, Aad::from(context), &mut ciphertext).ok()?;
+    Some([&public[..], &ciphertext].concat())
 }
 
 /// Decrypts a message. Returns `None` if it was encrypted to another key or has been altered.
-pub(super) fn open(secret: &[u8; 32], info: &[u8], about: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
-    let (public, rest) = sealed.split_first_chunk::<PUBLIC>()?;
-    let (key, nonce) = schedule(&shared(secret, public, public, &public_of(secret))?, info)?;
+pub(super) fn decrypt(secret: &[u8; 32], info: &[u8], context: &[u8], ciphertext: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
+    let (public, rest) = ciphertext.split_first_chunk::<PUBLIC>()?;
+    let (key, nonce) = key_schedule(&shared_secret(secret, public, public, &public_of(secret))?, info)?;
     let mut plain = Zeroizing::new(rest.to_vec());
-    let length = key.open_in_place(nonce, Aad::from(about), &mut plain).ok()?.len();
+    let length = key.open_in_place(nonce, Aad::from(context), &mut plain).ok()?.len();
     plain.truncate(length);
     Some(plain)
 }
 
-/// The KEM's shared secret (§4.1).
-fn shared(secret: &[u8; 32], theirs: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> Option<Secret> {
+/// Computes the KEM's shared secret (RFC 9180 §4.1).
+fn shared_secret(secret: &[u8; 32], theirs: &[u8; 32], ephemeral: &[u8; 32], recipient: &[u8; 32]) -> Option<Secret> {
     let point = Zeroizing::new(MontgomeryPoint(*theirs).mul_clamped(*secret).to_bytes());
     if *point == [0; 32] {
         return None;
@@ -53,12 +59,12 @@ fn shared(secret: &[u8; 32], theirs: &[u8; 32], ephemeral: &[u8; 32], recipient:
 }
 
 /// Derives the key and nonce for the single message (§5.1).
-fn schedule(shared: &Secret, info: &[u8]) -> Option<(LessSafeKey, Nonce)> {
-    let about =
+fn key_schedule(shared: &Secret, info: &[u8]) -> Option<(LessSafeKey, Nonce)> {
+    let context =
         [&[0], &extract(SUITE, &[], b"psk_id_hash", &[])[..], &extract(SUITE, &[], b"info_hash", info)[..]].concat();
     let secret = extract(SUITE, &**shared, b"secret", &[]);
-    let key = UnboundKey::new(&CHACHA20_POLY1305, &*expand(SUITE, &secret, b"key", &about, 32)).ok()?;
-    let nonce = expand(SUITE, &secret, b"base_nonce", &about, 12);
+    let key = UnboundKey::new(&CHACHA20_POLY1305, &*expand(SUITE, &secret, b"key", &context, 32)).ok()?;
+    let nonce = expand(SUITE, &secret, b"base_nonce", &context, 12);
     Some((LessSafeKey::new(key), Nonce::try_assume_unique_for_key(&nonce[..12]).ok()?))
 }
 
@@ -68,8 +74,8 @@ fn extract(suite: &[u8], salt: &[u8], label: &[u8], from: &[u8]) -> Secret {
 }
 
 /// Runs one round of HKDF-Expand, which gives 32 bytes. The caller must use only the first `length`.
-fn expand(suite: &[u8], secret: &Secret, label: &[u8], about: &[u8], length: u8) -> Secret {
-    mac(&**secret, &[&[0, length], &b"HPKE-v1"[..], suite, label, about, &[1]].concat())
+fn expand(suite: &[u8], secret: &Secret, label: &[u8], context: &[u8], length: u8) -> Secret {
+    mac(&**secret, &[&[0, length], &b"HPKE-v1"[..], suite, label, context, &[1]].concat())
 }
 
 fn mac(key: &[u8], message: &[u8]) -> Secret {
@@ -92,18 +98,18 @@ mod tests {
         let recipient = key("8057991eef8f1f1af18f4a9491d16a1ce333f695d4db8e38da75975c4478e0fb");
         let info = bytes("4f6465206f6e2061204772656369616e2055726e");
         let plain = bytes("4265617574792069732074727574682c20747275746820626561757479");
-        let sealed = seal(&public_of(&recipient), &ephemeral, &info, b"Count-0", &plain).unwrap();
-        let due = "1afa08d3dec047a643885163f1180476fa7ddb54c6a8029ea33f95796bf2ac4a\
+        let ciphertext = encrypt(&public_of(&recipient), &ephemeral, &info, b"Count-0", &plain).unwrap();
+        let expected = "1afa08d3dec047a643885163f1180476fa7ddb54c6a8029ea33f95796bf2ac4a\
                    1c5250d8034ec2b784ba2cfd69dbdb8af406cfe3ff938e131f0def8c8b60b4db21993c62ce81883d2dd1b51a28";
-        assert_eq!(hex::encode(&sealed), due);
-        assert_eq!(open(&recipient, &info, b"Count-0", &sealed).as_deref(), Some(&plain));
-        assert_eq!(open(&recipient, &info, b"Count-1", &sealed), None);
-        assert_eq!(open(&ephemeral, &info, b"Count-0", &sealed), None);
-        assert_eq!(seal(&[0; 32], &ephemeral, &info, b"", &plain), None, "a point of small order");
-        for place in 0..sealed.len() {
-            let mut other = sealed.clone();
+        assert_eq!(hex::encode(&ciphertext), expected);
+        assert_eq!(decrypt(&recipient, &info, b"Count-0", &ciphertext).as_deref(), Some(&plain));
+        assert_eq!(decrypt(&recipient, &info, b"Count-1", &ciphertext), None);
+        assert_eq!(decrypt(&ephemeral, &info, b"Count-0", &ciphertext), None);
+        assert_eq!(encrypt(&[0; 32], &ephemeral, &info, b"", &plain), None, "a point of small order");
+        for place in 0..ciphertext.len() {
+            let mut other = ciphertext.clone();
             other[place] ^= 1;
-            assert_eq!(open(&recipient, &info, b"Count-0", &other), None, "byte {place}");
+            assert_eq!(decrypt(&recipient, &info, b"Count-0", &other), None, "byte {place}");
         }
     }
 }

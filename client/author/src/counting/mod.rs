@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | `batch` | a scanner | [`BatchBuilder`]: builds batches, and the openings that its unit may reveal later |
 //! | `cells` | members, at the hand count | commits the cells of a protocol |
-//! | `recipients` | members, under rules version 4 | commits cells so that they can be proven; [`ShareRecipients`] |
+//! | `recipients` | members, under rules version 4 | [`ShareRecipients`]: the holders that shares are encrypted for |
 //! | `file` | a scanner's operator | parses the counts for each time window, reporting errors by line |
 //! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file for the commission |
 //! | `holders` | the three holders | their keys, and the drill that tests them in advance |
@@ -27,13 +27,15 @@ mod part;
 mod recipients;
 mod sealed;
 
+#[doc(hidden)]
+pub use crate::compat::counting::*;
 pub use aggregate::Aggregator;
 pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::{commit_cells, protocol_number};
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
 #[doc(hidden)]
-pub use holders::seal as seal_to;
-pub use holders::{Answer, ConfirmedHolders, HOLDERS, HolderCard, HolderError, Holders, OpeningKey};
+pub use holders::encrypt_to;
+pub use holders::{ConfirmedHolders, DrillAnswer, HOLDERS, HolderCard, HolderError, HolderList, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};
 pub use recipients::{ShareRecipients, hide_cells};
 pub use sealed::{Contribution, SEALED_BYTES_MAX, SealedPart};

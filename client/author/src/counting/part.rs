@@ -78,7 +78,7 @@ pub enum PartError {
         /// The first constituency that does not open.
         constituency: u32,
     },
-    /// Counts that cannot be committed.
+    /// The counts cannot be committed.
     #[error(transparent)]
     Counting(#[from] CountingError),
 }
@@ -115,9 +115,9 @@ impl Part {
         }
         let mut builder = BatchBuilder::new(seed, definition)?;
         let none = CountsByConstituency::new();
-        let mut made = None;
+        let mut last_batch = None;
         for one in 1..=number {
-            made = Some(builder.batch(counts.get(&one).unwrap_or(&none), last && one == number)?);
+            last_batch = Some(builder.batch(counts.get(&one).unwrap_or(&none), last && one == number)?);
             if let Some(part) = earlier.filter(|part| part.batches == one) {
                 let now = builder.openings();
                 let differs = now.iter().zip(&part.openings).find(|(now, then)| now != then).map(|(now, _)| now);
@@ -129,7 +129,7 @@ impl Part {
                 }
             }
         }
-        let batch = made.ok_or(PartError::OutOfTurn { asked: number, batches })?;
+        let batch = last_batch.ok_or(PartError::OutOfTurn { asked: number, batches })?;
         let complete = builder.is_complete();
         let openings = builder.openings();
         Ok((Self { election, unit, basis: Basis::Machine, batches: number, complete, openings }, batch))
@@ -298,7 +298,8 @@ mod tests {
 
     #[test]
     fn a_part_comes_back_from_its_file_and_shows_nothing_in_a_log() {
-        let (part, text) = (part(), part().to_json());
+        let part = part();
+        let text = part.to_json();
         assert_eq!(Part::from_json(text.as_bytes()), Ok(part.clone()));
         assert_eq!(Part::from_json(format!("\u{feff}{}", *text).as_bytes()), Ok(part.clone()));
         assert_eq!(format!("{part:?}"), "Part(unit 4/2, Machine, 1 batches, secret)");

@@ -13,7 +13,7 @@
 //! Version 2 of the file also states the end of the embargo, and binds the encrypted part to each holder's pieces. A
 //! single holder can therefore check that the file is intact, and has no reason to hand over a contribution early.
 
-use super::holders::{ConfirmedHolders, HOLDERS, HolderError, Holders, OpeningKey, seal};
+use super::holders::{ConfirmedHolders, HOLDERS, HolderError, HolderList, OpeningKey, encrypt_to};
 use super::{Part, PartError};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::commitment::COUNT_MAX;
@@ -93,13 +93,13 @@ impl SealedPart {
     ///
     /// # Errors
     /// [`HolderError`] if the list is invalid or its keys are unusable.
-    pub fn seal(part: &Part, holders: &Holders, entropy: &dyn Entropy) -> Result<Self, HolderError> {
+    pub fn seal(part: &Part, holders: &HolderList, entropy: &dyn Entropy) -> Result<Self, HolderError> {
         Self::encrypt(part, holders, None, entropy)
     }
 
     fn encrypt(
         part: &Part,
-        holders: &Holders,
+        holders: &HolderList,
         embargo_ms: Option<u64>,
         entropy: &dyn Entropy,
     ) -> Result<Self, HolderError> {
@@ -115,15 +115,15 @@ impl SealedPart {
             pieces: Vec::new(),
             part: String::new(),
         };
-        let about = sealed.about();
+        let associated_data = sealed.associated_data();
         let pieces: [Piece; HOLDERS] = std::array::from_fn(|_| Zeroizing::new(random_bytes(entropy)));
-        let to = OpeningKey::new(joined(&pieces));
-        sealed.part = hex::encode(seal(to.public(), &filled_up(part), &about, entropy)?);
-        let about = sealed.about_pieces();
+        let to = OpeningKey::new(xor_pieces(&pieces));
+        sealed.part = hex::encode(encrypt_to(to.public(), &padded_json(part), &associated_data, entropy)?);
+        let associated_data = sealed.pieces_associated_data();
         for (own, holder) in sealed.holders.iter().enumerate() {
-            let others = pieces.iter().enumerate().filter(|(place, _)| *place != own).flat_map(|(_, piece)| **piece);
+            let others = pieces.iter().enumerate().filter(|(index, _)| *index != own).flat_map(|(_, piece)| **piece);
             let others = Zeroizing::new(others.collect::<Vec<u8>>());
-            sealed.pieces.push(hex::encode(seal(holder, &others, &about, entropy)?));
+            sealed.pieces.push(hex::encode(encrypt_to(holder, &others, &associated_data, entropy)?));
         }
         Ok(sealed)
     }
@@ -157,25 +157,25 @@ impl SealedPart {
         self.election.parse().ok()
     }
 
-    /// Returns the time before which no holder should contribute, ms UTC. Files of version 1 state none. The value is
-    /// authenticated by [`contribute`](Self::contribute), which fails if it was changed.
+    /// Returns the time before which no holder should contribute, in Unix milliseconds. Files of version 1 state none.
+    /// The value is authenticated by [`contribute`](Self::contribute), which fails if it was changed.
     #[must_use]
     pub const fn embargo_ms(&self) -> Option<u64> {
         self.embargo_ms
     }
 
     /// Returns the associated data of the holders' pieces.
-    fn about_pieces(&self) -> Vec<u8> {
-        let mut about = self.about();
+    fn pieces_associated_data(&self) -> Vec<u8> {
+        let mut associated_data = self.associated_data();
         if self.embargo_ms.is_some() {
-            about.extend_from_slice(blake3::hash(self.part.as_bytes()).as_bytes());
+            associated_data.extend_from_slice(blake3::hash(self.part.as_bytes()).as_bytes());
         }
-        about
+        associated_data
     }
 
     /// Returns the public metadata. It is the associated data of every ciphertext, so pieces cannot be used for another
     /// part.
-    fn about(&self) -> Vec<u8> {
+    fn associated_data(&self) -> Vec<u8> {
         let keys: String = self.holders.iter().map(|key| format!("{key}\n")).collect();
         let Self { election, station, unit, basis, .. } = self;
         let format = Self::format(self.embargo_ms);
@@ -187,7 +187,7 @@ impl SealedPart {
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
-        hasher.update(&self.about()).update(self.part.as_bytes());
+        hasher.update(&self.associated_data()).update(self.part.as_bytes());
         for piece in &self.pieces {
             hasher.update(piece.as_bytes());
         }
@@ -199,10 +199,10 @@ impl SealedPart {
     /// # Errors
     /// [`HolderError`] if the part was not encrypted for this key, or was altered.
     pub fn contribute(&self, key: &OpeningKey) -> Result<Contribution, HolderError> {
-        let place = self.holders.iter().position(|holder| holder == key.public());
-        let place = place.ok_or_else(|| HolderError::Stranger(key.public().to_string()))?;
-        let sealed = hex::decode(&self.pieces[place]).map_err(|_| HolderError::NotOpened)?;
-        let pieces = hex::encode(&*key.open(&sealed, &self.about_pieces())?);
+        let index = self.holders.iter().position(|holder| holder == key.public());
+        let index = index.ok_or_else(|| HolderError::Stranger(key.public().to_string()))?;
+        let sealed = hex::decode(&self.pieces[index]).map_err(|_| HolderError::NotOpened)?;
+        let pieces = hex::encode(&*key.decrypt(&sealed, &self.pieces_associated_data())?);
         Ok(Contribution { sealed: self.digest(), holder: *key.public(), pieces })
     }
 
@@ -223,14 +223,14 @@ impl SealedPart {
             let own = own.ok_or_else(|| refused(HolderError::Malformed("this was contributed to another part")))?;
             let mut bytes = Zeroizing::new([0; 64]);
             hex::decode_to_slice(&given.pieces, bytes.as_mut_slice()).map_err(|_| refused(HolderError::NotOpened))?;
-            let places = (0..HOLDERS).filter(|place| *place != own);
-            for (place, piece) in places.zip(bytes.as_chunks::<32>().0) {
-                pieces[place] = Some(Zeroizing::new(*piece));
+            let places = (0..HOLDERS).filter(|index| *index != own);
+            for (index, piece) in places.zip(bytes.as_chunks::<32>().0) {
+                pieces[index] = Some(Zeroizing::new(*piece));
             }
         }
         let pieces = pieces.map(Option::unwrap_or_default);
         let sealed = hex::decode(&self.part).map_err(|_| refused(HolderError::NotOpened))?;
-        let opened = OpeningKey::new(joined(&pieces)).open(&sealed, &self.about()).map_err(refused)?;
+        let opened = OpeningKey::new(xor_pieces(&pieces)).decrypt(&sealed, &self.associated_data()).map_err(refused)?;
         let part = Part::from_json(&opened)?;
         let same = (part.election.to_string() == self.election)
             && part.unit == self.unit_id()
@@ -241,7 +241,7 @@ impl SealedPart {
 
 /// Serialises a part and pads it with spaces, as if every count had the maximum number of digits. Encryption preserves
 /// length, so without padding the ciphertext would reveal how many counts have two or more digits.
-fn filled_up(part: &Part) -> Zeroizing<Vec<u8>> {
+fn padded_json(part: &Part) -> Zeroizing<Vec<u8>> {
     let text = part.to_json();
     let counts = part.openings.iter().flat_map(|opening| opening.counts.as_slice());
     let digits = |count: u64| count.checked_ilog10().unwrap_or(0) as usize;
@@ -253,7 +253,7 @@ fn filled_up(part: &Part) -> Zeroizing<Vec<u8>> {
     filled
 }
 
-fn joined(pieces: &[Piece; HOLDERS]) -> Piece {
+fn xor_pieces(pieces: &[Piece; HOLDERS]) -> Piece {
     let mut key: Piece = Zeroizing::new([0; 32]);
     for piece in pieces {
         key.iter_mut().zip(piece.iter()).for_each(|(byte, other)| *byte ^= other);
@@ -264,7 +264,7 @@ fn joined(pieces: &[Piece; HOLDERS]) -> Piece {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::counting::{Answer, HolderCard, Opening};
+    use crate::counting::{DrillAnswer, HolderCard, Opening};
     use ed25519_dalek::SigningKey;
     use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
     use tamga_ledger::kinds::Basis;
@@ -274,10 +274,10 @@ mod tests {
         [1, 2, 3, 4].map(|byte| SigningKey::from_bytes(&[byte; 32]))
     }
 
-    fn holders(keys: &[SigningKey]) -> Result<Holders, HolderError> {
+    fn holders(keys: &[SigningKey]) -> Result<HolderList, HolderError> {
         let card = |(key, name): (&SigningKey, &&str)| HolderCard::make(name, key);
         let cards = keys.iter().zip(&["Асанов", "Бекова", "Саматов"]).map(card).collect::<Result<_, _>>()?;
-        Holders::make(cards, &OsEntropy)
+        HolderList::make(cards, &OsEntropy)
     }
 
     fn part() -> Part {
@@ -306,7 +306,7 @@ mod tests {
         SealedPart::from_json(&["\u{feff}".as_bytes(), &text].concat()).unwrap();
         let sealed = SealedPart::from_json(&text).unwrap();
         let given: Vec<Contribution> =
-            keys[..3].iter().map(|key| sealed.contribute(&OpeningKey::of(key)).unwrap()).collect();
+            keys[..3].iter().map(|key| sealed.contribute(&OpeningKey::from_record_key(key)).unwrap()).collect();
         for (one, other) in [(0, 1), (0, 2), (1, 2), (2, 0)] {
             assert_eq!(sealed.open(&given[one], &given[other]), Ok(part()));
         }
@@ -318,13 +318,13 @@ mod tests {
                 sealed.holders[(sealed.holders.iter().position(|key| *key == alone.holder).unwrap() + 1) % 3];
             assert!(sealed.open(alone, &forged).is_err());
         }
-        assert!(matches!(sealed.contribute(&OpeningKey::of(&keys[3])), Err(HolderError::Stranger(_))));
+        assert!(matches!(sealed.contribute(&OpeningKey::from_record_key(&keys[3])), Err(HolderError::Stranger(_))));
         // One part's pieces do not decrypt another part.
         let second = SealedPart::seal(&part(), &holders(&keys[..3]).unwrap(), &OsEntropy).unwrap();
         assert!(second.open(&given[0], &given[1]).is_err());
         let mut moved = sealed;
         moved.station = 5;
-        assert_eq!(moved.contribute(&OpeningKey::of(&keys[0])), Err(HolderError::NotOpened));
+        assert_eq!(moved.contribute(&OpeningKey::from_record_key(&keys[0])), Err(HolderError::NotOpened));
     }
 
     #[test]
@@ -334,7 +334,8 @@ mod tests {
         let holders = holders(&keys[..3]).unwrap();
         long.openings[0].counts = Counts::new(vec![10, 0, COUNT_MAX]).unwrap();
         let opened = |sealed: &SealedPart| {
-            let [one, other] = [0, 1].map(|place| sealed.contribute(&OpeningKey::of(&keys[place])).unwrap());
+            let [one, other] =
+                [0, 1].map(|index| sealed.contribute(&OpeningKey::from_record_key(&keys[index])).unwrap());
             sealed.open(&one, &other)
         };
         let [short, long] = [part(), long].map(|part| {
@@ -348,8 +349,10 @@ mod tests {
         let mut old = SealedPart::seal(&part(), &holders, &SeededEntropy::new(1)).unwrap();
         let again = SeededEntropy::new(1);
         let pieces = std::array::from_fn(|_| Zeroizing::new(random_bytes(&again)));
-        let to = OpeningKey::new(joined(&pieces));
-        old.part = hex::encode(seal(to.public(), part().to_json().as_bytes(), &old.about(), &OsEntropy).unwrap());
+        let to = OpeningKey::new(xor_pieces(&pieces));
+        old.part = hex::encode(
+            encrypt_to(to.public(), part().to_json().as_bytes(), &old.associated_data(), &OsEntropy).unwrap(),
+        );
         assert!(old.part.len() < short && opened(&old) == Ok(part()));
     }
 
@@ -357,16 +360,16 @@ mod tests {
     fn a_drill_shows_who_has_opened_and_takes_no_answer_from_anybody_else() {
         let keys = keys();
         let drill = holders(&keys[..3]).unwrap();
-        for (place, key) in keys[..3].iter().enumerate() {
-            assert_eq!(drill.opened(&drill.answer(key).unwrap()), Ok(place));
+        for (index, key) in keys[..3].iter().enumerate() {
+            assert_eq!(drill.verify_answer(&drill.answer(key).unwrap()), Ok(index));
         }
         assert!(matches!(drill.answer(&keys[3]), Err(HolderError::Stranger(_))));
         let answer = drill.answer(&keys[0]).unwrap();
         let again = holders(&keys[..3]).unwrap();
-        assert!(again.opened(&answer).is_err(), "it was the probe of an earlier drill");
-        let mut other: Answer = answer;
+        assert!(again.verify_answer(&answer).is_err(), "it was the probe of an earlier drill");
+        let mut other: DrillAnswer = answer;
         other.holder = "Бекова".to_owned();
-        assert_eq!(drill.opened(&other), Err(HolderError::Signature("Бекова".to_owned())));
+        assert_eq!(drill.verify_answer(&other), Err(HolderError::Signature("Бекова".to_owned())));
         assert!(holders(&keys[..2]).is_err() && holders(&[keys[0].clone(), keys[1].clone(), keys[0].clone()]).is_err());
     }
 }

@@ -3,7 +3,7 @@
 //! | file | purpose |
 //! |---|---|
 //! | `problem` | [`Problem`], [`Problems`]: errors and their locations |
-//! | `section` | [`Document`], [`Section`], [`At`]: tables and values with source locations |
+//! | `section` | [`Document`], [`Section`], [`WithSpan`]: tables and values with source locations |
 //!
 //! A caller takes the keys it knows from a [`Section`]. Any remaining key is an error, so a misspelt key is never
 //! silently ignored.
@@ -11,5 +11,7 @@
 mod problem;
 mod section;
 
-pub use problem::{PROBLEMS_LISTED_MAX, Problem, Problems, Where};
-pub use section::{At, DOCUMENT_BYTES_MAX, Document, Item, Section};
+#[doc(hidden)]
+pub use crate::compat::document::*;
+pub use problem::{FileLocation, PROBLEMS_LISTED_MAX, Problem, Problems};
+pub use section::{DOCUMENT_BYTES_MAX, Document, Section, TextOrNumber, WithSpan};

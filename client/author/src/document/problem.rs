@@ -8,16 +8,16 @@ pub const PROBLEMS_LISTED_MAX: usize = 1_000;
 
 /// A location in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Where {
-    /// The file.
+pub struct FileLocation {
+    /// The file's name.
     pub file: String,
-    /// Line, from 1.
+    /// The one-based line number.
     pub line: usize,
-    /// Column in characters, from 1.
+    /// The one-based column, in characters.
     pub column: usize,
 }
 
-impl Where {
+impl FileLocation {
     /// Creates a problem at this location.
     #[must_use]
     pub fn problem(&self, what: &str) -> Problem {
@@ -25,7 +25,7 @@ impl Where {
     }
 }
 
-impl fmt::Display for Where {
+impl fmt::Display for FileLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}:{}", self.file, self.line, self.column)
     }
@@ -34,11 +34,11 @@ impl fmt::Display for Where {
 /// An error in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Problem {
-    /// The file.
+    /// The file's name.
     pub file: String,
-    /// Line, from 1.
+    /// The one-based line number.
     pub line: usize,
-    /// Column in characters, from 1.
+    /// The one-based column, in characters.
     pub column: usize,
     /// A message that describes the error and how to fix it.
     pub what: String,
@@ -52,7 +52,7 @@ impl fmt::Display for Problem {
 
 /// The problems found in one or more files.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, thiserror::Error)]
-#[error("{}", listed(.list, *.total))]
+#[error("{}", format_problems(.list, *.total))]
 pub struct Problems {
     /// The first [`PROBLEMS_LISTED_MAX`], in the order in which they were found; sorted by [`Problems::sorted`].
     pub list: Vec<Problem>,
@@ -72,8 +72,8 @@ impl Problems {
     /// Adds the problems from another file.
     pub fn extend(&mut self, other: Self) {
         self.total += other.total;
-        let room = PROBLEMS_LISTED_MAX.saturating_sub(self.list.len());
-        self.list.extend(other.list.into_iter().take(room));
+        let remaining = PROBLEMS_LISTED_MAX.saturating_sub(self.list.len());
+        self.list.extend(other.list.into_iter().take(remaining));
     }
 
     /// Returns whether there are no problems.
@@ -90,7 +90,7 @@ impl Problems {
     }
 }
 
-fn listed(list: &[Problem], total: u64) -> String {
+fn format_problems(list: &[Problem], total: u64) -> String {
     let mut text = list.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n");
     if total > list.len() as u64 {
         text += &format!("\nand {} more", total - list.len() as u64);

@@ -1,6 +1,6 @@
 //! TOML tables and values with source locations.
 
-use super::problem::{Problem, Problems, Where};
+use super::problem::{FileLocation, Problem, Problems};
 use std::cell::RefCell;
 use std::ops::{Range, RangeInclusive};
 use tamga_ledger::kinds::Title;
@@ -11,7 +11,7 @@ use toml::value::{Date, Datetime, Offset, Time};
 /// The message for curly quotes, which word processors substitute for plain ones.
 const TYPOGRAPHIC: &str = "typographic quotation marks: write plain ones, like \"08:00\"";
 
-/// Maximum file size.
+/// The maximum size of a TOML file, in bytes.
 pub const DOCUMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 
 /// A TOML file being read, and the problems found so far.
@@ -19,14 +19,14 @@ pub const DOCUMENT_BYTES_MAX: u64 = 16 * 1024 * 1024;
 pub struct Document<'t> {
     name: &'t str,
     text: &'t str,
-    /// Byte at which each line starts.
+    /// The byte offset at which each line starts.
     lines: Vec<usize>,
     problems: RefCell<Problems>,
 }
 
 /// A value with its source location.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct At<T> {
+pub struct WithSpan<T> {
     /// The value.
     pub value: T,
     /// Its byte range in the file.
@@ -75,8 +75,8 @@ impl<'t> Document<'t> {
         }
     }
 
-    /// Line and column of a byte, both from 1.
-    fn place(&self, byte: usize) -> (usize, usize) {
+    /// Returns the one-based line and column of a byte offset.
+    fn line_and_column(&self, byte: usize) -> (usize, usize) {
         let line = self.lines.partition_point(|start| *start <= byte).max(1);
         let start = self.lines.get(line - 1).copied().unwrap_or(0);
         let before = self.text.get(start..byte.max(start)).unwrap_or_default();
@@ -91,13 +91,13 @@ impl<'t> Document<'t> {
 
     /// Records a problem at `span`.
     pub fn problem(&self, span: &Range<usize>, what: impl Into<String>) {
-        let (line, column) = self.place(span.start);
+        let (line, column) = self.line_and_column(span.start);
         let file = self.name.to_owned();
         self.problems.borrow_mut().add(Problem { file, line, column, what: what.into() });
     }
 }
 
-/// A table of the file.
+/// A TOML table that is being read. It tracks which keys were read, so that the rest can be reported as unknown.
 #[derive(Debug)]
 pub struct Section<'d, 't> {
     document: &'d Document<'t>,
@@ -105,12 +105,12 @@ pub struct Section<'d, 't> {
     span: Range<usize>,
     /// The table's path as shown in problems. Empty for the root table.
     path: String,
-    taken: RefCell<Vec<String>>,
+    read_keys: RefCell<Vec<String>>,
 }
 
 /// A value that may be written as either a string or a number.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Item {
+pub enum TextOrNumber {
     /// A string.
     Text(String),
     /// A number.
@@ -119,10 +119,10 @@ pub enum Item {
 
 impl<'d, 't> Section<'d, 't> {
     fn new(document: &'d Document<'t>, table: &'d DeTable<'d>, span: Range<usize>, path: String) -> Self {
-        Self { document, table, span, path, taken: RefCell::default() }
+        Self { document, table, span, path, read_keys: RefCell::default() }
     }
 
-    /// Where the section begins.
+    /// Returns the section's byte range, for reporting a problem about it as a whole.
     #[must_use]
     pub fn span(&self) -> Range<usize> {
         self.span.clone()
@@ -135,9 +135,9 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Converts a span to a location, for reporting problems later.
     #[must_use]
-    pub fn at(&self, span: &Range<usize>) -> Where {
-        let (line, column) = self.document.place(span.start);
-        Where { file: self.document.name.to_owned(), line, column }
+    pub fn at(&self, span: &Range<usize>) -> FileLocation {
+        let (line, column) = self.document.line_and_column(span.start);
+        FileLocation { file: self.document.name.to_owned(), line, column }
     }
 
     /// Records a problem inside a string value. `character` counts from 0, starting after the opening quote.
@@ -150,25 +150,25 @@ impl<'d, 't> Section<'d, 't> {
         self.problem(&(at..at), what);
     }
 
-    fn named(&self, key: &str) -> String {
+    fn key_path(&self, key: &str) -> String {
         if self.path.is_empty() { key.to_owned() } else { format!("{}.{key}", self.path) }
     }
 
     fn take(&self, key: &str) -> Option<&'d Spanned<DeValue<'d>>> {
-        self.taken.borrow_mut().push(key.to_owned());
+        self.read_keys.borrow_mut().push(key.to_owned());
         self.table.iter().find(|(name, _)| name.get_ref() == key).map(|(_, value)| value)
     }
 
-    fn due<T>(&self, key: &str, value: Option<T>) -> Option<T> {
+    fn require<T>(&self, key: &str, value: Option<T>) -> Option<T> {
         if value.is_none() && !self.has(key) {
-            self.problem(&self.span, format!("{} is missing", self.named(key)));
+            self.problem(&self.span, format!("{} is missing", self.key_path(key)));
         }
         value
     }
 
-    fn wrong(&self, key: &str, value: &Spanned<DeValue<'_>>, expected: &str) {
+    fn report_wrong_type(&self, key: &str, value: &Spanned<DeValue<'_>>, expected: &str) {
         let found = value.get_ref().type_str();
-        self.problem(&value.span(), format!("{} is {expected}, not a value of type {found}", self.named(key)));
+        self.problem(&value.span(), format!("{} is {expected}, not a value of type {found}", self.key_path(key)));
     }
 
     /// Returns whether the key is present.
@@ -179,21 +179,24 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Returns all keys with their locations, in file order.
     #[must_use]
-    pub fn keys(&self) -> Vec<At<String>> {
-        let mut keys: Vec<At<String>> =
-            self.table.iter().map(|(name, _)| At { value: name.get_ref().to_string(), span: name.span() }).collect();
+    pub fn keys(&self) -> Vec<WithSpan<String>> {
+        let mut keys: Vec<WithSpan<String>> = self
+            .table
+            .iter()
+            .map(|(name, _)| WithSpan { value: name.get_ref().to_string(), span: name.span() })
+            .collect();
         keys.sort_by_key(|key| key.span.start);
         keys
     }
 
     /// Reads an optional string.
     #[must_use]
-    pub fn text(&self, key: &str) -> Option<At<String>> {
+    pub fn text(&self, key: &str) -> Option<WithSpan<String>> {
         let value = self.take(key)?;
         match value.get_ref().as_str() {
-            Some(text) => Some(At { value: text.to_owned(), span: value.span() }),
+            Some(text) => Some(WithSpan { value: text.to_owned(), span: value.span() }),
             None => {
-                self.wrong(key, value, "a text in quotation marks");
+                self.report_wrong_type(key, value, "a text in quotation marks");
                 None
             }
         }
@@ -201,10 +204,10 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required, non-empty string.
     #[must_use]
-    pub fn text_due(&self, key: &str) -> Option<At<String>> {
-        let text = self.due(key, self.text(key))?;
+    pub fn text_due(&self, key: &str) -> Option<WithSpan<String>> {
+        let text = self.require(key, self.text(key))?;
         if text.value.trim().is_empty() {
-            self.problem(&text.span, format!("{} is empty", self.named(key)));
+            self.problem(&text.span, format!("{} is empty", self.key_path(key)));
             return None;
         }
         Some(text)
@@ -212,16 +215,17 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads an optional integer that must be within `range`.
     #[must_use]
-    pub fn number(&self, key: &str, range: RangeInclusive<u64>) -> Option<At<u64>> {
+    pub fn number(&self, key: &str, range: RangeInclusive<u64>) -> Option<WithSpan<u64>> {
         let value = self.take(key)?;
         let Some(number) = value.get_ref().as_integer() else {
-            self.wrong(key, value, "a whole number");
+            self.report_wrong_type(key, value, "a whole number");
             return None;
         };
         match u64::from_str_radix(number.as_str(), number.radix()).ok().filter(|number| range.contains(number)) {
-            Some(number) => Some(At { value: number, span: value.span() }),
+            Some(number) => Some(WithSpan { value: number, span: value.span() }),
             None => {
-                let what = format!("{} is {number}; it can be {} to {}", self.named(key), range.start(), range.end());
+                let what =
+                    format!("{} is {number}; it can be {} to {}", self.key_path(key), range.start(), range.end());
                 self.problem(&value.span(), what);
                 None
             }
@@ -230,29 +234,29 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required integer that must be within `range`.
     #[must_use]
-    pub fn number_due(&self, key: &str, range: RangeInclusive<u64>) -> Option<At<u64>> {
-        self.due(key, self.number(key, range))
+    pub fn number_due(&self, key: &str, range: RangeInclusive<u64>) -> Option<WithSpan<u64>> {
+        self.require(key, self.number(key, range))
     }
 
     /// Reads an optional boolean.
     #[must_use]
-    pub fn flag(&self, key: &str) -> Option<At<bool>> {
+    pub fn flag(&self, key: &str) -> Option<WithSpan<bool>> {
         let value = self.take(key)?;
         match value.get_ref().as_bool() {
-            Some(flag) => Some(At { value: flag, span: value.span() }),
+            Some(flag) => Some(WithSpan { value: flag, span: value.span() }),
             None => {
-                self.wrong(key, value, "true or false");
+                self.report_wrong_type(key, value, "true or false");
                 None
             }
         }
     }
 
-    fn datetime(&self, key: &str, expected: &str) -> Option<At<Datetime>> {
+    fn datetime(&self, key: &str, expected: &str) -> Option<WithSpan<Datetime>> {
         let value = self.take(key)?;
         match value.get_ref().as_datetime() {
-            Some(datetime) => Some(At { value: *datetime, span: value.span() }),
+            Some(datetime) => Some(WithSpan { value: *datetime, span: value.span() }),
             None => {
-                self.wrong(key, value, expected);
+                self.report_wrong_type(key, value, expected);
                 None
             }
         }
@@ -260,13 +264,13 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads an optional date such as `2025-11-30`.
     #[must_use]
-    pub fn date(&self, key: &str) -> Option<At<Date>> {
+    pub fn date(&self, key: &str) -> Option<WithSpan<Date>> {
         const EXPECTED: &str = "a date like 2025-11-30, without quotation marks";
         let found = self.datetime(key, EXPECTED)?;
         match found.value {
-            Datetime { date: Some(date), time: None, offset: None } => Some(At { value: date, span: found.span }),
+            Datetime { date: Some(date), time: None, offset: None } => Some(WithSpan { value: date, span: found.span }),
             _ => {
-                self.problem(&found.span, format!("{} is {EXPECTED}", self.named(key)));
+                self.problem(&found.span, format!("{} is {EXPECTED}", self.key_path(key)));
                 None
             }
         }
@@ -274,29 +278,29 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads an optional timestamp such as `2025-12-01T10:00:00+06:00`, as its date, time and UTC offset in minutes.
     #[must_use]
-    pub fn instant(&self, key: &str) -> Option<At<(Date, Time, i64)>> {
+    pub fn instant(&self, key: &str) -> Option<WithSpan<(Date, Time, i64)>> {
         const EXPECTED: &str = "an instant like 2025-12-01T10:00:00+06:00, without quotation marks";
         let found = self.datetime(key, EXPECTED)?;
         let Datetime { date: Some(date), time: Some(time), offset: Some(offset) } = found.value else {
-            self.problem(&found.span, format!("{} is {EXPECTED}", self.named(key)));
+            self.problem(&found.span, format!("{} is {EXPECTED}", self.key_path(key)));
             return None;
         };
         let minutes = match offset {
             Offset::Z => 0,
             Offset::Custom { minutes } => i64::from(minutes),
         };
-        Some(At { value: (date, time, minutes), span: found.span })
+        Some(WithSpan { value: (date, time, minutes), span: found.span })
     }
 
     /// Reads an optional string that must be one of `words`, and returns the associated value.
     #[must_use]
-    pub fn word<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<At<T>> {
+    pub fn word<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<WithSpan<T>> {
         let text = self.text(key)?;
         match words.iter().find(|(word, _)| *word == text.value) {
-            Some((_, value)) => Some(At { value: *value, span: text.span }),
+            Some((_, value)) => Some(WithSpan { value: *value, span: text.span }),
             None => {
                 let known = words.iter().map(|(word, _)| format!("{word:?}")).collect::<Vec<_>>().join(", ");
-                self.problem(&text.span, format!("{} is {:?}; it can be {known}", self.named(key), text.value));
+                self.problem(&text.span, format!("{} is {:?}; it can be {known}", self.key_path(key), text.value));
                 None
             }
         }
@@ -304,17 +308,17 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required string that must be one of `words`, and returns the associated value.
     #[must_use]
-    pub fn word_due<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<At<T>> {
-        self.due(key, self.word(key, words))
+    pub fn word_due<T: Copy>(&self, key: &str, words: &[(&str, T)]) -> Option<WithSpan<T>> {
+        self.require(key, self.word(key, words))
     }
 
     /// Reads an optional value that may be a string or an integer.
     #[must_use]
-    pub fn item(&self, key: &str) -> Option<At<Item>> {
+    pub fn item(&self, key: &str) -> Option<WithSpan<TextOrNumber>> {
         let value = self.take(key)?;
         let item = item_of(value);
         if item.is_none() {
-            self.wrong(key, value, "a text or a whole number");
+            self.report_wrong_type(key, value, "a text or a whole number");
         }
         item
     }
@@ -333,15 +337,15 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a list of strings and integers. A missing key gives an empty list.
     #[must_use]
-    pub fn items(&self, key: &str) -> Vec<At<Item>> {
+    pub fn items(&self, key: &str) -> Vec<WithSpan<TextOrNumber>> {
         let Some(value) = self.take(key) else { return Vec::new() };
         let Some(list) = value.get_ref().as_array() else {
-            self.wrong(key, value, "a list in square brackets");
+            self.report_wrong_type(key, value, "a list in square brackets");
             return Vec::new();
         };
         let read = list.iter().map(|value| {
             item_of(value).or_else(|| {
-                self.wrong(key, value, "a list of texts or whole numbers");
+                self.report_wrong_type(key, value, "a list of texts or whole numbers");
                 None
             })
         });
@@ -350,11 +354,11 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a list of strings. A missing key gives an empty list.
     #[must_use]
-    pub fn texts(&self, key: &str) -> Vec<At<String>> {
+    pub fn texts(&self, key: &str) -> Vec<WithSpan<String>> {
         let texts = self.items(key).into_iter().map(|item| match item.value {
-            Item::Text(value) => Some(At { value, span: item.span }),
-            Item::Number(number) => {
-                self.problem(&item.span, format!("{}: write {number} in quotation marks", self.named(key)));
+            TextOrNumber::Text(value) => Some(WithSpan { value, span: item.span }),
+            TextOrNumber::Number(number) => {
+                self.problem(&item.span, format!("{}: write {number} in quotation marks", self.key_path(key)));
                 None
             }
         });
@@ -366,9 +370,9 @@ impl<'d, 't> Section<'d, 't> {
     pub fn section(&self, key: &str) -> Option<Self> {
         let value = self.take(key)?;
         match value.get_ref().as_table() {
-            Some(table) => Some(Self::new(self.document, table, value.span(), self.named(key))),
+            Some(table) => Some(Self::new(self.document, table, value.span(), self.key_path(key))),
             None => {
-                self.wrong(key, value, "a table");
+                self.report_wrong_type(key, value, "a table");
                 None
             }
         }
@@ -377,25 +381,25 @@ impl<'d, 't> Section<'d, 't> {
     /// Reads a required table.
     #[must_use]
     pub fn section_due(&self, key: &str) -> Option<Self> {
-        self.due(key, self.section(key))
+        self.require(key, self.section(key))
     }
 
-    /// The tables under `[[key]]`; empty if there is none.
+    /// Reads the tables under `[[key]]`. A missing key gives an empty list.
     #[must_use]
     pub fn sections(&self, key: &str) -> Vec<Self> {
         let Some(value) = self.take(key) else { return Vec::new() };
         let Some(list) = value.get_ref().as_array() else {
-            self.wrong(key, value, "a list of tables: write [[…]]");
+            self.report_wrong_type(key, value, "a list of tables: write [[…]]");
             return Vec::new();
         };
         let mut sections = Vec::with_capacity(list.len());
         for (value, place) in list.iter().zip(1..) {
             match value.get_ref().as_table() {
                 Some(table) => {
-                    let path = format!("{}[{place}]", self.named(key));
+                    let path = format!("{}[{place}]", self.key_path(key));
                     sections.push(Self::new(self.document, table, value.span(), path));
                 }
-                None => self.wrong(key, value, "a list of tables: write [[…]]"),
+                None => self.report_wrong_type(key, value, "a list of tables: write [[…]]"),
             }
         }
         sections
@@ -421,24 +425,24 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Records a problem for every key that was never read.
     pub fn finish(&self) {
-        let taken = self.taken.borrow();
+        let read_keys = self.read_keys.borrow();
         for key in self.keys() {
-            if !taken.contains(&key.value) {
-                let mut known: Vec<&str> = taken.iter().map(String::as_str).collect();
+            if !read_keys.contains(&key.value) {
+                let mut known: Vec<&str> = read_keys.iter().map(String::as_str).collect();
                 known.sort_unstable();
                 known.dedup();
-                let what = format!("{} is unknown here; known are {}", self.named(&key.value), known.join(", "));
+                let what = format!("{} is unknown here; known are {}", self.key_path(&key.value), known.join(", "));
                 self.problem(&key.span, what);
             }
         }
     }
 }
 
-fn item_of(value: &Spanned<DeValue<'_>>) -> Option<At<Item>> {
+fn item_of(value: &Spanned<DeValue<'_>>) -> Option<WithSpan<TextOrNumber>> {
     let item = match value.get_ref() {
-        DeValue::String(text) => Item::Text(text.to_string()),
-        DeValue::Integer(number) => Item::Number(u64::from_str_radix(number.as_str(), number.radix()).ok()?),
+        DeValue::String(text) => TextOrNumber::Text(text.to_string()),
+        DeValue::Integer(number) => TextOrNumber::Number(u64::from_str_radix(number.as_str(), number.radix()).ok()?),
         _ => return None,
     };
-    Some(At { value: item, span: value.span() })
+    Some(WithSpan { value: item, span: value.span() })
 }

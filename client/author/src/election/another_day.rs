@@ -21,11 +21,11 @@ pub struct AnotherDay {
 /// Returns the names and contents of the definition's files for the new day. Returns `None` if a time is invalid or the
 /// definition has no day.
 #[must_use]
-pub fn on_another_day(election: &ShippedElection, asked: &AnotherDay) -> Option<Vec<(&'static str, Vec<u8>)>> {
+pub fn on_another_day(election: &ShippedElection, new_day: &AnotherDay) -> Option<Vec<(&'static str, Vec<u8>)>> {
     let main = election.files.iter().find(|(name, _)| *name == ELECTION_FILE)?;
     let head: toml::Table = std::str::from_utf8(main.1).ok()?.parse().ok()?;
     let offset = head.get("utc_offset")?.as_str()?;
-    let embargo = embargo(&head, asked, offset)?;
+    let embargo = embargo(&head, new_day, offset)?;
     let file = |(name, bytes): &(&'static str, &'static [u8])| {
         let text = std::str::from_utf8(bytes).ok().filter(|_| name.ends_with(".toml"));
         let Some(text) = text else { return (*name, bytes.to_vec()) };
@@ -34,8 +34,8 @@ pub fn on_another_day(election: &ShippedElection, asked: &AnotherDay) -> Option<
         for line in text.lines() {
             head &= !line.starts_with('[');
             let key = line.split('=').next().unwrap_or_default().trim();
-            let new = match (key, &asked.hours) {
-                ("day", _) if head => format!("day = {}", asked.day),
+            let new = match (key, &new_day.hours) {
+                ("day", _) if head => format!("day = {}", new_day.day),
                 ("embargo", _) if head => format!("embargo = {embargo}"),
                 ("opens", Some((opens, _))) if head => format!("opens = \"{opens}\""),
                 ("closes", Some((_, closes))) if head => format!("closes = \"{closes}\""),
@@ -51,12 +51,12 @@ pub fn on_another_day(election: &ShippedElection, asked: &AnotherDay) -> Option<
     Some(election.files.iter().map(file).collect())
 }
 
-fn embargo(head: &toml::Table, asked: &AnotherDay, offset: &str) -> Option<String> {
+fn embargo(head: &toml::Table, new_day: &AnotherDay, offset: &str) -> Option<String> {
     let minutes = offset_minutes(offset)?;
     let at = |date, time| instant_ms(date, time, minutes);
-    let ends = if let Some((opens, closes)) = &asked.hours {
+    let ends = if let Some((opens, closes)) = &new_day.hours {
         time_of_day(opens)?;
-        at(asked.day, time_of_day(closes)?)?
+        at(new_day.day, time_of_day(closes)?)?
     } else {
         let Datetime { date, time, offset } = head.get("embargo")?.as_datetime()?;
         let minutes = match offset {
@@ -65,7 +65,7 @@ fn embargo(head: &toml::Table, asked: &AnotherDay, offset: &str) -> Option<Strin
         };
         let midnight = Time { hour: 0, minute: 0, second: None, nanosecond: None };
         let day = head.get("day")?.as_datetime()?.date?;
-        (instant_ms((*date)?, (*time)?, minutes)? + at(asked.day, midnight)?).checked_sub(at(day, midnight)?)?
+        (instant_ms((*date)?, (*time)?, minutes)? + at(new_day.day, midnight)?).checked_sub(at(day, midnight)?)?
     };
     // Express the same instant in the definition's time zone.
     let local = iso_utc(ends.checked_add_signed(minutes * 60_000)?);
@@ -75,11 +75,11 @@ fn embargo(head: &toml::Table, asked: &AnotherDay, offset: &str) -> Option<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::election::{ElectionPlan, Files, shipped_elections};
+    use crate::election::{DefinitionSource, ElectionPlan, shipped_elections};
 
-    struct Written(Vec<(&'static str, Vec<u8>)>);
+    struct InMemoryFiles(Vec<(&'static str, Vec<u8>)>);
 
-    impl Files for Written {
+    impl DefinitionSource for InMemoryFiles {
         fn read(&self, name: &str) -> Result<Vec<u8>, String> {
             let found = self.0.iter().find(|(known, _)| *known == name);
             found.map(|(_, bytes)| bytes.clone()).ok_or_else(|| name.to_owned())
@@ -90,11 +90,11 @@ mod tests {
     fn every_shipped_definition_is_sound_on_any_day() {
         let day = Date { year: 2031, month: 2, day: 28 };
         for shipped in shipped_elections() {
-            let then = ElectionPlan::shipped(shipped.code).unwrap();
+            let then = ElectionPlan::from_shipped(shipped.code).unwrap();
             for hours in [None, Some(("00:00".to_owned(), "23:59".to_owned()))] {
                 let files = on_another_day(shipped, &AnotherDay { day, hours: hours.clone() }).unwrap();
-                let plan =
-                    ElectionPlan::read(&Written(files), ELECTION_FILE).unwrap_or_else(|faults| panic!("{faults}"));
+                let plan = ElectionPlan::read(&InMemoryFiles(files), ELECTION_FILE)
+                    .unwrap_or_else(|faults| panic!("{faults}"));
                 let closes = |plan: &ElectionPlan| {
                     let stations = plan.definition().stations().values();
                     stations.map(|station| station.closes_ms).max().unwrap()

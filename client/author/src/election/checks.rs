@@ -1,33 +1,33 @@
 //! Consistency checks between a definition's main settings and its lists.
 
-use super::lists::{Lists, Placed};
-use super::main_file::Head;
-use crate::document::{Problem, Problems, Where};
+use super::lists::{Lists, WithLocation};
+use super::main_file::MainFile;
+use crate::document::{FileLocation, Problem, Problems};
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};
 use tamga_tables::read::{has_old_font_letters, is_garbled};
 
 /// Sorts the lists and reports inconsistencies, except those that an unreadable entry may have caused.
-pub(super) fn check(head: &Head, lists: &mut Lists, problems: &mut Problems) {
+pub(super) fn check(main_file: &MainFile, lists: &mut Lists, problems: &mut Problems) {
     lists.constituencies.sort_by_key(|one| one.value.number);
     lists.stations.sort_by_key(|one| one.value.number);
     check_constituencies(lists, problems);
-    check_stations(lists, head.embargo.as_ref(), problems);
+    check_stations(lists, main_file.embargo.as_ref(), problems);
     if lists.constituencies.is_empty() && !lists.lacks_constituencies {
-        problems.add(head.start.problem("no constituency: write [[constituency]], or include a file that does"));
+        problems.add(main_file.start.problem("no constituency: write [[constituency]], or include a file that does"));
     }
     if lists.stations.is_empty() && !lists.lacks_stations {
-        problems.add(head.start.problem("no station: write [[stations]], or include a file that does"));
+        problems.add(main_file.start.problem("no station: write [[stations]], or include a file that does"));
     }
     if !lists.lacks_constituencies {
-        check_rules(head, &lists.constituencies, problems);
+        check_rules(main_file, &lists.constituencies, problems);
     }
 }
 
 /// Reports seat rules that do not fit the constituencies.
-fn check_rules(head: &Head, constituencies: &[Placed<Constituency>], problems: &mut Problems) {
+fn check_rules(main_file: &MainFile, constituencies: &[WithLocation<Constituency>], problems: &mut Problems) {
     let seats = constituencies.iter().map(|one| one.value.seats).max().unwrap_or(0);
-    if let (Some(rule), Some(at)) = (&head.seat_rule, &head.same_sex_max)
+    if let (Some(rule), Some(at)) = (&main_file.seat_rule, &main_file.same_sex_max)
         && rule.same_sex_max > seats
     {
         let what = format!(
@@ -36,13 +36,13 @@ fn check_rules(head: &Head, constituencies: &[Placed<Constituency>], problems: &
         );
         problems.add(at.problem(&what));
     }
-    let Some(at) = &head.majority else { return };
+    let Some(at) = &main_file.majority else { return };
     if let Some(several) = constituencies.iter().find(|one| one.value.seats != 1) {
         let Constituency { number, seats, .. } = several.value;
         let what = format!("a majority is for one seat, and constituency {number} has {seats} ({})", several.at);
         problems.add(at.problem(&what));
     }
-    if head.follows.is_some() && !head.needs_majority() {
+    if main_file.follows.is_some() && !main_file.needs_majority() {
         problems.add(at.problem("a second round needs no majority: who has more votes is elected"));
     }
 }
@@ -52,11 +52,11 @@ pub(super) fn notices(lists: &Lists) -> Vec<Problem> {
     let mut notices = Vec::new();
     for one in &lists.constituencies {
         let candidates = &one.value.candidates;
-        for (place, candidate) in candidates.iter().enumerate() {
+        for (index, candidate) in candidates.iter().enumerate() {
             let same = |other: &&tamga_ledger::kinds::Candidate| {
                 (&other.name_ky, &other.name_ru) == (&candidate.name_ky, &candidate.name_ru)
             };
-            if let Some(first) = candidates.iter().take(place).find(same) {
+            if let Some(first) = candidates.iter().take(index).find(same) {
                 let first = first.position;
                 let second = candidate.position;
                 let what = format!(
@@ -98,10 +98,10 @@ fn check_constituencies(lists: &Lists, problems: &mut Problems) {
 
 /// Checks that station numbers are unique, that their constituencies exist, and that no station closes after the
 /// embargo has ended.
-fn check_stations(lists: &Lists, embargo: Option<&Placed<u64>>, problems: &mut Problems) {
-    let mut first: BTreeMap<u32, &Where> = BTreeMap::new();
-    let mut told_late: Vec<&Where> = Vec::new();
-    let mut told_unknown: Vec<(&Where, u32)> = Vec::new();
+fn check_stations(lists: &Lists, embargo: Option<&WithLocation<u64>>, problems: &mut Problems) {
+    let mut first: BTreeMap<u32, &FileLocation> = BTreeMap::new();
+    let mut reported_late: Vec<&FileLocation> = Vec::new();
+    let mut reported_unknown: Vec<(&FileLocation, u32)> = Vec::new();
     for one in &lists.stations {
         let Station { number, constituency, closes_ms, .. } = one.value;
         if let Some(other) = first.insert(number, &one.at) {
@@ -111,15 +111,15 @@ fn check_stations(lists: &Lists, embargo: Option<&Placed<u64>>, problems: &mut P
         if constituency != 0
             && !lists.lacks_constituencies
             && !lists.constituencies.iter().any(|one| one.value.number == constituency)
-            && !told_unknown.contains(&(&one.at, constituency))
+            && !reported_unknown.contains(&(&one.at, constituency))
         {
-            told_unknown.push((&one.at, constituency));
+            reported_unknown.push((&one.at, constituency));
             problems.add(one.at.problem(&format!("constituency {constituency} of station {number} does not exist")));
         }
         if let Some(embargo) = embargo.filter(|embargo| embargo.value < closes_ms)
-            && !told_late.contains(&&one.at)
+            && !reported_late.contains(&&one.at)
         {
-            told_late.push(&one.at);
+            reported_late.push(&one.at);
             let what = format!(
                 "station {number} closes after the embargo has ended ({}): counts would be shown while it votes",
                 embargo.at

@@ -2,7 +2,7 @@
 //! under the ledger's own rules.
 
 use super::file::ElectionFile;
-use crate::author::{GenesisDraft, Scribe};
+use crate::author::{GenesisDraft, RecordBuilder};
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
 use tamga_ledger::ids::Digest;
@@ -18,21 +18,21 @@ use tamga_platform::entropy::OsEntropy;
 /// Returns why the ledger would refuse this definition's genesis record or one of its parts, or `None` if it accepts
 /// them all.
 pub(super) fn refusal(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Option<String> {
-    found(file, parts, rules_version).err()
+    dry_run(file, parts, rules_version).err()
 }
 
-fn found(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Result<(), String> {
+fn dry_run(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Result<(), String> {
     let record_key = SigningKey::from_bytes(&[1; 32]);
     let plan = file.genesis_plan(vec![organisation(&record_key)]);
     let draft = GenesisDraft::under(rules_version, plan, parts, &OsEntropy).map_err(|error| error.to_string())?;
-    let scribe = Scribe::new(draft.election_id(), Arc::new(OsEntropy));
+    let builder = RecordBuilder::new(draft.election_id(), Arc::new(OsEntropy));
     let share = draft.share(&record_key).map_err(|error| error.to_string())?;
     let genesis = draft.merge(&[share]).map_err(|error| error.to_string())?;
     let mut state = State::empty();
     judge(&mut state, &genesis).map_err(|what| format!("genesis record: {what}"))?;
     for part in parts {
-        let written = scribe.write(Scope::Election, &[&record_key], part).map_err(|error| error.to_string())?;
-        judge(&mut state, &written).map_err(|what| format!("definition part {}: {what}", part.number))?;
+        let submission = builder.write(Scope::Election, &[&record_key], part).map_err(|error| error.to_string())?;
+        judge(&mut state, &submission).map_err(|what| format!("definition part {}: {what}", part.number))?;
     }
     Ok(())
 }

@@ -2,8 +2,8 @@
 //! candidates' order of registration.
 
 use super::form::TITLE_BYTES_MAX;
-use super::lists::{Placed, check_letters};
-use crate::document::{Item, Problems, Section, Where};
+use super::lists::{WithLocation, check_letters};
+use crate::document::{FileLocation, Problems, Section, TextOrNumber};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::{TERRITORIES_MAX, Territory};
 use tamga_ledger::record::UnitId;
@@ -12,16 +12,16 @@ use tamga_ledger::record::UnitId;
 #[derive(Debug, Default)]
 pub(super) struct Extras {
     /// The first key that needs version 4.
-    pub(super) first_use: Option<Placed<&'static str>>,
+    pub(super) first_use: Option<WithLocation<&'static str>>,
     /// The territories, still without their stations.
-    territories: Vec<Placed<Territory>>,
+    territories: Vec<WithLocation<Territory>>,
     /// Whether a territory could not be read. Checks that would miss it are skipped: the cause is already reported.
     pub(super) lacks_territories: bool,
-    /// The stations of each `[[stations]]`, with their territory or 0.
-    groups: Vec<(Placed<u32>, Vec<u32>)>,
+    /// The territory number (or 0) and the station numbers of each `[[stations]]` group.
+    groups: Vec<(WithLocation<u32>, Vec<u32>)>,
     without_scanner: BTreeSet<UnitId>,
     /// For each constituency, its candidates' places in the order of registration, by ballot position.
-    registrations: BTreeMap<u32, Vec<Placed<Option<u64>>>>,
+    registrations: BTreeMap<u32, Vec<WithLocation<Option<u64>>>>,
     /// Whether a place in the order of registration could not be read.
     lacks_registrations: bool,
 }
@@ -31,7 +31,7 @@ impl Extras {
         if self.first_use.is_none()
             && let Some(found) = section.keys().into_iter().find(|found| found.value == key)
         {
-            self.first_use = Some(Placed { value: key, at: section.at(&found.span) });
+            self.first_use = Some(WithLocation { value: key, at: section.at(&found.span) });
         }
     }
 
@@ -40,7 +40,7 @@ impl Extras {
         self.note_use(file, "territory");
         for section in file.sections("territory") {
             match read_territory(&section) {
-                Some(value) => self.territories.push(Placed { value, at: section.at(&section.span()) }),
+                Some(value) => self.territories.push(WithLocation { value, at: section.at(&section.span()) }),
                 None => self.lacks_territories = true,
             }
             section.finish();
@@ -57,7 +57,7 @@ impl Extras {
             stated => {
                 let at = section.at(&stated.as_ref().map_or_else(|| section.span(), |number| number.span.clone()));
                 let value = stated.map_or(0, |number| number.value as u32);
-                self.groups.push((Placed { value, at }, stations.to_vec()));
+                self.groups.push((WithLocation { value, at }, stations.to_vec()));
             }
         }
         let rooms_scan = section.flag("scanner").is_none_or(|flag| flag.value);
@@ -74,7 +74,10 @@ impl Extras {
         let value = section.number("registration", 1..=u64::from(u32::MAX)).map(|number| number.value);
         self.lacks_registrations |= value.is_none() && section.has("registration");
         if is_on_ballot {
-            self.registrations.entry(constituency).or_default().push(Placed { value, at: section.at(&section.span()) });
+            self.registrations
+                .entry(constituency)
+                .or_default()
+                .push(WithLocation { value, at: section.at(&section.span()) });
         }
     }
 
@@ -118,7 +121,7 @@ impl Extras {
         // Any earlier error may be the reason why a territory is empty.
         if problems.total == errors_before && !lacks_stations {
             let parents: BTreeSet<u32> = territories.iter().map(|one| one.value.parent).collect();
-            for Placed { value, at } in &territories {
+            for WithLocation { value, at } in &territories {
                 let number = value.number;
                 if value.stations.is_empty() && !parents.contains(&number) {
                     problems.add(at.problem(&format!("no station belongs to territory {number}")));
@@ -129,19 +132,19 @@ impl Extras {
     }
 
     /// Sorts the territories and checks their numbers, regions and tiles.
-    fn numbered_territories(&self, problems: &mut Problems) -> Vec<Placed<Territory>> {
+    fn numbered_territories(&self, problems: &mut Problems) -> Vec<WithLocation<Territory>> {
         let mut territories = self.territories.clone();
         territories.sort_by_key(|one| one.value.number);
         let misnumbered = territories.iter().zip(1..).find(|(one, due)| one.value.number != *due);
-        if let Some((Placed { value: Territory { number, .. }, at }, due)) = misnumbered {
+        if let Some((WithLocation { value: Territory { number, .. }, at }, due)) = misnumbered {
             let what = format!("territory {number} comes where {due} is expected: number them from 1 without gaps");
             problems.add(at.problem(&what));
             return territories;
         }
-        let mut tiles: BTreeMap<(u32, (u8, u8)), &Where> = BTreeMap::new();
-        for (index, Placed { value, at }) in territories.iter().enumerate() {
+        let mut tiles: BTreeMap<(u32, (u8, u8)), &FileLocation> = BTreeMap::new();
+        for (index, WithLocation { value, at }) in territories.iter().enumerate() {
             let region = value.parent;
-            let is_parent = |other: &Placed<Territory>| other.value.number == region && other.value.is_region();
+            let is_parent = |other: &WithLocation<Territory>| other.value.number == region && other.value.is_region();
             if !value.is_region() && !territories[..index].iter().any(is_parent) {
                 problems.add(at.problem(&format!("territory {region} is not a region with a lower number")));
             }
@@ -152,9 +155,9 @@ impl Extras {
         territories
     }
 
-    fn assign_stations(&self, territories: &mut [Placed<Territory>], problems: &mut Problems) {
+    fn assign_stations(&self, territories: &mut [WithLocation<Territory>], problems: &mut Problems) {
         let mut unknown = BTreeSet::new();
-        for (Placed { value: number, at }, stations) in &self.groups {
+        for (WithLocation { value: number, at }, stations) in &self.groups {
             let has_territories = !territories.is_empty();
             match (*number as usize).checked_sub(1).map(|index| territories.get_mut(index)) {
                 Some(Some(territory)) => territory.value.stations.extend(stations),
@@ -186,9 +189,9 @@ fn read_territory(section: &Section<'_, '_>) -> Option<Territory> {
 
 fn read_tile(section: &Section<'_, '_>) -> Vec<u8> {
     let items = section.items("tile");
-    let coordinate = |item: &Item| match item {
-        Item::Number(number) => u8::try_from(*number).ok(),
-        Item::Text(_) => None,
+    let coordinate = |item: &TextOrNumber| match item {
+        TextOrNumber::Number(number) => u8::try_from(*number).ok(),
+        TextOrNumber::Text(_) => None,
     };
     let tile: Option<Vec<u8>> = items.iter().map(|item| coordinate(&item.value)).collect();
     let tile = tile.filter(|tile| tile.len() == 2);

@@ -3,7 +3,7 @@
 use super::form::FormFile;
 use super::lists::NotOnBallot;
 use super::plan::ElectionPlan;
-use super::sources::Files;
+use super::sources::DefinitionSource;
 use crate::author::{DefinitionPlan, GenesisPlan};
 use crate::document::Problems;
 use tamga_ledger::kinds::{Decree, OfficialHour, Organisation, Title};
@@ -61,7 +61,7 @@ impl ElectionFile {
     ///
     /// # Errors
     /// [`Problems`] lists every error in every file, with line and column.
-    pub fn read(files: &dyn Files, name: &str) -> Result<Self, Problems> {
+    pub fn read(files: &dyn DefinitionSource, name: &str) -> Result<Self, Problems> {
         ElectionPlan::read(files, name).map(ElectionPlan::into_file)
     }
 
@@ -69,8 +69,8 @@ impl ElectionFile {
     ///
     /// # Errors
     /// [`Problems`] if there is no such definition or it is invalid.
-    pub fn shipped(code: &str) -> Result<Self, Problems> {
-        ElectionPlan::shipped(code).map(ElectionPlan::into_file)
+    pub fn from_shipped(code: &str) -> Result<Self, Problems> {
+        ElectionPlan::from_shipped(code).map(ElectionPlan::into_file)
     }
 
     /// Returns the plan for drafting the genesis record, once the organisations have keys.

@@ -45,15 +45,16 @@ impl Follows {
         let size = section.number_due("size", 1..=INTEGER_MAX);
         section.finish();
         let read = Self { election: ElectionId(election?.0), size: size?.value, sha256: sha256?, tally: tally? };
-        if origin.is_some_and(|origin| !origin.contains(&read.named())) {
-            let what = format!("the origin of a second round names the first one: it has {:?} in it", read.named());
+        if origin.is_some_and(|origin| !origin.contains(&read.origin_suffix())) {
+            let what =
+                format!("the origin of a second round names the first one: it has {:?} in it", read.origin_suffix());
             section.problem(&section.span(), what);
         }
         Some(read)
     }
 
     /// Returns the text that identifies the first round in an origin.
-    pub(super) fn named(&self) -> String {
+    pub(super) fn origin_suffix(&self) -> String {
         let id = self.election.to_string();
         format!("after-{}", id.get(..ORIGIN_DIGITS).unwrap_or(&id))
     }

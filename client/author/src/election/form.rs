@@ -1,4 +1,4 @@
-//! A protocol form from its file.
+//! Parses the file that describes a protocol form.
 //!
 //! ```toml
 //! code = "ru-20fz-12"
@@ -14,7 +14,7 @@
 //! hard = true
 //! ```
 
-use crate::document::{At, Document, Problems, Section};
+use crate::document::{Document, Problems, Section, WithSpan};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use tamga_ledger::definition::RELATIONS_MAX;
@@ -40,7 +40,7 @@ pub struct FormFile {
 /// A relation's name and source text.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct NamedRelation {
-    /// Its code; `R1`, `R2` … unless the file says otherwise.
+    /// The relation's code. It defaults to `R1`, `R2` and so on.
     pub code: String,
     /// The expression as written in the file.
     pub expression: String,
@@ -73,7 +73,7 @@ impl FormFile {
     }
 }
 
-fn lines(file: &Section<'_, '_>) -> Vec<At<FormLine>> {
+fn lines(file: &Section<'_, '_>) -> Vec<WithSpan<FormLine>> {
     let mut lines = Vec::new();
     let mut seen: BTreeMap<String, Range<usize>> = BTreeMap::new();
     for section in file.sections("line") {
@@ -94,7 +94,7 @@ fn lines(file: &Section<'_, '_>) -> Vec<At<FormLine>> {
         }
         if let Some(title) = title {
             let line = FormLine { code: code.value, title, discloses: u8::from(discloses) };
-            lines.push(At { value: line, span: code.span });
+            lines.push(WithSpan { value: line, span: code.span });
         }
     }
     if seen.is_empty() {
@@ -106,7 +106,7 @@ fn lines(file: &Section<'_, '_>) -> Vec<At<FormLine>> {
     lines
 }
 
-fn relations(file: &Section<'_, '_>, lines: &[At<FormLine>]) -> (Vec<Relation>, Vec<NamedRelation>) {
+fn relations(file: &Section<'_, '_>, lines: &[WithSpan<FormLine>]) -> (Vec<Relation>, Vec<NamedRelation>) {
     let mut relations = Vec::new();
     let mut named: Vec<NamedRelation> = Vec::new();
     for (section, place) in file.sections("relation").into_iter().zip(1_usize..) {
@@ -116,7 +116,8 @@ fn relations(file: &Section<'_, '_>, lines: &[At<FormLine>]) -> (Vec<Relation>, 
             section
                 .problem(&section.span(), "hard is missing: true keeps a protocol out of the summary, false flags it");
         }
-        let code = section.text("code").unwrap_or_else(|| At { value: format!("R{place}"), span: section.span() });
+        let code =
+            section.text("code").unwrap_or_else(|| WithSpan { value: format!("R{place}"), span: section.span() });
         section.finish();
         if place > RELATIONS_MAX {
             section.problem(&section.span(), format!("more than {RELATIONS_MAX} relations"));

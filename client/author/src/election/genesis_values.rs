@@ -13,7 +13,7 @@ use tamga_words::say;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "each is the field of the same name in `Election`")]
-pub enum Figure {
+pub enum GenesisField {
     Real,
     Title,
     OriginPrefix,
@@ -30,7 +30,7 @@ pub enum Figure {
     Retention,
 }
 
-impl Figure {
+impl GenesisField {
     const ALL: [Self; 14] = [
         Self::Real,
         Self::Title,
@@ -71,37 +71,37 @@ impl Figure {
 /// The values from one source, formatted for display.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Stated(BTreeMap<Figure, String>);
+pub struct GenesisValues(BTreeMap<GenesisField, String>);
 
 /// Extracts the values from a `GenesisPlan` or an `Election`, which use the same field names.
 macro_rules! stated_by {
     ($source:expr, $real:expr) => {
-        Stated::of(|figure| {
+        GenesisValues::from_fn(|figure| {
             Some(match figure {
-                Figure::Real => $real.to_string(),
-                Figure::Title => Stated::title(&$source.title),
-                Figure::OriginPrefix => $source.origin_prefix.clone(),
-                Figure::DecreeNumber => $source.decree.number.clone(),
-                Figure::DecreeDate => $source.decree.date.clone(),
-                Figure::DecreeText => $source.decree.sha256.to_string(),
-                Figure::Embargo => iso_utc($source.embargo_ms),
-                Figure::OfficialHours => Stated::hours(&$source.official_hours),
-                Figure::CheckpointInterval => $source.checkpoint_interval_ms.to_string(),
-                Figure::CellPapersMin => $source.cell_papers_min.to_string(),
-                Figure::AttestationValidity => $source.attestation_validity_ms.to_string(),
-                Figure::MemberQuorum => $source.member_quorum.to_string(),
-                Figure::OfflineIdentificationsMax => $source.offline_identifications_max.to_string(),
-                Figure::Retention => $source.retention_months.to_string(),
+                GenesisField::Real => $real.to_string(),
+                GenesisField::Title => GenesisValues::title(&$source.title),
+                GenesisField::OriginPrefix => $source.origin_prefix.clone(),
+                GenesisField::DecreeNumber => $source.decree.number.clone(),
+                GenesisField::DecreeDate => $source.decree.date.clone(),
+                GenesisField::DecreeText => $source.decree.sha256.to_string(),
+                GenesisField::Embargo => iso_utc($source.embargo_ms),
+                GenesisField::OfficialHours => GenesisValues::hours(&$source.official_hours),
+                GenesisField::CheckpointInterval => $source.checkpoint_interval_ms.to_string(),
+                GenesisField::CellPapersMin => $source.cell_papers_min.to_string(),
+                GenesisField::AttestationValidity => $source.attestation_validity_ms.to_string(),
+                GenesisField::MemberQuorum => $source.member_quorum.to_string(),
+                GenesisField::OfflineIdentificationsMax => $source.offline_identifications_max.to_string(),
+                GenesisField::Retention => $source.retention_months.to_string(),
             })
         })
     };
 }
 
-impl Stated {
-    /// Collects each value from `says`, which returns `None` for values that the source does not give.
+impl GenesisValues {
+    /// Collects each value from `value_of`, which returns `None` for values that the source does not give.
     #[must_use]
-    pub fn of(says: impl Fn(Figure) -> Option<String>) -> Self {
-        Self(Figure::ALL.into_iter().filter_map(|figure| Some((figure, says(figure)?))).collect())
+    pub fn from_fn(value_of: impl Fn(GenesisField) -> Option<String>) -> Self {
+        Self(GenesisField::ALL.into_iter().filter_map(|figure| Some((figure, value_of(figure)?))).collect())
     }
 
     /// Collects the values from a plan, including one derived from a definition.
@@ -116,13 +116,13 @@ impl Stated {
         stated_by!(election, (election.real == 1))
     }
 
-    /// Formats a title for [`Figure::Title`].
+    /// Formats a title for [`GenesisField::Title`].
     #[must_use]
     pub fn title(title: &Title) -> String {
         format!("{} / {} / {}", title.ky, title.ru, title.en)
     }
 
-    /// Formats official hours for [`Figure::OfficialHours`].
+    /// Formats official hours for [`GenesisField::OfficialHours`].
     #[must_use]
     pub fn hours(hours: &[OfficialHour]) -> String {
         let one = |hour: &OfficialHour| format!("{} ({})", hour.label, iso_utc(hour.at_ms));
@@ -143,7 +143,7 @@ impl Stated {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Contradiction {
     /// Which value differs.
-    pub figure: Figure,
+    pub figure: GenesisField,
     /// The value in the plan or draft.
     pub stated: String,
     /// The value in the definition.

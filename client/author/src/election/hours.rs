@@ -6,7 +6,7 @@ use toml::value::{Date, Time};
 
 /// The polling hours that a set of stations share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
-pub struct Voting {
+pub struct PollingHours {
     /// The opening time, in milliseconds since the Unix epoch.
     pub opens_ms: u64,
     /// The closing time, in milliseconds since the Unix epoch.
@@ -36,7 +36,7 @@ impl Hours {
         };
         let day = file.date("day");
         due("day", day.is_some());
-        let mut read = Self { day: day.map(|day| day.value), ..Self::stated(file) };
+        let mut read = Self { day: day.map(|day| day.value), ..Self::read_overrides(file) };
         // Reported here, and not again for each group of stations that inherits these hours.
         if let Some((opens, closes)) = read.opens.zip(read.closes)
             && opens >= closes
@@ -50,7 +50,7 @@ impl Hours {
         read
     }
 
-    fn stated(section: &Section<'_, '_>) -> Self {
+    fn read_overrides(section: &Section<'_, '_>) -> Self {
         let time = |key: &str| {
             let text = section.text(key)?;
             let time = time_of_day(&text.value);
@@ -71,9 +71,9 @@ impl Hours {
 
     /// Returns a group's polling hours, using the defaults for anything it does not set. The date is the same
     /// everywhere.
-    pub(super) fn of(&self, section: &Section<'_, '_>) -> Option<Voting> {
-        let own = Self::stated(section);
-        // A value that cannot be read has been reported. Replacing it with the head's could cause further errors.
+    pub(super) fn for_group(&self, section: &Section<'_, '_>) -> Option<PollingHours> {
+        let own = Self::read_overrides(section);
+        // A value that cannot be read has been reported. Replacing it with the default could cause further errors.
         let opens = if section.has("opens") { own.opens } else { self.opens }?;
         let closes = if section.has("closes") { own.closes } else { self.closes }?;
         let offset = if section.has("utc_offset") { own.offset_minutes } else { self.offset_minutes }?;
@@ -84,7 +84,7 @@ impl Hours {
             section.problem(&section.span(), "closes before it opens");
             return None;
         }
-        Some(Voting { opens_ms, closes_ms, offset_minutes: offset, stations: 0 })
+        Some(PollingHours { opens_ms, closes_ms, offset_minutes: offset, stations: 0 })
     }
 
     /// Converts a time on election day, in the default time zone, to milliseconds since the Unix epoch.

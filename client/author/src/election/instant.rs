@@ -25,7 +25,7 @@ pub(super) fn offset_minutes(text: &str) -> Option<i64> {
     (time.hour <= 14).then(|| sign * (i64::from(time.hour) * 60 + i64::from(time.minute)))
 }
 
-/// `HH:MM`.
+/// Parses a time of day written as `HH:MM`.
 pub(super) fn time_of_day(text: &str) -> Option<Time> {
     let (hour, minute) = text.split_once(':')?;
     let number = |text: &str, max: u8| {

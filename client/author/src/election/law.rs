@@ -2,7 +2,7 @@
 
 use super::form::FormFile;
 use super::law_values::{choice_key, parse_base, parse_duration, parse_fraction, value_name};
-use crate::document::{Problems, Section, Where};
+use crate::document::{FileLocation, Problems, Section};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{
@@ -25,8 +25,8 @@ pub(super) struct Law {
     /// The choices, still without the order of registration. An invalid one has its default.
     pub(super) choices: LegalChoices,
     /// The location of the section, if there is one.
-    pub(super) at: Option<Where>,
-    places: BTreeMap<Choice, Where>,
+    pub(super) at: Option<FileLocation>,
+    places: BTreeMap<Choice, FileLocation>,
 }
 
 impl Law {

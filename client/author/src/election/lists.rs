@@ -2,9 +2,9 @@
 
 use super::extras::Extras;
 use super::form::TITLE_BYTES_MAX;
-use super::hours::{Hours, Voting};
+use super::hours::{Hours, PollingHours};
 use super::numbers::numbers;
-use crate::document::{Section, Where};
+use crate::document::{FileLocation, Section};
 use std::ops::Range;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
@@ -20,9 +20,9 @@ const NAME_BYTES_MAX: usize = 200;
 
 /// A parsed value with its source location.
 #[derive(Debug, Clone)]
-pub(super) struct Placed<T> {
+pub(super) struct WithLocation<T> {
     pub(super) value: T,
-    pub(super) at: Where,
+    pub(super) at: FileLocation,
 }
 
 /// A nominated candidate who is not on the ballot.
@@ -30,25 +30,25 @@ pub(super) struct Placed<T> {
 pub struct NotOnBallot {
     /// The constituency's number.
     pub constituency: u32,
-    /// Name in Russian.
+    /// The candidate's name in Russian.
     pub name_ru: String,
-    /// `withdrawn`, `refused` or `struck-out`.
+    /// Why the candidate is not on the ballot: `withdrawn`, `refused` or `struck-out`.
     pub status: &'static str,
 }
 
 /// The lists collected from all the files.
 #[derive(Debug, Default)]
 pub(super) struct Lists {
-    pub(super) constituencies: Vec<Placed<Constituency>>,
-    pub(super) stations: Vec<Placed<Station>>,
+    pub(super) constituencies: Vec<WithLocation<Constituency>>,
+    pub(super) stations: Vec<WithLocation<Station>>,
     /// The total number of units that are mobile boxes.
     pub(super) mobile: u64,
     /// The distinct polling hours, each with its time zone.
-    pub(super) voting: Vec<Voting>,
+    pub(super) voting: Vec<PollingHours>,
     pub(super) not_on_ballot: Vec<NotOnBallot>,
     /// Whether a constituency could not be read. Checks that would miss it are skipped: the cause is already reported.
     pub(super) lacks_constituencies: bool,
-    /// The same for stations, or for the constituencies that they belong to.
+    /// Whether a station, or the constituency that it belongs to, could not be read.
     pub(super) lacks_stations: bool,
     pub(super) extras: Extras,
 }
@@ -59,7 +59,7 @@ impl Lists {
         self.extras.read_territories(file);
         for section in file.sections("constituency") {
             let before = self.constituencies.len();
-            self.constituency(&section);
+            self.read_constituency(&section);
             self.lacks_constituencies |= self.constituencies.len() == before;
             section.finish();
         }
@@ -68,7 +68,7 @@ impl Lists {
             if before > STATIONS_MAX {
                 break;
             }
-            self.group(&section, hours);
+            self.read_station_group(&section, hours);
             self.lacks_stations |= self.stations.len() == before || self.stations.len() > STATIONS_MAX;
             if self.stations.len() > STATIONS_MAX {
                 section.problem(&section.span(), format!("an election has at most {STATIONS_MAX} stations"));
@@ -77,7 +77,7 @@ impl Lists {
         }
     }
 
-    fn constituency(&mut self, section: &Section<'_, '_>) {
+    fn read_constituency(&mut self, section: &Section<'_, '_>) {
         let number = section.number_due("number", 1..=CONSTITUENCIES_MAX as u64);
         let title = section.title_due("title", TITLE_BYTES_MAX);
         if let Some(title) = &title {
@@ -87,7 +87,7 @@ impl Lists {
         let number = number.map(|number| number.value as u32);
         let mut candidates: Vec<Candidate> = Vec::new();
         for one in section.sections("candidate") {
-            self.candidate(&one, number.unwrap_or(0), &mut candidates);
+            self.read_candidate(&one, number.unwrap_or(0), &mut candidates);
             one.finish();
         }
         if candidates.len() > CANDIDATES_MAX || candidates.is_empty() {
@@ -98,11 +98,11 @@ impl Lists {
         }
         if let (Some(number), Some(title), Some(seats)) = (number, title, seats) {
             let value = Constituency { number, title, seats: seats.value as u32, candidates };
-            self.constituencies.push(Placed { value, at: section.at(&section.span()) });
+            self.constituencies.push(WithLocation { value, at: section.at(&section.span()) });
         }
     }
 
-    fn candidate(&mut self, section: &Section<'_, '_>, constituency: u32, candidates: &mut Vec<Candidate>) {
+    fn read_candidate(&mut self, section: &Section<'_, '_>, constituency: u32, candidates: &mut Vec<Candidate>) {
         let sex = section.word_due("sex", &[("man", 0_u8), ("woman", 1)]);
         let statuses = [
             ("registered", None),
@@ -157,7 +157,7 @@ impl Lists {
     }
 
     /// Reads a group of stations that differ only in number and constituency.
-    fn group(&mut self, section: &Section<'_, '_>, hours: &Hours) {
+    fn read_station_group(&mut self, section: &Section<'_, '_>, hours: &Hours) {
         let kind = section.word_due("kind", &[("ordinary", 0_u8), ("remote", 1), ("abroad", 2)]);
         let title = section.text_due("title");
         let units = section.number("units", 1..=UNITS_MAX).map_or(1, |units| units.value);
@@ -166,7 +166,7 @@ impl Lists {
         self.extras.read_group(section, &here, units as u32, mobile as u32);
         let constituencies = constituencies_of(section, kind.as_ref().map(|kind| kind.value));
         self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);
-        let voting = hours.of(section);
+        let voting = hours.for_group(section);
         let Some(title) = title else { return };
         check_letters(section, &title.span, &[&title.value]);
         if here.len() > 1 && !title.value.contains("{number}") {
@@ -176,11 +176,11 @@ impl Lists {
             );
         }
         let (Some(kind), Some(voting)) = (kind, voting) else { return };
-        let Voting { opens_ms, closes_ms, .. } = voting;
-        if let Some(same) = self.voting.iter_mut().find(|other| Voting { stations: 0, ..**other } == voting) {
+        let PollingHours { opens_ms, closes_ms, .. } = voting;
+        if let Some(same) = self.voting.iter_mut().find(|other| PollingHours { stations: 0, ..**other } == voting) {
             same.stations += here.len();
         } else if !here.is_empty() {
-            self.voting.push(Voting { stations: here.len(), ..voting });
+            self.voting.push(PollingHours { stations: here.len(), ..voting });
         }
         self.mobile += mobile * here.len() as u64;
         let at = section.at(&section.span());
@@ -195,7 +195,7 @@ impl Lists {
                 closes_ms,
                 units: (1..=(units + mobile) as u32).collect(),
             };
-            self.stations.push(Placed { value, at: at.clone() });
+            self.stations.push(WithLocation { value, at: at.clone() });
         }
     }
 
@@ -204,9 +204,9 @@ impl Lists {
             section.problem(&section.span(), "give number = 5 for one station or numbers = \"1-30\" for many");
         }
         let one = section.number("number", 1..=STATION_NUMBER_MAX).map(|number| vec![number.value as u32]);
-        let room = STATIONS_MAX.saturating_sub(self.stations.len());
+        let remaining = STATIONS_MAX.saturating_sub(self.stations.len());
         let many = section.text("numbers").and_then(|text| {
-            let read = numbers(&text.value, STATION_NUMBER_MAX as u32, room + 1);
+            let read = numbers(&text.value, STATION_NUMBER_MAX as u32, remaining + 1);
             read.map_err(|what| section.problem(&text.span, what)).ok()
         });
         one.or(many).unwrap_or_default()

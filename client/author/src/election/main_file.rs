@@ -6,11 +6,11 @@ use super::form::{FormFile, TITLE_BYTES_MAX};
 use super::hours::Hours;
 use super::instant::{instant_ms, time_of_day};
 use super::law::{Circumstances, Law};
-use super::lists::Placed;
+use super::lists::WithLocation;
 use super::shipped::shipped_form;
-use super::sources::{Files, text_of};
+use super::sources::{DefinitionSource, read_text};
 use crate::author::NEW_ELECTIONS_RULES;
-use crate::document::{Problems, Section, Where};
+use crate::document::{FileLocation, Problems, Section};
 use sha2::Digest as _;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::judge::RULES_VERSION;
@@ -26,49 +26,49 @@ const FILES_MAX: usize = 64;
 const HOURS_MAX: usize = 64;
 
 /// The main file's settings, as far as they could be parsed.
-pub(super) struct Head {
+pub(super) struct MainFile {
     pub(super) rehearsal: Option<bool>,
     pub(super) title: Option<Title>,
     pub(super) origin_prefix: Option<String>,
     pub(super) decree: Option<Decree>,
-    pub(super) embargo: Option<Placed<u64>>,
+    pub(super) embargo: Option<WithLocation<u64>>,
     pub(super) official_hours: Vec<OfficialHour>,
     pub(super) rules: Rules,
     pub(super) seat_rule: Option<SeatRule>,
-    pub(super) same_sex_max: Option<Where>,
+    pub(super) same_sex_max: Option<FileLocation>,
     /// The location of the setting that requires a majority, or `None` if no majority is required.
-    pub(super) majority: Option<Where>,
+    pub(super) majority: Option<FileLocation>,
     /// The first round, if this election is a second round.
     pub(super) follows: Option<Follows>,
     /// The file with the keys that a second round takes over.
-    pub(super) carried_keys: Option<(String, Where)>,
+    pub(super) carried_keys: Option<(String, FileLocation)>,
     /// The rules version that the file asks for, or the default for new elections.
     pub(super) version: u32,
     pub(super) law: Law,
-    pub(super) forms: Vec<(String, Where)>,
-    pub(super) includes: Vec<(String, Where)>,
-    pub(super) start: Where,
+    pub(super) forms: Vec<(String, FileLocation)>,
+    pub(super) includes: Vec<(String, FileLocation)>,
+    pub(super) start: FileLocation,
 }
 
-impl Head {
-    pub(super) fn read(file: &Section<'_, '_>, hours: &Hours, files: &dyn Files) -> Self {
+impl MainFile {
+    pub(super) fn read(file: &Section<'_, '_>, hours: &Hours, files: &dyn DefinitionSource) -> Self {
         let rehearsal = file.flag("rehearsal");
         if rehearsal.is_none() && !file.has("rehearsal") {
             file.problem(&file.span(), "rehearsal is missing: true or false");
         }
         let rehearsal = rehearsal.map(|flag| flag.value);
-        let ruled = file.section_due("rules").map(|section| read_rules(&section)).unwrap_or_default();
+        let section_rules = file.section_due("rules").map(|section| read_rules(&section)).unwrap_or_default();
         let origin_prefix = read_origin(file, rehearsal);
         let first_round = file.section("follows");
         let keys = first_round.as_ref().and_then(|section| section.text("keys"));
         let follows = first_round.and_then(|section| Follows::read(&section, origin_prefix.as_deref()));
-        let version = ruled.version.unwrap_or(NEW_ELECTIONS_RULES);
+        let version = section_rules.version.unwrap_or(NEW_ELECTIONS_RULES);
         let circumstances = Circumstances {
             must_state_all: version >= 4 && rehearsal == Some(false),
-            needs_majority: ruled.majority.is_some(),
+            needs_majority: section_rules.majority.is_some(),
             is_second_round: file.has("follows"),
         };
-        let named = |key: &str| {
+        let file_names = |key: &str| {
             let texts = file.texts(key);
             if let Some(one) = texts.get(FILES_MAX) {
                 file.problem(&one.span, format!("more than {FILES_MAX} files"));
@@ -81,16 +81,16 @@ impl Head {
             decree: file.section_due("decree").and_then(|section| read_decree(&section, files)),
             embargo: read_embargo(file),
             official_hours: read_hours(file, hours),
-            rules: ruled.rules,
-            seat_rule: ruled.seat_rule,
-            same_sex_max: ruled.same_sex_max,
-            majority: ruled.majority,
+            rules: section_rules.rules,
+            seat_rule: section_rules.seat_rule,
+            same_sex_max: section_rules.same_sex_max,
+            majority: section_rules.majority,
             follows,
             carried_keys: keys.map(|name| (name.value, file.at(&name.span))),
             version,
             law: Law::read(file, circumstances),
-            forms: named("forms"),
-            includes: named("include"),
+            forms: file_names("forms"),
+            includes: file_names("include"),
             start: file.at(&file.span()),
             rehearsal,
         }
@@ -104,7 +104,7 @@ impl Head {
         self.law.needs_majority(self.majority.is_some())
     }
 
-    pub(super) fn forms(&self, files: &dyn Files, problems: &mut Problems) -> Vec<FormFile> {
+    pub(super) fn forms(&self, files: &dyn DefinitionSource, problems: &mut Problems) -> Vec<FormFile> {
         if self.forms.is_empty() {
             problems.add(self.start.problem("forms is missing: codes of forms that come with the program, or files"));
         }
@@ -112,11 +112,11 @@ impl Head {
         for (name, at) in &self.forms {
             let text = match shipped_form(name) {
                 Some(shipped) => Some(shipped.text.to_owned()),
-                None => text_of(files, name, at, problems),
+                None => read_text(files, name, at, problems),
             };
             let Some(text) = text else { continue };
             match FormFile::parse(name, &text) {
-                Ok(form) if forms.iter().any(|one| same(one, &form)) => {
+                Ok(form) if forms.iter().any(|one| is_same_form(one, &form)) => {
                     problems.add(
                         at.problem(&format!("form {} version {} is there twice", form.form.code, form.form.version)),
                     );
@@ -129,7 +129,7 @@ impl Head {
     }
 }
 
-fn same(one: &FormFile, other: &FormFile) -> bool {
+fn is_same_form(one: &FormFile, other: &FormFile) -> bool {
     (&one.form.code, one.form.version) == (&other.form.code, other.form.version)
 }
 
@@ -166,7 +166,7 @@ fn read_origin(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<String
 }
 
 /// Reads the decree and hashes its text, which is either in a separate file or inline.
-fn read_decree(section: &Section<'_, '_>, files: &dyn Files) -> Option<Decree> {
+fn read_decree(section: &Section<'_, '_>, files: &dyn DefinitionSource) -> Option<Decree> {
     let number = section.text_due("number");
     let date = section.text_due("date");
     let text = match (section.text("file"), section.text("text")) {
@@ -199,7 +199,7 @@ fn read_decree(section: &Section<'_, '_>, files: &dyn Files) -> Option<Decree> {
     })
 }
 
-fn read_embargo(file: &Section<'_, '_>) -> Option<Placed<u64>> {
+fn read_embargo(file: &Section<'_, '_>) -> Option<WithLocation<u64>> {
     let embargo = file.instant("embargo");
     if embargo.is_none() && !file.has("embargo") {
         file.problem(
@@ -213,7 +213,7 @@ fn read_embargo(file: &Section<'_, '_>) -> Option<Placed<u64>> {
     if value.is_none() {
         file.problem(&span, "before 1970");
     }
-    Some(Placed { value: value?, at: file.at(&span) })
+    Some(WithLocation { value: value?, at: file.at(&span) })
 }
 
 fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
@@ -239,15 +239,15 @@ fn read_hours(file: &Section<'_, '_>, hours: &Hours) -> Vec<OfficialHour> {
 
 /// The parsed `[rules]` section.
 #[derive(Default)]
-struct Ruled {
+struct RulesSection {
     version: Option<u32>,
     rules: Rules,
     seat_rule: Option<SeatRule>,
-    same_sex_max: Option<Where>,
-    majority: Option<Where>,
+    same_sex_max: Option<FileLocation>,
+    majority: Option<FileLocation>,
 }
 
-fn read_rules(section: &Section<'_, '_>) -> Ruled {
+fn read_rules(section: &Section<'_, '_>) -> RulesSection {
     let number = |key: &str, range| section.number_due(key, range).map_or(0, |number| number.value);
     let max = u64::from(u32::MAX);
     let rules = Rules {
@@ -271,5 +271,5 @@ fn read_rules(section: &Section<'_, '_>) -> Ruled {
         same_sex_max: number.value as u32,
         ballot_design: Digest(*blake3::hash(design.value.as_bytes()).as_bytes()),
     });
-    Ruled { version, rules, seat_rule, same_sex_max: place, majority }
+    RulesSection { version, rules, seat_rule, same_sex_max: place, majority }
 }

@@ -1,4 +1,5 @@
-//! Reads and validates the files in which a commission defines an election. See docs/guides/election-files.md for the format.
+//! Reads and validates the files in which a commission defines an election. See docs/guides/election-files.md for the
+//! format.
 //!
 //! ```text
 //! election.toml ─┬─ include: lists of constituencies and stations
@@ -20,12 +21,12 @@
 //! | `second_round` | [`second_round`]: generates a second round's files from the first round's ledger |
 //! | [`import`] | imports candidates and stations from a spreadsheet |
 //! | `another_day` | [`on_another_day`]: moves a built-in definition to the day of a rehearsal |
-//! | `genesis_values` | [`Stated`]: compares the values that a definition, a plan and a draft share |
+//! | `genesis_values` | [`GenesisValues`]: compares the values that a definition, a plan and a draft share |
 //! | `lists` | constituencies with their candidates; stations, singly or in groups |
 //! | `hours`, `instant` | converts local voting hours to UTC |
 //! | `numbers` | parses ranges such as `1-2492` |
 //! | `form` | [`FormFile`]: a protocol form with its control relations |
-//! | `sources` | [`Files`]: loads included files |
+//! | `sources` | [`DefinitionSource`]: loads included files |
 //! | `shipped` | the built-in forms and elections |
 
 mod another_day;
@@ -51,18 +52,20 @@ mod shipped;
 mod sources;
 mod version_4;
 
+#[doc(hidden)]
+pub use crate::compat::election::*;
 pub use another_day::{AnotherDay, on_another_day};
 pub use file::{ElectionFile, REHEARSAL_TITLES, Rules};
 pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
-pub use genesis_values::{Contradiction, Figure, Stated};
-pub use hours::Voting;
+pub use genesis_values::{Contradiction, GenesisField, GenesisValues};
+pub use hours::PollingHours;
 pub use law_description::{describe_choices, describe_extras};
 pub use lists::{NotOnBallot, STATIONS_MAX};
 pub use plan::ElectionPlan;
 pub use second_round::{
-    Appointed, Discrepancy, SecondRound, SecondRoundError, SecondRoundFile, discrepancies, second_round,
+    Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, SecondRoundFile, discrepancies, second_round,
 };
-pub use shipped::{Shipped, ShippedElection, shipped_election, shipped_elections, shipped_form, shipped_forms};
-pub use sources::{Files, Folder};
+pub use shipped::{ShippedElection, ShippedForm, shipped_election, shipped_elections, shipped_form, shipped_forms};
+pub use sources::{DefinitionFolder, DefinitionSource};
 pub(crate) use version_4::is_rehearsal_form;

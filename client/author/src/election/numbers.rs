@@ -1,4 +1,4 @@
-//! Numbers written as ranges: `1-2492`, `1, 3, 7-9`.
+//! Parses numbers written as ranges, such as `1-2492`, `1, 3, 7-9`.
 
 /// Expands a list of numbers and ranges, in the order written. Each number must be between 1 and `max`.
 ///

@@ -6,14 +6,14 @@ use super::dry_run::refusal;
 use super::file::ElectionFile;
 use super::follows::Follows;
 use super::form::FormFile;
-use super::hours::{Hours, Voting};
+use super::hours::{Hours, PollingHours};
 use super::lists::Lists;
-use super::main_file::Head;
+use super::main_file::MainFile;
 use super::shipped::{ELECTION_FILE, shipped_election};
-use super::sources::{Files, text_of};
+use super::sources::{DefinitionSource, read_text};
 use super::version_4::{extra_parts, legal_notices};
 use crate::author::DefinitionPlan;
-use crate::document::{Document, Problem, Problems, Section, Where};
+use crate::document::{Document, FileLocation, Problem, Problems, Section};
 use tamga_ledger::definition::{Definition, ExtraParts};
 use tamga_ledger::kinds::{DefinitionPart, MajorityRule, SeatRule};
 
@@ -29,7 +29,7 @@ pub struct ElectionPlan {
     definition: Definition,
     follows: Option<Follows>,
     notices: Vec<Problem>,
-    voting: Vec<Voting>,
+    voting: Vec<PollingHours>,
     rules_version: u32,
 }
 
@@ -38,25 +38,25 @@ impl ElectionPlan {
     ///
     /// # Errors
     /// [`Problems`] if any file is unreadable or invalid. Every error is listed with its line and column.
-    pub fn read(files: &dyn Files, name: &str) -> Result<Self, Problems> {
+    pub fn read(files: &dyn DefinitionSource, name: &str) -> Result<Self, Problems> {
         let mut problems = Problems::default();
-        let nowhere = Where { file: name.to_owned(), line: 1, column: 1 };
-        let Some(text) = text_of(files, name, &nowhere, &mut problems) else { return Err(problems) };
+        let nowhere = FileLocation { file: name.to_owned(), line: 1, column: 1 };
+        let Some(text) = read_text(files, name, &nowhere, &mut problems) else { return Err(problems) };
         let mut lists = Lists::default();
         let read = |file: &Section<'_, '_>| {
             let hours = Hours::read(file);
-            let head = Head::read(file, &hours, files);
+            let main_file = MainFile::read(file, &hours, files);
             lists.read(file, &hours);
-            (head, hours)
+            (main_file, hours)
         };
         let mut broken = Document::new(name, &text).syntax();
         if !broken.is_empty() {
             return Err(broken.sorted());
         }
-        let ((head, hours), found) = Document::new(name, &text).read(read);
+        let ((main_file, hours), found) = Document::new(name, &text).read(read);
         problems.extend(found);
-        for (include, at) in &head.includes {
-            let Some(text) = text_of(files, include, at, &mut problems) else {
+        for (include, at) in &main_file.includes {
+            let Some(text) = read_text(files, include, at, &mut problems) else {
                 (lists.lacks_constituencies, lists.lacks_stations) = (true, true);
                 lists.extras.lacks_territories = true;
                 continue;
@@ -69,10 +69,10 @@ impl ElectionPlan {
         if !broken.is_empty() {
             return Err(problems.sorted());
         }
-        let forms = head.forms(files, &mut problems);
-        check(&head, &mut lists, &mut problems);
-        let extra = extra_parts(&head, &lists, &forms, files, &mut problems);
-        match finish(head, lists, forms, &extra, &mut problems) {
+        let forms = main_file.forms(files, &mut problems);
+        check(&main_file, &mut lists, &mut problems);
+        let extra = extra_parts(&main_file, &lists, &forms, files, &mut problems);
+        match finish(main_file, lists, forms, &extra, &mut problems) {
             Some(plan) if problems.is_empty() => Ok(plan),
             _ => Err(problems.sorted()),
         }
@@ -82,10 +82,10 @@ impl ElectionPlan {
     ///
     /// # Errors
     /// [`Problems`] if there is no definition with this code, or it is invalid.
-    pub fn shipped(code: &str) -> Result<Self, Problems> {
+    pub fn from_shipped(code: &str) -> Result<Self, Problems> {
         let Some(election) = shipped_election(code) else {
             let mut problems = Problems::default();
-            let nowhere = Where { file: code.to_owned(), line: 1, column: 1 };
+            let nowhere = FileLocation { file: code.to_owned(), line: 1, column: 1 };
             problems.add(nowhere.problem("no election with this code comes with the program"));
             return Err(problems);
         };
@@ -104,13 +104,13 @@ impl ElectionPlan {
         self.file
     }
 
-    /// The definition's records, in their order.
+    /// Returns the definition's parts, in the order in which they must be submitted.
     #[must_use]
     pub fn parts(&self) -> &[DefinitionPart] {
         &self.parts
     }
 
-    /// The definition as the ledger will have it.
+    /// Returns the definition as the ledger will store it.
     #[must_use]
     pub const fn definition(&self) -> &Definition {
         &self.definition
@@ -124,7 +124,7 @@ impl ElectionPlan {
 
     /// Returns the distinct polling hours with their time zones, in the order in which they appear in the files.
     #[must_use]
-    pub fn voting(&self) -> &[Voting] {
+    pub fn voting(&self) -> &[PollingHours] {
         &self.voting
     }
 
@@ -144,26 +144,26 @@ impl ElectionPlan {
 /// Builds the plan and checks it against the ledger's rules. Returns `None` if something is missing, in which case
 /// `problems` already says what.
 fn finish(
-    head: Head,
+    main_file: MainFile,
     lists: Lists,
     forms: Vec<FormFile>,
     extra: &ExtraParts,
     problems: &mut Problems,
 ) -> Option<ElectionPlan> {
-    let start = head.start.clone();
-    let notices = [legal_notices(&head, &lists, &forms), notices(&lists)].concat();
+    let start = main_file.start.clone();
+    let notices = [legal_notices(&main_file, &lists, &forms), notices(&lists)].concat();
     let voting = lists.voting;
-    let rules_version = head.version;
-    let majority = head.needs_majority().then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
+    let rules_version = main_file.version;
+    let majority = main_file.needs_majority().then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
     let values = |seat_rule: SeatRule| DefinitionPlan {
         constituencies: lists.constituencies.into_iter().map(|one| one.value).collect(),
         stations: lists.stations.into_iter().map(|one| one.value).collect(),
         forms: forms.iter().map(|form| form.form.clone()).collect(),
         seat_rule,
     };
-    let definition = head.seat_rule.filter(|_| problems.is_empty()).map(values)?;
-    let made = definition.clone().into_all_parts(majority, extra);
-    let (parts, whole) = made.map_err(|error| problems.add(start.problem(&error.to_string()))).ok()?;
+    let definition = main_file.seat_rule.filter(|_| problems.is_empty()).map(values)?;
+    let split = definition.clone().into_all_parts(majority, extra);
+    let (parts, whole) = split.map_err(|error| problems.add(start.problem(&error.to_string()))).ok()?;
     if parts.len() > PARTS_MAX {
         let count = parts.len();
         let what = format!("the definition takes {count} records and a genesis record lists {PARTS_MAX}: shorten it");
@@ -171,13 +171,13 @@ fn finish(
         return None;
     }
     let file = ElectionFile {
-        rehearsal: head.rehearsal?,
-        title: head.title?,
-        origin_prefix: head.origin_prefix?,
-        decree: head.decree?,
-        embargo_ms: head.embargo?.value,
-        official_hours: head.official_hours,
-        rules: head.rules,
+        rehearsal: main_file.rehearsal?,
+        title: main_file.title?,
+        origin_prefix: main_file.origin_prefix?,
+        decree: main_file.decree?,
+        embargo_ms: main_file.embargo?.value,
+        official_hours: main_file.official_hours,
+        rules: main_file.rules,
         definition,
         forms,
         not_on_ballot: lists.not_on_ballot,
@@ -187,5 +187,5 @@ fn finish(
     if let Some(what) = refusal(&file, &parts, rules_version) {
         problems.add(start.problem(&format!("the ledger would refuse this: {what}")));
     }
-    Some(ElectionPlan { file, parts, definition: whole, follows: head.follows, notices, voting, rules_version })
+    Some(ElectionPlan { file, parts, definition: whole, follows: main_file.follows, notices, voting, rules_version })
 }

@@ -1,13 +1,13 @@
 //! The forms and elections that are built into the program.
 
-/// A built-in file.
+/// The file of a built-in protocol form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Shipped {
+pub struct ShippedForm {
     /// The code that selects it.
     pub code: &'static str,
-    /// Its file name.
+    /// The file's name.
     pub name: &'static str,
-    /// Its text.
+    /// The file's TOML text.
     pub text: &'static str,
 }
 
@@ -25,7 +25,7 @@ pub(super) const ELECTION_FILE: &str = "election.toml";
 
 macro_rules! forms {
     ($($code:literal),* $(,)?) => {
-        &[$(Shipped {
+        &[$(ShippedForm {
             code: $code,
             name: concat!($code, ".toml"),
             text: include_str!(concat!("../../../data/forms/", $code, ".toml")),
@@ -42,7 +42,7 @@ macro_rules! elections {
     };
 }
 
-const FORMS: &[Shipped] = forms!["ru-20fz-12", "kg-2025-rehearsal", "kg-president-rehearsal"];
+const FORMS: &[ShippedForm] = forms!["ru-20fz-12", "kg-2025-rehearsal", "kg-president-rehearsal"];
 
 const ELECTIONS: &[ShippedElection] = elections![
     "kg-2025-11-30": ["election.toml", "constituencies.toml", "stations.toml", "decree.txt"],
@@ -56,13 +56,13 @@ const ELECTIONS: &[ShippedElection] = elections![
 
 /// Returns all built-in protocol forms.
 #[must_use]
-pub const fn shipped_forms() -> &'static [Shipped] {
+pub const fn shipped_forms() -> &'static [ShippedForm] {
     FORMS
 }
 
 /// Returns the built-in protocol form with the given code.
 #[must_use]
-pub fn shipped_form(code: &str) -> Option<Shipped> {
+pub fn shipped_form(code: &str) -> Option<ShippedForm> {
     FORMS.iter().find(|form| form.code == code).copied()
 }
 

@@ -1,12 +1,12 @@
 //! The sources of a definition's files: a folder, or the files built into the program.
 
 use super::shipped::ShippedElection;
-use crate::document::{DOCUMENT_BYTES_MAX, Problems, Where};
+use crate::document::{DOCUMENT_BYTES_MAX, FileLocation, Problems};
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::Disk;
 
 /// Reads the files that a definition refers to, by their path relative to it.
-pub trait Files {
+pub trait DefinitionSource {
     /// Returns a file's contents.
     ///
     /// # Errors
@@ -16,29 +16,29 @@ pub trait Files {
 
 /// A folder on disk that holds a definition's files.
 #[derive(Debug)]
-pub struct Folder<'a> {
+pub struct DefinitionFolder<'a> {
     disk: &'a dyn Disk,
     folder: PathBuf,
 }
 
-impl<'a> Folder<'a> {
+impl<'a> DefinitionFolder<'a> {
     /// Splits a path into its folder and its file name.
     #[must_use]
-    pub fn of(disk: &'a dyn Disk, file: &Path) -> (Self, String) {
+    pub fn from_main_file(disk: &'a dyn Disk, file: &Path) -> (Self, String) {
         let folder = file.parent().unwrap_or_else(|| Path::new("")).to_owned();
         let name = file.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
         (Self { disk, folder }, name)
     }
 }
 
-impl Files for Folder<'_> {
+impl DefinitionSource for DefinitionFolder<'_> {
     fn read(&self, name: &str) -> Result<Vec<u8>, String> {
         let path = self.folder.join(name);
         self.disk.read(&path, DOCUMENT_BYTES_MAX).map_err(|error| format!("cannot read {}: {error}", path.display()))
     }
 }
 
-impl Files for ShippedElection {
+impl DefinitionSource for ShippedElection {
     fn read(&self, name: &str) -> Result<Vec<u8>, String> {
         let file = self.files.iter().find(|(file, _)| *file == name);
         file.map(|(_, bytes)| bytes.to_vec()).ok_or_else(|| format!("{name} does not come with the program"))
@@ -46,7 +46,12 @@ impl Files for ShippedElection {
 }
 
 /// Reads a file as text. A failure is reported at the location that refers to the file.
-pub(super) fn text_of(files: &dyn Files, name: &str, at: &Where, problems: &mut Problems) -> Option<String> {
+pub(super) fn read_text(
+    files: &dyn DefinitionSource,
+    name: &str,
+    at: &FileLocation,
+    problems: &mut Problems,
+) -> Option<String> {
     let read = files.read(name).and_then(|bytes| {
         // UTF-8 is left as it is: other line ends could change the digest of a decree that is written out in the file.
         let utf16 = |error: std::string::FromUtf8Error| {

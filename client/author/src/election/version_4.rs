@@ -2,9 +2,9 @@
 
 use super::form::FormFile;
 use super::lists::Lists;
-use super::main_file::Head;
-use super::sources::Files;
-use crate::document::{Problem, Problems, Where};
+use super::main_file::MainFile;
+use super::sources::DefinitionSource;
+use crate::document::{FileLocation, Problem, Problems};
 use tamga_ledger::codec;
 use tamga_ledger::definition::{CarriedKeys, ExtraParts, TieRule, Visitors};
 use tamga_ledger::kinds::Form;
@@ -12,43 +12,48 @@ use tamga_ledger::record::Scope;
 
 /// Checks the entries of version 4 and returns their parts, which are empty under version 3.
 pub(super) fn extra_parts(
-    head: &Head,
+    main_file: &MainFile,
     lists: &Lists,
     forms: &[FormFile],
-    files: &dyn Files,
+    files: &dyn DefinitionSource,
     problems: &mut Problems,
 ) -> ExtraParts {
     let mut parts = ExtraParts::default();
-    if !head.has_rules_4() {
+    if !main_file.has_rules_4() {
         // The missing version is one mistake, however many keys need it.
-        let law = head.law.at.as_ref().map(|at| ("[law]", at));
-        let keys = head.carried_keys.as_ref().map(|(_, at)| ("keys", at));
+        let law = main_file.law.at.as_ref().map(|at| ("[law]", at));
+        let keys = main_file.carried_keys.as_ref().map(|(_, at)| ("keys", at));
         let entry = lists.extras.first_use.as_ref().map(|used| (used.value, &used.at));
         if let Some((key, at)) = law.or(keys).or(entry) {
             problems.add(at.problem(&format!("{key} needs version = 4 in [rules]")));
         }
         return parts;
     }
-    head.law.check(lists.constituencies.len(), head.needs_majority(), forms, problems);
-    let choices = parts.choices.insert(head.law.choices.clone());
+    main_file.law.check(lists.constituencies.len(), main_file.needs_majority(), forms, problems);
+    let choices = parts.choices.insert(main_file.law.choices.clone());
     if choices.ties == TieRule::EarlierRegistration && !lists.lacks_constituencies {
         choices.registration_order = lists.extras.registration_order(problems);
     }
     parts.territories = lists.extras.territories(lists.lacks_stations, problems);
     parts.without_scanner = lists.extras.without_scanner();
-    if let Some((name, at)) = &head.carried_keys {
+    if let Some((name, at)) = &main_file.carried_keys {
         parts.carried_keys =
-            read_carried_keys(head, lists, name, files).map_err(|what| problems.add(at.problem(&what))).ok();
+            read_carried_keys(main_file, lists, name, files).map_err(|what| problems.add(at.problem(&what))).ok();
     }
     parts
 }
 
 /// Reads the first round's keys, leaving out those of stations and units that this round no longer has.
-fn read_carried_keys(head: &Head, lists: &Lists, name: &str, files: &dyn Files) -> Result<CarriedKeys, String> {
+fn read_carried_keys(
+    main_file: &MainFile,
+    lists: &Lists,
+    name: &str,
+    files: &dyn DefinitionSource,
+) -> Result<CarriedKeys, String> {
     let bytes = files.read(name)?;
     let mut carried: CarriedKeys = codec::decode(&bytes, bytes.len())
         .map_err(|_| format!("{name} is damaged: run tamga election second-round again"))?;
-    if head.follows.is_some_and(|follows| (follows.election, follows.size) != (carried.election, carried.size)) {
+    if main_file.follows.is_some_and(|follows| (follows.election, follows.size) != (carried.election, carried.size)) {
         return Err(format!("{name} belongs to another election or checkpoint than the one in [follows]"));
     }
     let units_of = |number: u32| {
@@ -69,25 +74,25 @@ pub(crate) fn is_rehearsal_form(form: &Form) -> bool {
 }
 
 /// Returns warnings about a real election's forms, and about voters and constituencies that could not vote.
-pub(super) fn legal_notices(head: &Head, lists: &Lists, forms: &[FormFile]) -> Vec<Problem> {
+pub(super) fn legal_notices(main_file: &MainFile, lists: &Lists, forms: &[FormFile]) -> Vec<Problem> {
     let mut notices = Vec::new();
-    for (file, (_, at)) in forms.iter().zip(&head.forms) {
+    for (file, (_, at)) in forms.iter().zip(&main_file.forms) {
         let code = &file.form.code;
-        if head.rehearsal == Some(false) && is_rehearsal_form(&file.form) {
+        if main_file.rehearsal == Some(false) && is_rehearsal_form(&file.form) {
             notices.push(at.problem(&format!(
                 "WARNING: form {code} was invented for rehearsals. A real election needs the official protocol form"
             )));
         }
     }
-    let is_national = lists.constituencies.len() == 1 && (head.majority.is_some() || head.follows.is_some());
-    if is_national && head.law.choices.visitors == Visitors::OtherConstituencies {
-        let at: &Where = head.law.at.as_ref().unwrap_or(&head.start);
+    let is_national = lists.constituencies.len() == 1 && (main_file.majority.is_some() || main_file.follows.is_some());
+    if is_national && main_file.law.choices.visitors == Visitors::OtherConstituencies {
+        let at: &FileLocation = main_file.law.at.as_ref().unwrap_or(&main_file.start);
         notices.push(at.problem(
             "with one constituency, ordinary stations will admit only the voters on their own roll. To admit \
              everybody, set version = 4 in [rules] and visitors = \"everybody\" in [law]",
         ));
     }
-    let same_sex_max = head.seat_rule.as_ref().map_or(0, |rule| rule.same_sex_max);
+    let same_sex_max = main_file.seat_rule.as_ref().map_or(0, |rule| rule.same_sex_max);
     for one in lists.constituencies.iter().filter(|one| (1..one.value.seats).contains(&same_sex_max)) {
         if one.value.candidates.is_sorted_by(|a, b| a.sex == b.sex) {
             let number = one.value.number;

@@ -20,7 +20,7 @@ const LOCK: &str = "journal.lock";
 const HEADER: &[u8] = b"tamga holder journal v1\n";
 const BYTES_MAX: u64 = 256 << 20;
 
-pub(super) struct Journal {
+pub(super) struct HolderJournal {
     disk: Arc<dyn Disk>,
     path: PathBuf,
     election: ElectionId,
@@ -29,7 +29,7 @@ pub(super) struct Journal {
     _lock: Option<LockGuard>,
 }
 
-impl Journal {
+impl HolderJournal {
     /// Opens the journal in `folder`. It is empty if there is no file yet.
     pub(super) fn open(
         disk: Arc<dyn Disk>,

@@ -28,8 +28,8 @@ pub use keys::HolderKeys;
 pub use release::{Round, TotalStage, TotalStatus};
 pub use shares::{ShareFault, WantedProof, read_proofs};
 
-use crate::author::{AuthorError, Scribe};
-use journal::Journal;
+use crate::author::{AuthorError, RecordBuilder};
+use journal::HolderJournal;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -56,7 +56,7 @@ pub enum ShareHolderError {
     /// The record is not a CellProof that the audited ledger has accepted.
     #[error("record {0} is not an accepted proof of hidden cells")]
     UnknownProof(RecordId),
-    /// There is nothing to complain about.
+    /// This holder has found no invalid share in the record, so it cannot complain.
     #[error("this holder has found no invalid share in record {0}")]
     NoFault(RecordId),
     /// The journal cannot be read or written.
@@ -70,7 +70,7 @@ pub enum ShareHolderError {
     /// The journal fails authentication, or belongs to another election.
     #[error("the holder's journal {0} is damaged or belongs to another election: restore it from a backup")]
     JournalDamaged(PathBuf),
-    /// Another process has the journal.
+    /// Another process has locked the journal.
     #[error("another program is using the holder's folder {0}: stop it first")]
     InUse(PathBuf),
     /// A cryptographic operation failed.
@@ -84,10 +84,10 @@ pub enum ShareHolderError {
 /// One holder, with the shares that it has checked so far.
 pub struct Holder {
     keys: HolderKeys,
-    journal: Journal,
+    journal: HolderJournal,
     /// The valid shares of each CellProof, by constituency.
     shares: BTreeMap<RecordId, BTreeMap<u32, Share>>,
-    faults: BTreeMap<RecordId, shares::Evidence>,
+    faults: BTreeMap<RecordId, shares::ComplaintEvidence>,
     /// The questions that the operator has answered since the holder was opened.
     answers: Vec<(Concern, bool)>,
 }
@@ -104,7 +104,7 @@ impl Holder {
     /// # Errors
     /// [`ShareHolderError`] if the ledger does not name these keys, or the journal cannot be used.
     pub fn open(keys: HolderKeys, state: &State, disk: Arc<dyn Disk>, folder: &Path) -> Result<Self, ShareHolderError> {
-        let journal = Journal::open(disk, folder, state.election_id(), keys.file_key("journal"))?;
+        let journal = HolderJournal::open(disk, folder, state.election_id(), keys.file_key("journal"))?;
         let holder = Self { keys, journal, shares: BTreeMap::new(), faults: BTreeMap::new(), answers: Vec::new() };
         holder.number(state)?;
         Ok(holder)
@@ -131,23 +131,23 @@ impl Holder {
     ///
     /// # Errors
     /// [`ShareHolderError`] if the test fails or the statement cannot be signed.
-    pub fn key_test(&self, scribe: &Scribe, state: &State) -> Result<Submission, ShareHolderError> {
-        let result = self.keys.secret().run_key_test(&holder_set(state)?, &Zeroizing::new(scribe.random()))?;
+    pub fn key_test(&self, builder: &RecordBuilder, state: &State) -> Result<Submission, ShareHolderError> {
+        let result = self.keys.secret().run_key_test(&holder_set(state)?, &Zeroizing::new(builder.random()))?;
         let statement = state.holders().ok_or(ShareHolderError::NoHolders)?.key_test_statement(&result);
-        self.sign(scribe, state, Scope::Election, &statement)
+        self.sign(builder, state, Scope::Election, &statement)
     }
 
     fn sign<B: Body>(
         &self,
-        scribe: &Scribe,
+        builder: &RecordBuilder,
         state: &State,
         scope: Scope,
         body: &B,
     ) -> Result<Submission, ShareHolderError> {
         let signer = self.keys.signer();
         let key = signer.public_key();
-        scribe.resume(key.id(), state.next_number(&key.id()).unwrap_or(1).saturating_sub(1));
-        let draft = scribe.draft(scope, &[key], body)?;
+        builder.resume(key.id(), state.next_number(&key.id()).unwrap_or(1).saturating_sub(1));
+        let draft = builder.draft(scope, &[key], body)?;
         let signature = draft.share_with(signer)?;
         Ok(draft.merge(&[signature])?)
     }

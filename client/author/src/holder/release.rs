@@ -4,7 +4,7 @@
 
 use super::concerns::{self, Concern};
 use super::{Holder, ShareHolderError};
-use crate::author::Scribe;
+use crate::author::RecordBuilder;
 use serde::Serialize;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{Release, ReleaseItem, ReleaseStep};
@@ -79,7 +79,7 @@ pub enum TotalStage {
     Unconfirmed,
     /// This holder has no valid share from these units. The other holders may still open the total.
     SharesMissing {
-        /// The units.
+        /// The units whose shares are missing or invalid.
         units: Vec<UnitId>,
     },
     /// The set would break the limits on releases, given the sets in this holder's journal.
@@ -95,14 +95,14 @@ pub enum TotalStage {
 }
 
 /// A step that the holder will take if the operator confirms all its concerns.
-struct Step {
+struct PlannedStep {
     step: ReleaseStep,
     set: ReleaseSet,
     concerns: Vec<Concern>,
 }
 
 /// The inputs that all constituencies share in one round.
-struct Situation<'a> {
+struct RoundContext<'a> {
     state: &'a State,
     legal: Legal,
     now_ms: u64,
@@ -120,20 +120,20 @@ impl Holder {
     /// [`ShareHolderError`] if the journal cannot be written or a record cannot be signed. No sum is returned then.
     pub fn next_round(
         &mut self,
-        scribe: &Scribe,
+        builder: &RecordBuilder,
         state: &State,
         now_ms: u64,
         confirm: &mut dyn FnMut(&[Concern]) -> bool,
     ) -> Result<Round, ShareHolderError> {
         let constituencies = || state.definition().constituencies().iter().map(|known| known.number);
-        // An open total is public whoever summed it, so later sums must keep their distance from it too.
+        // An open total is public whoever summed it, so the limits on releases apply to it too.
         let releases = constituencies().flat_map(|constituency| state.total_releases(constituency));
         self.journal.add(releases.filter(|release| release.opened.is_some()).map(|release| &release.set))?;
 
         let legal = state.legal_at(now_ms);
         let outstanding = concerns::outstanding(state, &legal);
-        let situation = Situation { state, legal, now_ms, number: self.number(state)?, outstanding };
-        let plans: Vec<_> = constituencies().map(|constituency| self.plan(&situation, constituency)).collect();
+        let context = RoundContext { state, legal, now_ms, number: self.number(state)?, outstanding };
+        let plans: Vec<_> = constituencies().map(|constituency| self.plan(&context, constituency)).collect();
         self.ask(plans.iter().flatten().flat_map(|step| &step.concerns), confirm);
 
         let mut steps = Vec::new();
@@ -144,7 +144,7 @@ impl Holder {
                     steps.push(step);
                     TotalStage::Submitting
                 }
-                Ok(_) if awaits_sums(&situation, constituency) => TotalStage::AwaitingSums,
+                Ok(_) if awaits_sums(&context, constituency) => TotalStage::AwaitingSums,
                 Ok(_) => TotalStage::Unconfirmed,
                 Err(stage) => stage,
             };
@@ -152,41 +152,41 @@ impl Holder {
             totals.push(TotalStatus { constituency, stage, opened_ballots });
         }
         self.journal.add(steps.iter().filter(|step| step.step == ReleaseStep::Sum).map(|step| &step.set))?;
-        Ok(Round { records: self.sign_steps(scribe, state, &steps)?, totals, outstanding: situation.outstanding })
+        Ok(Round { records: self.sign_steps(builder, state, &steps)?, totals, outstanding: context.outstanding })
     }
 
     /// Returns the next step for one constituency, or the reason why there is none.
-    fn plan(&self, situation: &Situation<'_>, constituency: u32) -> Result<Step, TotalStage> {
-        let Situation { state, number, .. } = *situation;
-        state.may_release(situation.now_ms).map_err(|_| TotalStage::Premature)?;
+    fn plan(&self, context: &RoundContext<'_>, constituency: u32) -> Result<PlannedStep, TotalStage> {
+        let RoundContext { state, number, .. } = *context;
+        state.may_release(context.now_ms).map_err(|_| TotalStage::Premature)?;
         let latest = state.total_releases(constituency).last();
         if let Some(release) = latest.filter(|release| release.opened.is_none() && !release.has_sum_of(number)) {
             let is_approved = release.approvals.contains(&number);
-            return self.check_step(situation, ReleaseStep::Sum, release.set.clone(), is_approved);
+            return self.check_step(context, ReleaseStep::Sum, release.set.clone(), is_approved);
         }
-        let set = state.next_release_set(constituency, &situation.legal).map_err(|_| match latest {
+        let set = state.next_release_set(constituency, &context.legal).map_err(|_| match latest {
             Some(release) if release.opened.is_some() => TotalStage::Opened,
             Some(_) => TotalStage::AwaitingSums,
-            None if has_hidden_ballots(situation, constituency) => TotalStage::TooSmall,
+            None if has_hidden_ballots(context, constituency) => TotalStage::TooSmall,
             None => TotalStage::NothingHidden,
         })?;
         // Only a set that this holder has derived from its own audit is ever approved.
         match state.proposals(constituency).iter().find(|proposal| proposal.set == set) {
             Some(proposal) if proposal.approvals.contains(&number) => Err(TotalStage::AwaitingApprovals),
-            Some(_) => self.check_step(situation, ReleaseStep::Approve, set, false),
-            None => self.check_step(situation, ReleaseStep::Propose, set, false),
+            Some(_) => self.check_step(context, ReleaseStep::Approve, set, false),
+            None => self.check_step(context, ReleaseStep::Propose, set, false),
         }
     }
 
     /// Checks that this holder can and may sum `set`, and lists the concerns unless it has already approved the set.
     fn check_step(
         &self,
-        situation: &Situation<'_>,
+        context: &RoundContext<'_>,
         step: ReleaseStep,
         set: ReleaseSet,
         is_approved: bool,
-    ) -> Result<Step, TotalStage> {
-        let Situation { state, now_ms, .. } = *situation;
+    ) -> Result<PlannedStep, TotalStage> {
+        let RoundContext { state, now_ms, .. } = *context;
         state.check_against_journal(self.journal.sets(), &set).map_err(|_| TotalStage::JournalConflict)?;
         let units = self.units_without_share(state, &set);
         if !units.is_empty() {
@@ -197,11 +197,11 @@ impl Holder {
             let in_ledger = state.total_releases(set.constituency).iter().map(|release| &release.set);
             let mut earlier = self.journal.sets().iter().chain(in_ledger);
             let first = earlier.find(|other| other.constituency == set.constituency && **other != set);
-            concerns.extend(situation.outstanding.clone());
-            concerns.extend(concerns::annulments(state, &situation.legal, set.constituency, now_ms));
+            concerns.extend(context.outstanding.clone());
+            concerns.extend(concerns::annulments(state, &context.legal, set.constituency, now_ms));
             concerns.extend(first.map(|first| concerns::second_release(state, first, &set, now_ms)));
         }
-        Ok(Step { step, set, concerns })
+        Ok(PlannedStep { step, set, concerns })
     }
 
     fn answer(&self, concern: &Concern) -> Option<bool> {
@@ -223,18 +223,27 @@ impl Holder {
     }
 
     /// Signs one record for each kind of step, or several if the items do not fit into one.
-    fn sign_steps(&self, scribe: &Scribe, state: &State, steps: &[Step]) -> Result<Vec<Submission>, ShareHolderError> {
+    fn sign_steps(
+        &self,
+        builder: &RecordBuilder,
+        state: &State,
+        steps: &[PlannedStep],
+    ) -> Result<Vec<Submission>, ShareHolderError> {
         let mut records = Vec::new();
         for kind in [ReleaseStep::Sum, ReleaseStep::Approve, ReleaseStep::Propose] {
             let items = steps.iter().filter(|step| step.step == kind).map(|step| self.item(state, step));
             for items in split_to_fit(items.collect::<Result<_, _>>()?) {
-                records.push(self.sign(scribe, state, Scope::Election, &Release { step: kind as u8, items })?);
+                records.push(self.sign(builder, state, Scope::Election, &Release { step: kind as u8, items })?);
             }
         }
         Ok(records)
     }
 
-    fn item(&self, state: &State, Step { step, set, .. }: &Step) -> Result<ReleaseItem, ShareHolderError> {
+    fn item(
+        &self,
+        state: &State,
+        PlannedStep { step, set, .. }: &PlannedStep,
+    ) -> Result<ReleaseItem, ShareHolderError> {
         Ok(ReleaseItem {
             constituency: set.constituency,
             set: Maybe((*step != ReleaseStep::Propose).then(|| set.digest(&state.election_id()))),
@@ -244,14 +253,14 @@ impl Holder {
 }
 
 /// Returns whether this holder has summed the latest release, and it is not open yet.
-fn awaits_sums(situation: &Situation<'_>, constituency: u32) -> bool {
-    let latest = situation.state.total_releases(constituency).last();
-    latest.is_some_and(|release| release.opened.is_none() && release.has_sum_of(situation.number))
+fn awaits_sums(context: &RoundContext<'_>, constituency: u32) -> bool {
+    let latest = context.state.total_releases(constituency).last();
+    latest.is_some_and(|release| release.opened.is_none() && release.has_sum_of(context.number))
 }
 
-fn has_hidden_ballots(situation: &Situation<'_>, constituency: u32) -> bool {
-    let mut counted = situation.state.units().keys().filter(|unit| !situation.legal.is_annulled(**unit));
-    counted.any(|unit| situation.state.hidden_cell_in_force(*unit, constituency).is_some())
+fn has_hidden_ballots(context: &RoundContext<'_>, constituency: u32) -> bool {
+    let mut counted = context.state.units().keys().filter(|unit| !context.legal.is_annulled(**unit));
+    counted.any(|unit| context.state.hidden_cell_in_force(*unit, constituency).is_some())
 }
 
 /// Splits items into groups that each fit into a record, keeping their order.

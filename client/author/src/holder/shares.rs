@@ -1,7 +1,7 @@
 //! Decrypts and checks a holder's shares, and builds complaints about invalid ones.
 
 use super::{Holder, ShareHolderError, holder_set};
-use crate::author::Scribe;
+use crate::author::RecordBuilder;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::entry::{Entry, Payload};
@@ -41,8 +41,8 @@ pub struct ShareFault {
     pub leaf: u64,
 }
 
-/// The material for a complaint.
-pub(super) struct Evidence {
+/// The proof and ciphertext that a complaint about an invalid share needs.
+pub(super) struct ComplaintEvidence {
     unit: UnitId,
     proof: ProvenCells,
     ciphertext: Vec<u8>,
@@ -77,7 +77,7 @@ impl Holder {
                 self.shares.insert(id, proof.cells.iter().map(|cell| cell.constituency).zip(shares).collect());
             }
             Err(HiddenError::BadShare) => {
-                self.faults.insert(id, Evidence { unit, proof, ciphertext: ciphertext.to_vec() });
+                self.faults.insert(id, ComplaintEvidence { unit, proof, ciphertext: ciphertext.to_vec() });
             }
             Err(error) => return Err(error.into()),
         }
@@ -105,10 +105,16 @@ impl Holder {
     ///
     /// # Errors
     /// [`ShareHolderError::NoFault`] unless [`receive`](Self::receive) found an invalid share in this record.
-    pub fn complain(&self, scribe: &Scribe, state: &State, record: &RecordId) -> Result<Submission, ShareHolderError> {
-        let Evidence { unit, proof, ciphertext } = self.faults.get(record).ok_or(ShareHolderError::NoFault(*record))?;
+    pub fn complain(
+        &self,
+        builder: &RecordBuilder,
+        state: &State,
+        record: &RecordId,
+    ) -> Result<Submission, ShareHolderError> {
+        let ComplaintEvidence { unit, proof, ciphertext } =
+            self.faults.get(record).ok_or(ShareHolderError::NoFault(*record))?;
         let evidence = self.keys.secret().complain(&holder_set(state)?, *unit, *record, proof, ciphertext)?;
-        self.sign(scribe, state, Scope::Unit(*unit), &ShareComplaint { proof: *record, evidence })
+        self.sign(builder, state, Scope::Unit(*unit), &ShareComplaint { proof: *record, evidence })
     }
 
     /// Returns the units of `set` for which this holder has no valid share.

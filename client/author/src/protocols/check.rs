@@ -1,9 +1,9 @@
 //! Checks a whole table: parses each row's figures, and tests every relation for which the row has figures.
 
 use super::columns::Columns;
-use super::finding::{Broken, Finding, Place, RelationReport, Report, RowFault};
+use super::finding::{Broken, CheckReport, RelationReport, RowFault, RowLocation, TableFinding};
 use super::heading;
-use super::malformed::Malformed;
+use super::malformed::MalformedReason;
 use super::mapping::{EmptyCells, Mapping};
 use super::neighbours::Neighbours;
 use super::notice::{Unlikely, note};
@@ -43,7 +43,7 @@ pub enum CheckError {
     /// A finding cannot be written.
     #[error("findings cannot be written: {0}")]
     Write(io::Error),
-    /// Columns that the mapping names and the table does not have.
+    /// The mapping names columns that the table does not have.
     #[error(transparent)]
     Columns(Problems),
     /// A problem that affects the whole table.
@@ -55,7 +55,7 @@ impl From<TableError> for CheckError {
     fn from(error: TableError) -> Self {
         match error {
             TableError::Read { line, error } => Self::Read { line, error },
-            TableError::Empty => heading::Unfit::Ends.into(),
+            TableError::Empty => heading::MappingMismatch::Ends.into(),
             other => Self::Table(other.to_string()),
         }
     }
@@ -71,9 +71,9 @@ pub fn check(
     table: impl Read,
     form: &FormFile,
     mapping: &Mapping,
-    mut sink: impl FnMut(Finding) -> io::Result<()>,
+    mut sink: impl FnMut(TableFinding) -> io::Result<()>,
     mut progress: impl FnMut(u64, u64),
-) -> Result<Report, CheckError> {
+) -> Result<CheckReport, CheckError> {
     let mut table = Table::open(table, &mapping.format)?;
     let columns = heading::read(&mut table, mapping)?;
     let marks = marks(&mut table, mapping, &columns)?;
@@ -82,7 +82,7 @@ pub fn check(
     loop {
         let read_bytes = table.read_bytes();
         let Some(row) = table.next_row()? else { break };
-        checker.row(&row, &mut sink)?;
+        checker.check_row(&row, &mut sink)?;
         let done = checker.report.rows + checker.report.skipped;
         if done > ROWS_MAX {
             return Err(CheckError::Table(format!("the table has more than {ROWS_MAX} rows: cut it")));
@@ -95,7 +95,7 @@ pub fn check(
     progress(table.read_bytes(), checker.report.rows + checker.report.skipped);
     if checker.report.rows == 0 {
         // An empty export must not be reported as a clean election.
-        return Err(heading::Unfit::NoProtocols.into());
+        return Err(heading::MappingMismatch::NoProtocols.into());
     }
     Ok(checker.report)
 }
@@ -138,7 +138,15 @@ fn marks<R: Read>(table: &mut Table<R>, mapping: &Mapping, columns: &Columns) ->
             let mark = text.chars().find(|letter| matches!(letter, '.' | ','))?;
             let line = row.line;
             let column = columns.name(*place);
-            Some(heading::Unfit::Mark { line, column, text: text.into_owned(), small, large, mark, same: mark })
+            Some(heading::MappingMismatch::Mark {
+                line,
+                column,
+                text: text.into_owned(),
+                small,
+                large,
+                mark,
+                same: mark,
+            })
         });
         question.is_none()
     })?;
@@ -154,8 +162,8 @@ struct Checker<'a> {
     /// For each relation, whether all its operands have columns.
     testable: Vec<bool>,
     /// The indexes of the form lines for invalid and for valid ballots.
-    papers: Option<(usize, usize)>,
-    report: Report,
+    ballot_lines: Option<(usize, usize)>,
+    report: CheckReport,
     /// The line on which each station was first seen, keyed by a 16-byte hash of its identity.
     seen: HashMap<[u8; 16], u64>,
     sums: Sums,
@@ -189,8 +197,8 @@ impl<'a> Checker<'a> {
             let is = |title: &str| title.to_lowercase().contains("invalid") == invalid;
             form.form.lines.iter().position(|line| line.discloses == 1 && is(&line.title.en))
         };
-        let papers = disclosing(true).zip(disclosing(false));
-        let report = Report { relations, unused_columns: columns.unused(), ..Report::default() };
+        let ballot_lines = disclosing(true).zip(disclosing(false));
+        let report = CheckReport { relations, unused_columns: columns.unused(), ..CheckReport::default() };
         let seen = HashMap::new();
         let sums = Sums::default();
         let figures = Vec::new();
@@ -201,7 +209,7 @@ impl<'a> Checker<'a> {
             columns,
             marks,
             testable,
-            papers,
+            ballot_lines,
             report,
             seen,
             sums,
@@ -213,7 +221,11 @@ impl<'a> Checker<'a> {
         }
     }
 
-    fn row(&mut self, row: &Row<'_>, sink: &mut impl FnMut(Finding) -> io::Result<()>) -> Result<(), CheckError> {
+    fn check_row(
+        &mut self,
+        row: &Row<'_>,
+        sink: &mut impl FnMut(TableFinding) -> io::Result<()>,
+    ) -> Result<(), CheckError> {
         if row.is_empty() {
             self.report.empty += 1;
             return Ok(());
@@ -229,26 +241,26 @@ impl<'a> Checker<'a> {
             self.stated.add_subheading();
             return Ok(());
         }
-        if let Some(fault) = self.shape(row) {
-            return self.protocol(row, vec![fault], false, sink).map_err(CheckError::Write);
+        if let Some(fault) = self.check_shape(row) {
+            return self.check_protocol(row, vec![fault], false, sink).map_err(CheckError::Write);
         }
         let faults = self.read(row);
         if self.is_sum(row) {
             return Ok(());
         }
         // Every row would lack the same figures, and sound protocols would be reported as malformed.
-        if faults.iter().any(|fault| fault.what == Malformed::Row(Defect::Uncomputed)) {
+        if faults.iter().any(|fault| fault.what == MalformedReason::Row(Defect::Uncomputed)) {
             return Err(TableError::Row { line: row.line, defect: Defect::Uncomputed }.into());
         }
-        if !faults.iter().any(|fault| fault.what == Malformed::Blank) {
+        if !faults.iter().any(|fault| fault.what == MalformedReason::Blank) {
             self.sums.add(&self.mapped);
             self.stated.add(&self.mapped);
         }
-        self.protocol(row, faults, true, sink).map_err(CheckError::Write)
+        self.check_protocol(row, faults, true, sink).map_err(CheckError::Write)
     }
 
     /// Verifies the totals, and checks the held-back rows that turn out not to be totals.
-    fn finish(&mut self, sink: &mut impl FnMut(Finding) -> io::Result<()>) -> io::Result<()> {
+    fn finish(&mut self, sink: &mut impl FnMut(TableFinding) -> io::Result<()>) -> io::Result<()> {
         for (row, is_sum) in self.stated.release() {
             let row = row.row();
             if is_sum {
@@ -257,7 +269,7 @@ impl<'a> Checker<'a> {
             } else {
                 let faults = self.read(&row);
                 self.note(Unlikely::Unnumbered, &row);
-                self.protocol(&row, faults, true, sink)?;
+                self.check_protocol(&row, faults, true, sink)?;
             }
         }
         for (what, place) in std::mem::take(&mut self.stated).into_notices() {
@@ -267,34 +279,34 @@ impl<'a> Checker<'a> {
     }
 
     /// Counts and tests a protocol. `read` says whether its figures have been read.
-    fn protocol(
+    fn check_protocol(
         &mut self,
         row: &Row<'_>,
         mut faults: Vec<RowFault>,
         read: bool,
-        sink: &mut impl FnMut(Finding) -> io::Result<()>,
+        sink: &mut impl FnMut(TableFinding) -> io::Result<()>,
     ) -> io::Result<()> {
         self.report.rows += 1;
         // Skip a blank form: with all zeros, every relation would hold trivially.
-        let filled = read && !faults.iter().any(|fault| fault.what == Malformed::Blank);
+        let filled = read && !faults.iter().any(|fault| fault.what == MalformedReason::Blank);
         if read {
             let [region, constituency, ..] = self.columns.identity;
             let cell = |place: Option<usize>| place.and_then(|place| row.cell(place)).unwrap_or_default().trim_ascii();
             // Without a constituency column, all rows count as one constituency and the region is ignored.
-            self.neighbours.go_on_to([constituency.and(region), constituency].map(cell));
-            faults.extend(self.identity(row));
-            faults.extend(row.defect().map(|defect| self.fault(row, None, Malformed::Row(defect))));
+            self.neighbours.set_constituency([constituency.and(region), constituency].map(cell));
+            faults.extend(self.check_identity(row));
+            faults.extend(row.defect().map(|defect| self.fault(row, None, MalformedReason::Row(defect))));
         }
         let accepted = faults.is_empty();
         self.report.accepted += u64::from(accepted);
         self.report.malformed += u64::from(!accepted);
         for fault in faults {
             *self.report.faults.entry(fault.kind.code()).or_default() += 1;
-            sink(Finding::Fault(fault))?;
+            sink(TableFinding::Fault(fault))?;
         }
         if filled {
-            self.relations(row, accepted, sink)?;
-            self.unlikely(row);
+            self.check_relations(row, accepted, sink)?;
+            self.note_unlikely_figures(row);
         }
         Ok(())
     }
@@ -332,7 +344,7 @@ impl<'a> Checker<'a> {
             named = cells.any(|place| is_total(&row.text(place)))
                 || (!has_station_number(&precinct) && self.columns.figures().flatten().all(is_formula));
         }
-        if named || self.sums.several(&self.mapped) {
+        if named || self.sums.is_sum_of_several(&self.mapped) {
             self.report.sums += 1;
             self.sums.start_group();
             if !self.stated.add_named(self.place(row), &self.mapped) {
@@ -348,15 +360,15 @@ impl<'a> Checker<'a> {
             && self.stated.hold(row, &self.mapped)
     }
 
-    fn place(&self, row: &Row<'_>) -> Place {
+    fn place(&self, row: &Row<'_>) -> RowLocation {
         let [region, constituency, commission, precinct] = self.columns.identity.map(|column| {
             let cell = plain(&row.text(column?));
             (!cell.is_empty()).then(|| excerpt(&cell))
         });
-        Place { line: row.line, region, constituency, commission, precinct }
+        RowLocation { line: row.line, region, constituency, commission, precinct }
     }
 
-    fn fault(&self, row: &Row<'_>, column: Option<usize>, what: Malformed) -> RowFault {
+    fn fault(&self, row: &Row<'_>, column: Option<usize>, what: MalformedReason) -> RowFault {
         let column = column.map(|column| self.columns.name(column));
         RowFault { place: self.place(row), kind: what.kind(), column, what }
     }
@@ -370,7 +382,7 @@ impl<'a> Checker<'a> {
     fn read(&mut self, row: &Row<'_>) -> Vec<RowFault> {
         let mut faults = Vec::new();
         if let Some((place, byte)) = row.undecodable() {
-            let what = Malformed::Undecodable { byte, encoding: row.encoding().name() };
+            let what = MalformedReason::Undecodable { byte, encoding: row.encoding().name() };
             faults.push(self.fault(row, Some(place), what));
         }
         let mut figures = std::mem::take(&mut self.figures);
@@ -389,7 +401,7 @@ impl<'a> Checker<'a> {
             };
             let empty = if candidates.contains(&number) { self.mapping.empty } else { EmptyCells::Malformed };
             let figure = figure(row, column, self.mapping, self.marks[column], empty);
-            missing += usize::from(figure == Err(Malformed::Empty));
+            missing += usize::from(figure == Err(MalformedReason::Empty));
             there += usize::from(figure.as_ref().is_ok_and(|figure| *figure > 0));
             if let Err(what) = &figure
                 && faults.len() < ROW_FAULTS_MAX
@@ -402,38 +414,38 @@ impl<'a> Checker<'a> {
         }
         // Report a blank form as one error rather than one per line.
         if there == 0
-            && faults.iter().all(|fault| fault.what == Malformed::Empty)
+            && faults.iter().all(|fault| fault.what == MalformedReason::Empty)
             && faults.len() == missing.min(ROW_FAULTS_MAX)
         {
-            faults = vec![self.fault(row, None, Malformed::Blank)];
+            faults = vec![self.fault(row, None, MalformedReason::Blank)];
         }
         (self.figures, self.mapped) = (figures, mapped);
         faults
     }
 
     /// Returns an error if the row is too long or has the wrong number of cells, so that it cannot be parsed at all.
-    fn shape(&self, row: &Row<'_>) -> Option<RowFault> {
+    fn check_shape(&self, row: &Row<'_>) -> Option<RowFault> {
         if row.too_long {
-            let what = row.defect().map_or(Malformed::TooLong { lines: row.lines }, Malformed::Row);
+            let what = row.defect().map_or(MalformedReason::TooLong { lines: row.lines }, MalformedReason::Row);
             return Some(self.fault(row, None, what));
         }
         let behind = (self.columns.width..row.width()).any(|place| !row.text(place).is_empty());
         if row.width() < self.columns.due || behind {
-            let what = Malformed::Width { cells: row.width(), due: self.columns.width, lines: row.lines };
+            let what = MalformedReason::Width { cells: row.width(), due: self.columns.width, lines: row.lines };
             return Some(self.fault(row, None, what));
         }
         None
     }
 
     /// Checks that the row names a station, and that no earlier row names the same one.
-    fn identity(&mut self, row: &Row<'_>) -> Option<RowFault> {
+    fn check_identity(&mut self, row: &Row<'_>) -> Option<RowFault> {
         let precinct = self.columns.identity[3];
         let name = precinct.map(|place| row.text(place)).unwrap_or_default();
         if name.is_empty() {
-            return Some(self.fault(row, precinct, Malformed::NoPrecinct));
+            return Some(self.fault(row, precinct, MalformedReason::NoPrecinct));
         }
         if let Some(defect) = precinct.and_then(|place| row.cell_defect(place)) {
-            return Some(self.fault(row, precinct, Malformed::Row(defect)));
+            return Some(self.fault(row, precinct, MalformedReason::Row(defect)));
         }
         if precinct.is_some_and(|place| row.kind(place) == Kind::Date)
             || (!is_number(name.as_bytes()) && is_date(&name))
@@ -457,18 +469,18 @@ impl<'a> Checker<'a> {
                 None
             }
             std::collections::hash_map::Entry::Occupied(first) => {
-                let what = Malformed::DuplicatePrecinct { first: *first.get() };
+                let what = MalformedReason::DuplicatePrecinct { first: *first.get() };
                 Some(self.fault(row, precinct, what))
             }
         }
     }
 
     /// Tests every relation for which the row has figures.
-    fn relations(
+    fn check_relations(
         &mut self,
         row: &Row<'_>,
         accepted: bool,
-        sink: &mut impl FnMut(Finding) -> io::Result<()>,
+        sink: &mut impl FnMut(TableFinding) -> io::Result<()>,
     ) -> io::Result<()> {
         let mut hard = false;
         let mut soft = false;
@@ -483,10 +495,15 @@ impl<'a> Checker<'a> {
             }
             if broken {
                 let place = self.place(row);
-                sink(Finding::Broken(Broken { place, relation: number, left: figures.left, right: figures.right }))?;
+                sink(TableFinding::Broken(Broken {
+                    place,
+                    relation: number,
+                    left: figures.left,
+                    right: figures.right,
+                }))?;
             } else if Comparator::from_number(relation.comparator) != Some(Comparator::Equal)
                 && relation.hard == 0
-                && apart(figures)
+                && are_far_apart(figures)
             {
                 self.note(Unlikely::Apart { relation: self.form.relations[number].expression.clone() }, row);
             }
@@ -494,7 +511,7 @@ impl<'a> Checker<'a> {
         self.report.broken_hard += u64::from(accepted && hard);
         self.report.broken_soft_only += u64::from(accepted && soft && !hard);
         if hard && self.report.broken_hard <= EXCHANGES_MAX {
-            self.exchanged(row);
+            self.note_swapped_lines(row);
         }
         Ok(())
     }
@@ -524,7 +541,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Reports the pairs of lines that would satisfy all relations of a broken row if they were swapped.
-    fn exchanged(&mut self, row: &Row<'_>) {
+    fn note_swapped_lines(&mut self, row: &Row<'_>) {
         const PAIRS_MAX: usize = 3;
         let lines = self.columns.lines.len();
         let columns: Vec<Option<usize>> = self.columns.figures().collect();
@@ -564,14 +581,14 @@ impl<'a> Checker<'a> {
         }
     }
 
-    fn unlikely(&mut self, row: &Row<'_>) {
+    fn note_unlikely_figures(&mut self, row: &Row<'_>) {
         let lines = self.columns.lines.len();
         let votes = self.figures.get(lines..self.figures.len().saturating_sub(2)).unwrap_or_default();
         let votes = votes.iter().copied().collect::<Option<Vec<u64>>>();
-        if votes.is_some_and(|votes| self.neighbours.moved(&votes)) {
+        if votes.is_some_and(|votes| self.neighbours.is_shifted(&votes)) {
             self.note(Unlikely::Neighbour, row);
         }
-        let Some((invalid, valid)) = self.papers else { return };
+        let Some((invalid, valid)) = self.ballot_lines else { return };
         let figure = |line: usize| self.figures.get(line).copied().flatten();
         let (Some(invalid), Some(valid)) = (figure(invalid), figure(valid)) else { return };
         let cast = invalid + valid;
@@ -584,7 +601,7 @@ impl<'a> Checker<'a> {
 }
 
 /// Whether the two sides differ by at least 2%, or by at least 15.
-fn apart(sides: Sides) -> bool {
+fn are_far_apart(sides: Sides) -> bool {
     let difference = sides.left.abs_diff(sides.right);
     difference >= 15 || (difference > 0 && difference * 50 >= sides.left.max(sides.right))
 }
@@ -594,27 +611,33 @@ fn is_number(cell: &[u8]) -> bool {
 }
 
 /// Parses a cell as a whole number, allowing spreadsheet formats and the separators that the mapping declares.
-fn figure(row: &Row<'_>, column: usize, mapping: &Mapping, marks: Marks, empty: EmptyCells) -> Result<u64, Malformed> {
+fn figure(
+    row: &Row<'_>,
+    column: usize,
+    mapping: &Mapping,
+    marks: Marks,
+    empty: EmptyCells,
+) -> Result<u64, MalformedReason> {
     let cell = row.cell(column).unwrap_or_default();
     let figure = if is_number(cell) && cell.len() < 16 {
         Ok(cell.iter().fold(0, |sum, digit| sum * 10 + u64::from(digit - b'0')))
     } else if let Some(defect) = row.cell_defect(column) {
-        Err(Malformed::Row(defect))
+        Err(MalformedReason::Row(defect))
     } else {
         let text = row.text(column);
         let marks = row.kind(column).marks(marks);
         let other = |letter: char| mapping.thousands.contains(&letter) && !matches!(letter, '.' | ',');
         let read = if text.contains(other) { marks.read(&text.replace(other, " ")) } else { marks.read(&text) };
         read.map_err(|why| match why {
-            NotWhole::Empty => Malformed::Empty,
-            NotWhole::Negative => Malformed::Negative(excerpt(&text)),
-            NotWhole::TooLarge => Malformed::TooLarge,
-            _ => Malformed::NotANumber(excerpt(&text)),
+            NotWhole::Empty => MalformedReason::Empty,
+            NotWhole::Negative => MalformedReason::Negative(excerpt(&text)),
+            NotWhole::TooLarge => MalformedReason::TooLarge,
+            _ => MalformedReason::NotANumber(excerpt(&text)),
         })
     };
     match figure {
-        Err(Malformed::Empty) if empty == EmptyCells::Zero => Ok(0),
-        Ok(figure) if figure > u64::from(u32::MAX) => Err(Malformed::TooLarge),
+        Err(MalformedReason::Empty) if empty == EmptyCells::Zero => Ok(0),
+        Ok(figure) if figure > u64::from(u32::MAX) => Err(MalformedReason::TooLarge),
         figure => figure,
     }
 }

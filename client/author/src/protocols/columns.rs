@@ -1,6 +1,6 @@
 //! Resolves a mapping against a table, giving the zero-based index of every column.
 
-use super::mapping::{Candidates, ColumnRef, Mapping, Named};
+use super::mapping::{Candidates, ColumnRef, MappedColumn, Mapping};
 use crate::document::{Document, Problems};
 use std::collections::BTreeSet;
 use tamga_ledger::forms::Operand;
@@ -37,15 +37,15 @@ impl Columns {
             return Err(problems.sorted());
         }
         let named = names.iter().rposition(|name| !name.is_empty()).map_or(names.len(), |last| last + 1);
-        let due = columns.figures().flatten().map(|place| place + 1).fold(named, usize::max);
+        let due = columns.figures().flatten().map(|index| index + 1).fold(named, usize::max);
         Ok(Self { names, due, ..columns })
     }
 
     /// Formats a column for use in messages.
-    pub(super) fn name(&self, place: usize) -> String {
-        match self.names.get(place) {
-            Some(name) if !name.is_empty() => format!("{} ({})", place + 1, shortened(name)),
-            _ => (place + 1).to_string(),
+    pub(super) fn name(&self, index: usize) -> String {
+        match self.names.get(index) {
+            Some(name) if !name.is_empty() => format!("{} ({})", index + 1, truncate_name(name)),
+            _ => (index + 1).to_string(),
         }
     }
 
@@ -56,7 +56,7 @@ impl Columns {
         self.lines.iter().copied().chain(candidates).chain([self.against_all, self.invalid])
     }
 
-    /// Columns that nothing refers to.
+    /// Returns the columns that the mapping does not refer to.
     pub(super) fn unused(&self) -> Vec<String> {
         let mut used: BTreeSet<usize> = self.identity.iter().chain(&self.lines).flatten().copied().collect();
         used.extend(self.candidates.iter().flatten().copied());
@@ -64,8 +64,8 @@ impl Columns {
         used.extend(self.skip.iter().map(|(column, _)| *column));
         // Spreadsheets save trailing empty columns, so if the table has a header, only report named columns.
         let named = self.names.iter().any(|name| !name.is_empty());
-        let told = |place: &usize| !used.contains(place) && (!named || !self.names[*place].is_empty());
-        (0..self.width).filter(told).map(|place| self.name(place)).collect()
+        let is_unused = |index: &usize| !used.contains(index) && (!named || !self.names[*index].is_empty());
+        (0..self.width).filter(is_unused).map(|index| self.name(index)).collect()
     }
 
     /// Explains why this table has no value for an operand of the form. Returns `None` if it has one.
@@ -73,8 +73,8 @@ impl Columns {
         let lacking = |there: bool, what: &str| (!there).then(|| what.to_owned());
         match operand {
             Operand::Line(code) => {
-                let place = form.lines.iter().position(|line| line.code == code);
-                let column = place.and_then(|place| self.lines.get(place).copied().flatten());
+                let index = form.lines.iter().position(|line| line.code == code);
+                let column = index.and_then(|index| self.lines.get(index).copied().flatten());
                 lacking(column.is_some(), &format!("line {code} is absent"))
             }
             Operand::Valid | Operand::Candidates => {
@@ -86,7 +86,7 @@ impl Columns {
     }
 }
 
-fn shortened(name: &str) -> String {
+fn truncate_name(name: &str) -> String {
     const LETTERS: usize = 40;
     if name.chars().count() <= LETTERS { name.to_owned() } else { name.chars().take(LETTERS).chain(['…']).collect() }
 }
@@ -99,12 +99,12 @@ struct Finder<'a> {
 
 impl Finder<'_> {
     fn columns(&self, mapping: &Mapping) -> Columns {
-        let one = |named: &Option<Named>| named.as_ref().and_then(|named| self.find(named));
+        let one = |named: &Option<MappedColumn>| named.as_ref().and_then(|named| self.find(named));
         let columns = Columns {
             width: self.names.len(),
             due: 0,
             names: Vec::new(),
-            identity: [0, 1, 2, 3].map(|place| one(&mapping.identity[place])),
+            identity: [0, 1, 2, 3].map(|index| one(&mapping.identity[index])),
             lines: mapping.lines.iter().map(one).collect(),
             candidates: mapping.candidates.as_ref().map(|candidates| self.candidates(candidates)),
             against_all: one(&mapping.against_all),
@@ -123,15 +123,15 @@ impl Finder<'_> {
     fn check_twice(&self, mapping: &Mapping, columns: &Columns) {
         let mut seen = BTreeSet::new();
         let lines =
-            columns.lines.iter().zip(&mapping.lines).filter_map(|(place, named)| Some(((*place)?, named.as_ref()?)));
-        for (place, named) in lines {
-            if !seen.insert(place) {
-                self.document.problem(&named.span, format!("column {} is mapped to two lines", place + 1));
+            columns.lines.iter().zip(&mapping.lines).filter_map(|(index, named)| Some(((*index)?, named.as_ref()?)));
+        for (index, named) in lines {
+            if !seen.insert(index) {
+                self.document.problem(&named.span, format!("column {} is mapped to two lines", index + 1));
             }
         }
         let candidates = columns.candidates.iter().flatten().chain(&columns.against_all);
-        for place in candidates.filter(|place| !seen.insert(**place)) {
-            let what = format!("column {} is mapped twice among lines, candidates and against all", place + 1);
+        for index in candidates.filter(|index| !seen.insert(**index)) {
+            let what = format!("column {} is mapped twice among lines, candidates and against all", index + 1);
             self.document.problem(&(0..0), what);
         }
     }
@@ -164,7 +164,7 @@ impl Finder<'_> {
         }
     }
 
-    fn find(&self, named: &Named) -> Option<usize> {
+    fn find(&self, named: &MappedColumn) -> Option<usize> {
         match &named.column {
             ColumnRef::Number(number) if *number <= self.names.len() => Some(number - 1),
             ColumnRef::Number(number) => {
@@ -173,7 +173,7 @@ impl Finder<'_> {
                 None
             }
             ColumnRef::Header(pattern) => match places_of(self.names, &[pattern.as_str()])[..] {
-                [place] => Some(place),
+                [index] => Some(index),
                 [] => {
                     self.document.problem(&named.span, format!("no column of the table is called {pattern:?}"));
                     None

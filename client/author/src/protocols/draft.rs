@@ -47,7 +47,7 @@ pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String
         let found = names
             .iter()
             .position(|name| *name == title || *name == plain(&line.title.ky) || *name == plain(&line.title.en));
-        let column = found.map_or_else(|| "\"\"".to_owned(), |place| (place + 1).to_string());
+        let column = found.map_or_else(|| "\"\"".to_owned(), |index| (index + 1).to_string());
         let _ = writeln!(text, "{} = {column}  # {title}", key(&line.code));
     }
     text += "\n# Also possible: a list of columns, or { matching = \"Candidate *\" }.\n[votes]\n\

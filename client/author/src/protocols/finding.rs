@@ -1,13 +1,13 @@
 //! The findings and the summary from checking a table of protocols.
 
-use super::malformed::Malformed;
+use super::malformed::MalformedReason;
 use super::notice::Notice;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// A row's location, and the station that it belongs to according to the table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-pub struct Place {
+pub struct RowLocation {
     /// The one-based line on which the row starts.
     pub line: u64,
     /// The region.
@@ -29,7 +29,7 @@ pub struct Place {
 pub struct Broken {
     /// The row's location.
     #[serde(flatten)]
-    pub place: Place,
+    pub place: RowLocation,
     /// The relation's zero-based index in the form.
     #[serde(skip)]
     pub relation: usize,
@@ -92,19 +92,19 @@ impl FaultKind {
 pub struct RowFault {
     /// The row's location.
     #[serde(flatten)]
-    pub place: Place,
+    pub place: RowLocation,
     /// The kind of error.
     pub kind: FaultKind,
     /// The column's number and heading, if the error is in one cell.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub column: Option<String>,
     /// The error's details.
-    pub what: Malformed,
+    pub what: MalformedReason,
 }
 
-/// One finding.
+/// A problem found in one row of a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Finding {
+pub enum TableFinding {
     /// A relation does not hold.
     Broken(Broken),
     /// A row is malformed.
@@ -131,7 +131,7 @@ pub struct RelationReport {
 
 /// The summary of a whole table. `rows` equals `malformed` + `accepted`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
-pub struct Report {
+pub struct CheckReport {
     /// Protocols in the table, malformed ones included.
     pub rows: u64,
     /// Rows that the mapping says to skip.
@@ -158,7 +158,7 @@ pub struct Report {
     pub unused_columns: Vec<String>,
 }
 
-impl Report {
+impl CheckReport {
     /// Whether no row is malformed or violates a relation.
     #[must_use]
     pub const fn is_clean(&self) -> bool {

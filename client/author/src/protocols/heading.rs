@@ -11,7 +11,7 @@ const ROWS_MORE: usize = 20;
 
 /// The root cause of a mismatch between a table and a mapping. Most messages suggest the setting that fixes it.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Unfit {
+pub(super) enum MappingMismatch {
     #[error("the table ends inside its header")]
     Ends,
     #[error("the table has no protocols below its heading")]
@@ -40,30 +40,30 @@ pub(super) enum Unfit {
     Mark { line: u64, column: String, text: String, small: u64, large: u64, mark: char, same: char },
 }
 
-impl From<Unfit> for CheckError {
-    fn from(unfit: Unfit) -> Self {
-        Self::Table(unfit.to_string())
+impl From<MappingMismatch> for CheckError {
+    fn from(mismatch: MappingMismatch) -> Self {
+        Self::Table(mismatch.to_string())
     }
 }
 
 /// One of the first rows, which may be part of the heading.
-struct Above {
+struct LeadingRow {
     line: u64,
     cells: Vec<String>,
     fault: Option<String>,
 }
 
-impl Above {
-    fn of(row: &Row<'_>, encoding: Option<Encoding>) -> Self {
+impl LeadingRow {
+    fn from_row(row: &Row<'_>, encoding: Option<Encoding>) -> Self {
         let line = row.line;
         let fault = match (encoding, row.undecodable()) {
-            _ if row.too_long => Some(Unfit::TooLong { line, max: ROW_BYTES_MAX }),
-            (Some(Encoding::Utf8), Some(_)) => Some(Unfit::NotUtf8 { line }),
-            (Some(encoding), Some(_)) => Some(Unfit::Encoding { line, encoding: encoding.name() }),
+            _ if row.too_long => Some(MappingMismatch::TooLong { line, max: ROW_BYTES_MAX }),
+            (Some(Encoding::Utf8), Some(_)) => Some(MappingMismatch::NotUtf8 { line }),
+            (Some(encoding), Some(_)) => Some(MappingMismatch::Encoding { line, encoding: encoding.name() }),
             _ => None,
         };
         let fault = fault.map(|fault| fault.to_string());
-        Self { line, cells: (0..row.width()).map(|place| plain(&row.text(place))).collect(), fault }
+        Self { line, cells: (0..row.width()).map(|index| plain(&row.text(index))).collect(), fault }
     }
 }
 
@@ -71,16 +71,16 @@ impl Above {
 pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<Columns, CheckError> {
     table.transpose_station_columns()?;
     // Neither `header_rows` nor `names_row` exceeds `HEADER_ROWS_MAX`.
-    let said = mapping.header_rows.map(|rows| rows as usize);
+    let header_rows = mapping.header_rows.map(|rows| rows as usize);
     let mut above = Vec::new();
     table.look(|row| {
-        above.push(Above::of(&row, mapping.format.encoding));
-        above.len() < said.unwrap_or(1) + ROWS_MORE
+        above.push(LeadingRow::from_row(&row, mapping.format.encoding));
+        above.len() < header_rows.unwrap_or(1) + ROWS_MORE
     })?;
-    if above.len() < said.unwrap_or(1).max(1) {
-        return Err(Unfit::Ends.into());
+    if above.len() < header_rows.unwrap_or(1).max(1) {
+        return Err(MappingMismatch::Ends.into());
     }
-    let names = match said {
+    let names = match header_rows {
         Some(0) => vec![String::new(); above[0].cells.len()],
         Some(rows) => {
             if let Some(fault) = above.iter().take(rows).find_map(|row| row.fault.clone()) {
@@ -88,22 +88,22 @@ pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<C
             }
             let names = &above[mapping.names_row as usize - 1];
             if mapping.named_columns().is_empty() && is_protocol(&names.cells, mapping) {
-                return Err(Unfit::NoHeading { line: names.line }.into());
+                return Err(MappingMismatch::NoHeading { line: names.line }.into());
             }
             names.cells.clone()
         }
         None => find(table, mapping, &above)?,
     };
     let columns = Columns::resolve(mapping, names)
-        .map_err(|problems| cause(table, mapping, &above).map_or(CheckError::Columns(problems), CheckError::from))?;
-    for _ in 0..said.unwrap_or_default() {
+        .map_err(|problems| diagnose(table, mapping, &above).map_or(CheckError::Columns(problems), CheckError::from))?;
+    for _ in 0..header_rows.unwrap_or_default() {
         table.next_row()?;
     }
     Ok(columns)
 }
 
 /// Detects and consumes the heading when the mapping does not give its size, and returns the column names.
-fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[Above]) -> Result<Vec<String>, CheckError> {
+fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[LeadingRow]) -> Result<Vec<String>, CheckError> {
     if let Some(fault) = &above[0].fault {
         return Err(CheckError::Table(fault.clone()));
     }
@@ -119,7 +119,7 @@ fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[Above]) -> Re
 }
 
 /// Looks for a single root cause of the mapping's columns not being found.
-fn cause<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[Above]) -> Option<Unfit> {
+fn diagnose<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[LeadingRow]) -> Option<MappingMismatch> {
     if let Some(better) = table.better_separator() {
         let name =
             |separator: u8| if separator == b'\t' { "tab".to_owned() } else { char::from(separator).to_string() };
@@ -128,25 +128,25 @@ fn cause<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[Above]) -> Optio
         let said_cells = better.said_cells;
         let cells = better.cells;
         let right = other.clone();
-        return Some(Unfit::Separator { said, said_cells, other, cells, right });
+        return Some(MappingMismatch::Separator { said, said_cells, other, cells, right });
     }
     let named = mapping.named_columns().len() as u64;
     let faults =
-        |row: &Above| Columns::resolve(mapping, row.cells.clone()).map_or_else(|problems| problems.total, |_| 0);
+        |row: &LeadingRow| Columns::resolve(mapping, row.cells.clone()).map_or_else(|problems| problems.total, |_| 0);
     if named > 1 && above.iter().all(|row| faults(row) >= named) {
         let first = above.iter().find(|row| row.cells.iter().any(|cell| !cell.is_empty()))?;
         let cells = first.cells.iter().take(5).map(|cell| cell.chars().take(40).collect::<String>());
-        return Some(Unfit::OtherTable { line: first.line, there: cells.collect::<Vec<_>>().join(" | ") });
+        return Some(MappingMismatch::OtherTable { line: first.line, there: cells.collect::<Vec<_>>().join(" | ") });
     }
-    let said = mapping.header_rows.filter(|_| named > 0);
-    let (at, row) = above.iter().enumerate().find(|(_, row)| said.is_some() && faults(row) == 0)?;
-    Some(Unfit::Lower { line: row.line, rows: at + 1 })
+    let header_rows = mapping.header_rows.filter(|_| named > 0);
+    let (at, row) = above.iter().enumerate().find(|(_, row)| header_rows.is_some() && faults(row) == 0)?;
+    Some(MappingMismatch::Lower { line: row.line, rows: at + 1 })
 }
 
 /// Whether a row has numbers, and no words, in the columns where the mapping expects figures.
 fn is_protocol(cells: &[String], mapping: &Mapping) -> bool {
     let Ok(columns) = Columns::resolve(mapping, vec![String::new(); cells.len()]) else { return false };
-    let cells: Vec<&String> = columns.figures().flatten().filter_map(|place| cells.get(place)).collect();
+    let cells: Vec<&String> = columns.figures().flatten().filter_map(|index| cells.get(index)).collect();
     let read: Vec<_> = cells.iter().map(|cell| Marks::default().read(cell)).collect();
     let whole: Vec<u64> = read.iter().flatten().copied().collect();
     // Consecutive numbers (1, 2, 3) are probably line codes used as headings.

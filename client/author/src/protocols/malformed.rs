@@ -8,7 +8,7 @@ use tamga_words::{Language, say};
 
 /// Why a row is malformed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Malformed {
+pub enum MalformedReason {
     /// The row has a different number of cells than the header.
     Width {
         /// The number of cells in the row.
@@ -51,7 +51,7 @@ pub enum Malformed {
     Row(Defect),
 }
 
-impl Malformed {
+impl MalformedReason {
     /// Returns the machine-readable kind of error.
     #[must_use]
     pub const fn kind(&self) -> FaultKind {
@@ -114,14 +114,14 @@ impl Malformed {
     }
 }
 
-impl fmt::Display for Malformed {
+impl fmt::Display for MalformedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.in_words(Language::En))
     }
 }
 
 /// Serialises as the English message, regardless of the output language.
-impl Serialize for Malformed {
+impl Serialize for MalformedReason {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }

@@ -1,6 +1,7 @@
-//! Parses a mapping file, which assigns a table's columns to a form's lines. See docs/guides/check-protocols.md for the format.
+//! Parses a mapping file, which assigns a table's columns to a form's lines. See docs/guides/check-protocols.md for the
+//! format.
 
-use crate::document::{At, Document, Item, Problems, Section};
+use crate::document::{Document, Problems, Section, TextOrNumber, WithSpan};
 use std::ops::Range;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::{Encoding, Format};
@@ -21,7 +22,7 @@ pub enum ColumnRef {
 
 /// A column reference and its byte range in the mapping file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Named {
+pub(super) struct MappedColumn {
     pub(super) column: ColumnRef,
     pub(super) span: Range<usize>,
 }
@@ -43,17 +44,17 @@ pub enum EmptyCells {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Candidates {
     /// An explicit list of columns.
-    Listed(Vec<Named>),
+    Listed(Vec<MappedColumn>),
     /// An inclusive range, which extends to the last column if `to` is omitted.
-    Range { from: Named, to: Option<Named> },
+    Range { from: MappedColumn, to: Option<MappedColumn> },
     /// All columns whose header matches a pattern.
-    Matching(Named),
+    Matching(MappedColumn),
 }
 
 /// A rule for skipping rows that are not protocols, such as totals and subheadings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Skip {
-    pub(super) column: Named,
+    pub(super) column: MappedColumn,
     /// The patterns to match, in which `*` matches any text.
     pub(super) equals: Vec<String>,
 }
@@ -74,15 +75,15 @@ pub struct Mapping {
     pub(super) thousands: Vec<char>,
     pub(super) decimal: Option<char>,
     /// The identifying columns, in the order of [`IDENTITY`].
-    pub(super) identity: [Option<Named>; 4],
+    pub(super) identity: [Option<MappedColumn>; 4],
     /// Which of those columns together form a unique key.
     pub(super) unique: [bool; 4],
     /// The column for each line of the form, or `None` if the table lacks that line.
-    pub(super) lines: Vec<Option<Named>>,
+    pub(super) lines: Vec<Option<MappedColumn>>,
     pub(super) candidates: Option<Candidates>,
     pub(super) empty: EmptyCells,
-    pub(super) against_all: Option<Named>,
-    pub(super) invalid: Option<Named>,
+    pub(super) against_all: Option<MappedColumn>,
+    pub(super) invalid: Option<MappedColumn>,
     pub(super) skip: Vec<Skip>,
 }
 
@@ -173,9 +174,9 @@ impl Mapping {
     }
 
     fn read_identity(&mut self, identify: &Section<'_, '_>) {
-        for (place, key) in IDENTITY.iter().enumerate() {
-            self.identity[place] = self.column(identify, key);
-            self.unique[place] = self.identity[place].is_some();
+        for (index, key) in IDENTITY.iter().enumerate() {
+            self.identity[index] = self.column(identify, key);
+            self.unique[index] = self.identity[index].is_some();
         }
         if !identify.has("precinct") {
             identify.problem(&identify.span(), "precinct is missing: which column names the polling station?");
@@ -185,7 +186,7 @@ impl Mapping {
         }
         for name in identify.texts("unique") {
             match IDENTITY.iter().position(|key| *key == name.value) {
-                Some(place) if self.identity[place].is_some() => self.unique[place] = true,
+                Some(index) if self.identity[index].is_some() => self.unique[index] = true,
                 Some(_) => identify.problem(&name.span, format!("{} is mapped to no column above", name.value)),
                 None => identify.problem(&name.span, format!("{:?} is none of {}", name.value, IDENTITY.join(", "))),
             }
@@ -226,12 +227,12 @@ impl Mapping {
         }
         self.candidates = if votes.is_list("candidates") {
             let items = votes.items("candidates");
-            Some(Candidates::Listed(items.into_iter().filter_map(|item| self.named(votes, item)).collect()))
+            Some(Candidates::Listed(items.into_iter().filter_map(|item| self.parse_column(votes, item)).collect()))
         } else if votes.is_table("candidates") {
             votes.section("candidates").and_then(|range| self.read_range(&range))
         } else {
             let text = votes.item("candidates");
-            text.and_then(|item| self.named(votes, item)).map(|column| Candidates::Listed(vec![column]))
+            text.and_then(|item| self.parse_column(votes, item)).map(|column| Candidates::Listed(vec![column]))
         };
         votes.finish();
     }
@@ -283,31 +284,31 @@ impl Mapping {
         .collect()
     }
 
-    fn column(&self, section: &Section<'_, '_>, key: &str) -> Option<Named> {
+    fn column(&self, section: &Section<'_, '_>, key: &str) -> Option<MappedColumn> {
         let item = section.item(key)?;
-        self.named(section, item)
+        self.parse_column(section, item)
     }
 
-    fn named(&self, section: &Section<'_, '_>, item: At<Item>) -> Option<Named> {
+    fn parse_column(&self, section: &Section<'_, '_>, item: WithSpan<TextOrNumber>) -> Option<MappedColumn> {
         let span = item.span;
         let column = match item.value {
-            Item::Number(number) => match usize::try_from(number) {
+            TextOrNumber::Number(number) => match usize::try_from(number) {
                 Ok(number @ 1..=COLUMNS_MAX) => ColumnRef::Number(number),
                 _ => {
                     section.problem(&span, format!("columns are numbered 1 to {COLUMNS_MAX}"));
                     return None;
                 }
             },
-            Item::Text(text) if text.trim().is_empty() => {
+            TextOrNumber::Text(text) if text.trim().is_empty() => {
                 section.problem(&span, "a column's name cannot be empty");
                 return None;
             }
-            Item::Text(_) if self.header_rows == Some(0) => {
+            TextOrNumber::Text(_) if self.header_rows == Some(0) => {
                 section.problem(&span, "without header rows columns have numbers, no names");
                 return None;
             }
-            Item::Text(text) => ColumnRef::Header(text.trim().to_owned()),
+            TextOrNumber::Text(text) => ColumnRef::Header(text.trim().to_owned()),
         };
-        Some(Named { column, span })
+        Some(MappedColumn { column, span })
     }
 }

@@ -16,8 +16,8 @@
 //! | `stated_sums` | compares totals with their rows, whether above or below them |
 //! | `neighbours` | detects votes that have slipped by one column |
 //! | `notice` | [`Notice`]: warnings about possible but unlikely figures |
-//! | `finding` | [`Finding`], [`Report`] |
-//! | `malformed` | [`Malformed`]: why a row is malformed, in three languages |
+//! | `finding` | [`TableFinding`], [`CheckReport`] |
+//! | `malformed` | [`MalformedReason`]: why a row is malformed, in three languages |
 //!
 //! All arithmetic uses integers. The file is untrusted: widths, lengths, bytes and figures are bounded, and anything
 //! unreadable is reported with its line number rather than guessed.
@@ -34,10 +34,12 @@ mod notice;
 mod stated_sums;
 mod sums;
 
+#[doc(hidden)]
+pub use crate::compat::protocols::*;
 pub use check::{CheckError, check};
 pub use draft::{draft, draft_of};
-pub use finding::{Broken, FaultKind, Finding, Place, RelationReport, Report, RowFault};
-pub use malformed::Malformed;
+pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
+pub use malformed::MalformedReason;
 pub use mapping::{COLUMNS_MAX, ColumnRef, EmptyCells, HEADER_ROWS_MAX, Mapping, Separator};
 pub use notice::{Notice, Unlikely};
 pub use tamga_tables::read::{Encoding, ROW_BYTES_MAX};

@@ -27,7 +27,7 @@ pub(super) struct Neighbours {
 impl Neighbours {
     /// Sets the current row's region and constituency. An empty cell repeats the one above, which is how merged cells
     /// are saved.
-    pub(super) fn go_on_to(&mut self, cells: [&[u8]; 2]) {
+    pub(super) fn set_constituency(&mut self, cells: [&[u8]; 2]) {
         for (current, cell) in self.current.iter_mut().zip(cells) {
             if !cell.is_empty() {
                 cell.clone_into(current);
@@ -36,11 +36,11 @@ impl Neighbours {
     }
 
     /// Returns whether the row's votes only fit when shifted by one column. Otherwise adds them to the totals.
-    pub(super) fn moved(&mut self, votes: &[u64]) -> bool {
+    pub(super) fn is_shifted(&mut self, votes: &[u64]) -> bool {
         if self.votes.len() >= CONSTITUENCIES_MAX && !self.votes.contains_key(&self.current) {
             self.votes.clear();
         }
-        self.votes.entry(self.current.clone()).or_default().moved(votes)
+        self.votes.entry(self.current.clone()).or_default().is_shifted(votes)
     }
 }
 
@@ -52,14 +52,14 @@ struct Votes {
 }
 
 impl Votes {
-    fn moved(&mut self, votes: &[u64]) -> bool {
+    fn is_shifted(&mut self, votes: &[u64]) -> bool {
         self.votes.resize(votes.len(), 0);
         let total = votes.iter().sum::<u64>();
         if self.rows >= ROWS_MIN && total >= VOTES_MIN && votes.len() > 2 {
-            let here = self.distance(votes, total, |place| place);
+            let here = self.distance(votes, total, |index| index);
             let last = votes.len() - 1;
-            let left = self.distance(votes, total, |place| if place == last { 0 } else { place + 1 });
-            let right = self.distance(votes, total, |place| place.checked_sub(1).unwrap_or(last));
+            let left = self.distance(votes, total, |index| if index == last { 0 } else { index + 1 });
+            let right = self.distance(votes, total, |index| index.checked_sub(1).unwrap_or(last));
             // Report if at least half of the votes deviate from the totals, and shifting cuts that to a quarter or
             // less.
             let whole = u128::from(total) * u128::from(self.votes.iter().sum::<u64>());
@@ -76,8 +76,8 @@ impl Votes {
     /// totals if they are disjoint.
     fn distance(&self, votes: &[u64], total: u64, from: impl Fn(usize) -> usize) -> u128 {
         let all = u128::from(self.votes.iter().sum::<u64>());
-        let apart = |(place, sum): (usize, &u64)| {
-            (u128::from(votes[from(place)]) * all).abs_diff(u128::from(*sum) * u128::from(total))
+        let apart = |(index, sum): (usize, &u64)| {
+            (u128::from(votes[from(index)]) * all).abs_diff(u128::from(*sum) * u128::from(total))
         };
         self.votes.iter().enumerate().map(apart).sum()
     }
@@ -90,20 +90,24 @@ mod tests {
     #[test]
     fn votes_of_a_neighbour_are_told_and_a_stronghold_is_not() {
         let mut table = Neighbours::default();
-        assert!((0..20).all(|row| !table.moved(&[400 + row, 250 - row, 40, 10])));
-        assert!(table.moved(&[10, 410, 240, 45]) && table.moved(&[250, 40, 10, 400]));
-        assert!(!table.moved(&[250, 400, 40, 10]) && !table.moved(&[10, 20, 10, 500]) && !table.moved(&[0, 9, 5, 1]));
+        assert!((0..20).all(|row| !table.is_shifted(&[400 + row, 250 - row, 40, 10])));
+        assert!(table.is_shifted(&[10, 410, 240, 45]) && table.is_shifted(&[250, 40, 10, 400]));
+        assert!(
+            !table.is_shifted(&[250, 400, 40, 10])
+                && !table.is_shifted(&[10, 20, 10, 500])
+                && !table.is_shifted(&[0, 9, 5, 1])
+        );
     }
 
     #[test]
     fn merged_cells_name_the_constituency_once() {
         let mut table = Neighbours::default();
         for (constituency, votes) in [("1", [400, 250, 40, 10]), ("2", [10, 400, 250, 40])] {
-            table.go_on_to([b"", constituency.as_bytes()]);
-            assert!(!table.moved(&votes));
-            table.go_on_to([b"", b""]);
-            assert!((0..20).all(|_| !table.moved(&votes)));
+            table.set_constituency([b"", constituency.as_bytes()]);
+            assert!(!table.is_shifted(&votes));
+            table.set_constituency([b"", b""]);
+            assert!((0..20).all(|_| !table.is_shifted(&votes)));
         }
-        assert!(table.moved(&[400, 250, 40, 10]));
+        assert!(table.is_shifted(&[400, 250, 40, 10]));
     }
 }

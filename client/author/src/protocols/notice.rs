@@ -1,7 +1,7 @@
 //! Warnings about rows that are possible but unlikely. They do not make a table invalid, but someone should review
 //! them.
 
-use super::finding::Place;
+use super::finding::RowLocation;
 use serde::Serialize;
 use tamga_words::{Language, say};
 
@@ -83,11 +83,11 @@ pub struct Notice {
     /// The number of affected rows.
     pub rows: u64,
     /// The first affected rows.
-    pub places: Vec<Place>,
+    pub places: Vec<RowLocation>,
 }
 
 /// Adds a row to the notices.
-pub(super) fn note(notices: &mut Vec<Notice>, what: Unlikely, place: impl FnOnce() -> Place) {
+pub(super) fn note(notices: &mut Vec<Notice>, what: Unlikely, place: impl FnOnce() -> RowLocation) {
     let at = notices.iter().position(|notice| notice.what == what).unwrap_or_else(|| {
         notices.push(Notice { what, rows: 0, places: Vec::new() });
         notices.len() - 1

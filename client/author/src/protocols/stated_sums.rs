@@ -1,6 +1,6 @@
 //! Tracks rows that may be totals. They are checked after the last row, because a total may come before its rows.
 
-use super::finding::Place;
+use super::finding::RowLocation;
 use super::notice::Unlikely;
 use tamga_tables::read::{OwnedRow, Position, Row, Totals};
 
@@ -20,7 +20,7 @@ struct StatedSum<T> {
 #[derive(Debug, Default)]
 pub(super) struct StatedSums {
     totals: Totals,
-    named: Vec<StatedSum<Place>>,
+    named: Vec<StatedSum<RowLocation>>,
     held: Vec<StatedSum<OwnedRow>>,
     /// The largest figure of any protocol.
     largest: u64,
@@ -33,7 +33,7 @@ impl StatedSums {
         self.largest = figures.iter().flatten().copied().fold(self.largest, u64::max);
     }
 
-    /// Returns whether a row is too large to be like the protocols so far.
+    /// Returns whether a row has a figure about 1.5 times the largest in any protocol so far, which suggests a total.
     pub(super) fn exceeds_protocols(&self, figures: &[Option<u64>]) -> bool {
         figures.iter().flatten().any(|figure| figure / 3 > self.largest / 2)
     }
@@ -44,21 +44,21 @@ impl StatedSums {
     }
 
     /// Records a row that is known to be a total. Returns false if there are too many to compare.
-    pub(super) fn add_named(&mut self, place: Place, figures: &[Option<u64>]) -> bool {
-        let has_room = self.named.len() * figures.len().max(16) < FIGURES_MAX;
-        if has_room {
+    pub(super) fn add_named(&mut self, place: RowLocation, figures: &[Option<u64>]) -> bool {
+        let has_capacity = self.named.len() * figures.len().max(16) < FIGURES_MAX;
+        if has_capacity {
             self.named.push(StatedSum { row: place, position: self.totals.mark(), figures: figures.to_vec() });
         }
-        has_room
+        has_capacity
     }
 
     /// Holds back a row without a station number, such as one under a region's name. Returns false if it cannot.
     pub(super) fn hold(&mut self, row: &Row<'_>, figures: &[Option<u64>]) -> bool {
-        let has_room = self.held.len() < HELD_MAX;
-        if has_room {
+        let has_capacity = self.held.len() < HELD_MAX;
+        if has_capacity {
             self.held.push(StatedSum { row: row.into(), position: self.totals.mark(), figures: figures.to_vec() });
         }
-        has_room
+        has_capacity
     }
 
     /// Returns the rows that were held back, each with whether it is a total.
@@ -73,7 +73,7 @@ impl StatedSums {
     }
 
     /// Compares each named total with its rows. Call this after [`Self::release`].
-    pub(super) fn into_notices(self) -> impl Iterator<Item = (Unlikely, Place)> {
+    pub(super) fn into_notices(self) -> impl Iterator<Item = (Unlikely, RowLocation)> {
         let Self { totals, named, .. } = self;
         named.into_iter().map(move |one| match totals.agrees(one.position, &one.figures) {
             Some(false) => (Unlikely::WrongSum, one.row),

@@ -20,7 +20,7 @@ impl Sum {
 
     /// Whether a row equals this sum: more than half of its columns are comparable, all those match, and not all are
     /// zero.
-    fn is(&self, figures: &[Option<u64>]) -> bool {
+    fn matches(&self, figures: &[Option<u64>]) -> bool {
         let mut known = self.figures.iter().zip(figures).filter_map(|(sum, figure)| sum.zip(*figure));
         let count = known.clone().count();
         let above_zero = known.clone().any(|(sum, _)| sum > 0);
@@ -45,8 +45,8 @@ impl Sums {
 
     /// Whether a row is the sum of at least two others. Matching a single row is not enough: two stations may have the
     /// same figures.
-    pub(super) fn several(&self, figures: &[Option<u64>]) -> bool {
-        [&self.part, &self.all].into_iter().any(|sum| sum.rows > 1 && sum.is(figures))
+    pub(super) fn is_sum_of_several(&self, figures: &[Option<u64>]) -> bool {
+        [&self.part, &self.all].into_iter().any(|sum| sum.rows > 1 && sum.matches(figures))
     }
 
     /// Starts a new group of rows, below a total or a subheading.

@@ -87,8 +87,8 @@ impl FileRegistry {
 impl RegistryAdapter for FileRegistry {
     fn find(&self, number: &PersonalNumber) -> Result<Option<RollEntry>, RegistryError> {
         let tag = self.keys.tag(number);
-        let place = self.roll.binary_search_by_key(&tag.roll_leaf(), |(leaf, _)| *leaf);
-        let entry = place.ok().and_then(|place| self.roll.get(place));
+        let index = self.roll.binary_search_by_key(&tag.roll_leaf(), |(leaf, _)| *leaf);
+        let entry = index.ok().and_then(|index| self.roll.get(index));
         Ok(entry.map(|(_, home_station)| RollEntry { tag, home_station: *home_station }))
     }
 

@@ -27,7 +27,7 @@ impl Registry {
         Self { election, key, entropy }
     }
 
-    /// Its key's id.
+    /// Returns the id of the signing key.
     #[must_use]
     pub fn key_id(&self) -> KeyId {
         sign::public_key(&self.key).id()

@@ -100,10 +100,10 @@ impl ImportedRoll {
         Self::import_file(file, keys, known, earlier, progress).map(|(roll, read, _)| (roll, read))
     }
 
-    /// As [`import_table`](Self::import_table), and also returns the rows and columns that were left out.
+    /// Like [`import_table`](Self::import_table), and also returns the rows and columns that were left out.
     ///
     /// # Errors
-    /// As [`import`](Self::import).
+    /// Same as [`import`](Self::import).
     pub fn import_file(
         file: RollFile<impl Read>,
         keys: &TagKeys,
@@ -141,7 +141,7 @@ impl ImportedRoll {
     /// # Errors
     /// Any error from the writer.
     pub fn write(&self, writer: &mut impl Write) -> io::Result<Digest> {
-        let mut out = Digested { inner: writer, hasher: blake3::Hasher::new_derive_key(CONTEXT) };
+        let mut out = HashingStream { inner: writer, hasher: blake3::Hasher::new_derive_key(CONTEXT) };
         out.write_all(HEADER)?;
         out.write_all(self.election.as_ref())?;
         // The casts fit: there are at most VOTERS_MAX voters, and every station has at least one.
@@ -166,7 +166,7 @@ impl ImportedRoll {
     /// [`ImportedRollError`] if reading fails, or the header, counts, order or digest are wrong.
     pub fn read(reader: &mut impl Read) -> Result<(Self, Digest), ImportedRollError> {
         let damaged = |what| Err(ImportedRollError::Damaged(what));
-        let mut input = Digested { inner: reader, hasher: blake3::Hasher::new_derive_key(CONTEXT) };
+        let mut input = HashingStream { inner: reader, hasher: blake3::Hasher::new_derive_key(CONTEXT) };
         if input.take::<14>()?.as_slice() != HEADER {
             return damaged("it begins otherwise");
         }
@@ -245,19 +245,19 @@ impl RegistryAdapter for ImportedRegistry {
 }
 
 /// A reader or writer that hashes the bytes passing through it.
-struct Digested<'a, T> {
+struct HashingStream<'a, T> {
     inner: &'a mut T,
     hasher: blake3::Hasher,
 }
 
-impl<T: Write> Digested<'_, T> {
+impl<T: Write> HashingStream<'_, T> {
     fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.hasher.update(bytes);
         self.inner.write_all(bytes)
     }
 }
 
-impl<T: Read> Digested<'_, T> {
+impl<T: Read> HashingStream<'_, T> {
     fn take<const N: usize>(&mut self) -> io::Result<[u8; N]> {
         let mut bytes = [0; N];
         self.inner.read_exact(&mut bytes)?;

@@ -18,7 +18,7 @@ impl PersonalNumber {
     ///
     /// # Errors
     /// [`NumberError`] if the text is not in that form.
-    pub fn typed(text: &str) -> Result<Self, NumberError> {
+    pub fn parse_grouped(text: &str) -> Result<Self, NumberError> {
         if let Ok(number) = text.parse() {
             return Ok(number);
         }
@@ -38,8 +38,8 @@ impl PersonalNumber {
 
     /// Returns a keyed hash of the number, which a station's offline voter list uses for lookups.
     #[doc(hidden)]
-    pub fn keyed(&self, key: &[u8; 32], what: &[u8]) -> [u8; 32] {
-        *blake3::Hasher::new_keyed(key).update(what).update(&self.0).finalize().as_bytes()
+    pub fn keyed_hash(&self, key: &[u8; 32], domain: &[u8]) -> [u8; 32] {
+        *blake3::Hasher::new_keyed(key).update(domain).update(&self.0).finalize().as_bytes()
     }
 }
 

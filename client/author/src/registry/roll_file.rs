@@ -24,7 +24,7 @@ pub const FAULTS_LISTED_MAX: usize = 100;
 
 pub(super) const HEADER: &str = "pin,station";
 
-/// One line of the file.
+/// One voter from a roll file.
 #[derive(Debug, Clone)]
 pub struct RollLine {
     /// The one-based line number, counting the header.
@@ -48,7 +48,7 @@ pub enum RollFileError {
         error: io::Error,
     },
     /// Some lines are invalid.
-    #[error("{total} lines of the roll file are wrong, nothing was imported; {}", listed(.faults))]
+    #[error("{total} lines of the roll file are wrong, nothing was imported; {}", format_faults(.faults))]
     Faults {
         /// The first [`FAULTS_LISTED_MAX`] errors, in line order.
         faults: Vec<RollFault>,
@@ -63,7 +63,7 @@ pub enum RollFileError {
     Table(TableError),
 }
 
-fn listed(faults: &[RollFault]) -> String {
+fn format_faults(faults: &[RollFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
 
@@ -131,7 +131,7 @@ pub struct RollFile<R> {
     /// The zero-based indexes of the personal-number and station columns.
     places: [usize; 2],
     read: RollRead,
-    /// Present from the heading to the last row.
+    /// The check for untrustworthy rows. It is present from the heading to the last row.
     screen: Option<Screen>,
     /// Unread columns that the user has confirmed.
     ignored: Vec<String>,
@@ -184,14 +184,14 @@ impl<R: Read> RollFile<R> {
     fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
         let mut table = match Table::open(reader, &self.format) {
             Ok(table) => table,
-            Err(error) => return unusable(error),
+            Err(error) => return table_error(error),
         };
         let mut first = Vec::new();
         if let Err(error) = table.look(|row| {
             first = (0..row.width()).map(|place| plain(&row.text(place))).collect();
             first.iter().all(String::is_empty)
         }) {
-            return unusable(error);
+            return table_error(error);
         }
         let fault = |line, what| Ok(Err(RollFault { line, what }));
         if first.iter().all(String::is_empty) {
@@ -207,7 +207,7 @@ impl<R: Read> RollFile<R> {
             }
             None => vec![Column::due("pin", PINS), Column::due("station", STATIONS)],
         };
-        let is_data = |cells: &[String]| cells.iter().any(|cell| self::number(cell).is_ok());
+        let is_data = |cells: &[String]| cells.iter().any(|cell| parse_number_cell(cell).is_ok());
         let heading = match table.heading_unless(&wanted, is_data) {
             Ok(heading) => heading,
             Err(TableError::Columns { line, .. } | TableError::Twice { line, .. }) => {
@@ -221,7 +221,7 @@ impl<R: Read> RollFile<R> {
                     },
                 );
             }
-            Err(error) => return unusable(error),
+            Err(error) => return table_error(error),
         };
         let mut found = heading.places.iter().flatten().copied();
         let mut place = |name: Option<&str>| match name.as_ref().and_then(number) {
@@ -240,7 +240,7 @@ impl<R: Read> RollFile<R> {
         usage.required = self.places.to_vec();
         match Screen::new(&mut table, &heading, usage) {
             Ok(screen) => self.screen = Some(screen),
-            Err(error) => return unusable(error),
+            Err(error) => return table_error(error),
         }
         self.table = Some(table);
         Ok(Ok(()))
@@ -262,7 +262,7 @@ impl<R: Read> RollFile<R> {
                 Ok(None) => return self.finish(),
                 Err(error) => {
                     self.table = None;
-                    return unusable(error).map(|fault: Result<(), _>| fault.err().map(Err));
+                    return table_error(error).map(|fault: Result<(), _>| fault.err().map(Err));
                 }
             };
             let line = row.line;
@@ -303,7 +303,7 @@ impl<R: Read> RollFile<R> {
 /// Returns the column of personal numbers and the columns of names. A name is either in one column, or split into
 /// several as in population registers.
 #[doc(hidden)]
-pub fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
+pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
     let mut columns = [
         Column::due("pin", PINS),
         Column::due("name", NAMES),
@@ -327,7 +327,7 @@ pub fn named_voters(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>),
 }
 
 /// Converts the error for a file that cannot be read or is not a table.
-fn unusable<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
+fn table_error<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
     match error {
         TableError::Read { line, error } => Err(RollFileError::Io { line, error }),
         TableError::Empty => Ok(Err(RollFault { line: 1, what: RollFaultKind::Empty })),
@@ -342,8 +342,8 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
     if row.width() <= pin.max(station) {
         return Err(RollFaultKind::OneField);
     }
-    let number = number(&row.text(pin))?;
-    if !mapped && (0..row.width()).any(|place| place != pin && place != station && !row.text(place).is_empty()) {
+    let number = parse_number_cell(&row.text(pin))?;
+    if !mapped && (0..row.width()).any(|index| index != pin && index != station && !row.text(index).is_empty()) {
         return Err(RollFaultKind::MoreFields);
     }
     let station = row.kind(station).marks(Marks::default()).read_as(Noun::Station, &row.text(station)).map_err(
@@ -359,8 +359,8 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
 /// Parses a personal number that is written plainly, in groups (`1 0101 1990 00001`), or in a spreadsheet's number
 /// format.
 #[doc(hidden)]
-pub fn number(text: &str) -> Result<PersonalNumber, RollFaultKind> {
-    if let Ok(number) = PersonalNumber::typed(text) {
+pub fn parse_number_cell(text: &str) -> Result<PersonalNumber, RollFaultKind> {
+    if let Ok(number) = PersonalNumber::parse_grouped(text) {
         return Ok(number);
     }
     match Marks::default().read(text) {
@@ -408,7 +408,7 @@ pub(super) fn read_roll_with(
     earlier: SortedRoll,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<(SortedRoll, RollRead, Omissions), RollFileError> {
-    let mut faults = Faults::default();
+    let mut faults = FaultCollector::default();
     // Each voter with their line number, which is 0 for those imported earlier.
     let mut voters: Vec<(RollLeaf, u32, u32)> = earlier.into_iter().map(|(leaf, station)| (leaf, station, 0)).collect();
     while let Some(line) = file.next() {
@@ -453,14 +453,14 @@ pub(super) fn read_roll_with(
 
 /// The first errors in line order, and the total number of errors.
 #[derive(Default)]
-struct Faults {
+struct FaultCollector {
     listed: BTreeMap<u64, RollFault>,
     /// Kinds of error already listed. Spreadsheet damage affects a whole column, so it is listed only once.
-    told: Vec<RollFaultKind>,
+    listed_kinds: Vec<RollFaultKind>,
     total: u64,
 }
 
-impl Faults {
+impl FaultCollector {
     fn add(&mut self, fault: RollFault) {
         self.total += 1;
         if matches!(
@@ -470,10 +470,10 @@ impl Faults {
                 | RollFaultKind::Date
                 | RollFaultKind::Row(Defect::Uncomputed)
         ) {
-            if self.told.contains(&fault.what) {
+            if self.listed_kinds.contains(&fault.what) {
                 return;
             }
-            self.told.push(fault.what);
+            self.listed_kinds.push(fault.what);
         }
         self.listed.insert(fault.line, fault);
         if self.listed.len() > FAULTS_LISTED_MAX {

@@ -54,15 +54,15 @@ tag_key!(
     CommissionKey
 );
 
-const REGISTRY_LINE: &[u8] = b"tamga 2025 voter tag registry v1\n";
-const COMMISSION_LINE: &[u8] = b"tamga 2025 voter tag commission v1\n";
-const FINGERPRINT_LINE: &[u8] = b"tamga 2025 tag key fingerprint v1\n";
+const REGISTRY_DOMAIN: &[u8] = b"tamga 2025 voter tag registry v1\n";
+const COMMISSION_DOMAIN: &[u8] = b"tamga 2025 voter tag commission v1\n";
+const FINGERPRINT_DOMAIN: &[u8] = b"tamga 2025 tag key fingerprint v1\n";
 
 impl RegistryKey {
     /// Computes the first step, a blinded value that is safe to show to the commission.
     #[must_use]
     pub fn blind(&self, election: &ElectionId, number: &PersonalNumber) -> [u8; 32] {
-        keyed(&self.0, REGISTRY_LINE, election, number.digits())
+        keyed_hash(&self.0, REGISTRY_DOMAIN, election, number.digits())
     }
 }
 
@@ -70,12 +70,12 @@ impl CommissionKey {
     /// Computes the second step, turning a blinded value into the tag.
     #[must_use]
     pub fn tag(&self, election: &ElectionId, blinded: &[u8; 32]) -> Tag {
-        Tag(keyed(&self.0, COMMISSION_LINE, election, blinded))
+        Tag(keyed_hash(&self.0, COMMISSION_DOMAIN, election, blinded))
     }
 }
 
-fn keyed(key: &[u8; 32], line: &[u8], election: &ElectionId, value: &[u8]) -> [u8; 32] {
-    *blake3::Hasher::new_keyed(key).update(line).update(election.as_ref()).update(value).finalize().as_bytes()
+fn keyed_hash(key: &[u8; 32], domain: &[u8], election: &ElectionId, value: &[u8]) -> [u8; 32] {
+    *blake3::Hasher::new_keyed(key).update(domain).update(election.as_ref()).update(value).finalize().as_bytes()
 }
 
 /// Both keys for one election, for cases where one party may hold both (a rehearsal, or a sealed device at the
@@ -94,7 +94,7 @@ impl TagKeys {
         Self { election, registry, commission }
     }
 
-    /// The election.
+    /// Returns the id of the election that the keys are bound to.
     #[must_use]
     pub const fn election(&self) -> &ElectionId {
         &self.election
@@ -103,11 +103,11 @@ impl TagKeys {
     /// Returns a public value that identifies the two keys and the election. It does not help to compute any tag.
     #[must_use]
     pub fn fingerprint(&self) -> Digest {
-        let first = keyed(&self.registry.0, FINGERPRINT_LINE, &self.election, &[]);
-        Digest(keyed(&self.commission.0, FINGERPRINT_LINE, &self.election, &first))
+        let first = keyed_hash(&self.registry.0, FINGERPRINT_DOMAIN, &self.election, &[]);
+        Digest(keyed_hash(&self.commission.0, FINGERPRINT_DOMAIN, &self.election, &first))
     }
 
-    /// The voter's tag.
+    /// Computes the voter's tag with both keys.
     #[must_use]
     pub fn tag(&self, number: &PersonalNumber) -> Tag {
         self.commission.tag(&self.election, &self.registry.blind(&self.election, number))

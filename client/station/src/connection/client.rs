@@ -1,8 +1,8 @@
 //! The station's side of the connection to the registry.
 
 use super::signature::{self, SIGNATURE_HEADER, TIME_HEADER, sign_request};
-use super::{MESSAGE_BYTES_MAX, PATH, Question, REVOKED, TlsIdentity, Voter};
-use crate::{Asking, Attested, Attesting, Attestor};
+use super::{MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, TlsIdentity, Voter};
+use crate::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor};
 use axum::body::{Body, Bytes};
 use ed25519_dalek::SigningKey;
 use http::{Response, StatusCode};
@@ -20,7 +20,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 /// A client for a registry at one address, with a pinned TLS key.
-pub struct RegistryLine {
+pub struct RegistryClient {
     address: String,
     tls: TlsConnector,
     signer: Option<RequestSigner>,
@@ -32,7 +32,7 @@ struct RequestSigner {
     clock: Arc<dyn Clock>,
 }
 
-impl RegistryLine {
+impl RegistryClient {
     /// Creates a client for the registry at `HOST:PORT`, which must present the given key.
     ///
     /// # Errors
@@ -48,19 +48,19 @@ impl RegistryLine {
         Self { signer: Some(RequestSigner { election, key, clock }), ..self }
     }
 
-    async fn ask(&self, question: &Question) -> Result<Option<Attested>, RegistryError> {
-        let mut response = self.send(question, None).await?;
+    async fn ask(&self, payload: &RequestBody) -> Result<Option<AttestationResponse>, RegistryError> {
+        let mut response = self.send(payload, None).await?;
         // A wrong clock at the station must not stop the voting, so sign again with the registry's time.
         if response.status() == StatusCode::UNAUTHORIZED
             && let Some(registry_ms) = signature::time_ms(response.headers())
         {
-            response = self.send(question, Some(registry_ms)).await?;
+            response = self.send(payload, Some(registry_ms)).await?;
         }
         parse_reply(response.status(), response.body())
     }
 
     /// Sends one request on a new connection. Voters arrive about once a minute, so connections are not reused.
-    async fn send(&self, question: &Question, time_ms: Option<u64>) -> Result<Response<Bytes>, RegistryError> {
+    async fn send(&self, payload: &RequestBody, time_ms: Option<u64>) -> Result<Response<Bytes>, RegistryError> {
         let name = ServerName::try_from(pin::SERVER_NAME).map_err(unavailable)?;
         let stream = TcpStream::connect(&self.address).await.map_err(unavailable)?;
         // Otherwise the request waits until the end of the handshake has been acknowledged.
@@ -70,7 +70,7 @@ impl RegistryLine {
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unavailable)?;
         // The task ends when the sender is dropped.
         tokio::spawn(connection);
-        let body = serde_json::to_vec(question).map_err(unavailable)?;
+        let body = serde_json::to_vec(payload).map_err(unavailable)?;
         let mut request = http::Request::post(PATH)
             .header(http::header::HOST, &self.address)
             .header(http::header::CONTENT_TYPE, "application/json");
@@ -88,7 +88,7 @@ impl RegistryLine {
 
 /// Accepts only status 200 with a JSON object that has the key `voter`. A gateway may pass on an error with a success
 /// status, and reading that as "on no list" would turn voters away.
-fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<Attested>, RegistryError> {
+fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<AttestationResponse>, RegistryError> {
     match status {
         StatusCode::OK => {}
         StatusCode::FORBIDDEN if body == REVOKED.as_bytes() => return Err(RegistryError::Revoked),
@@ -100,19 +100,19 @@ fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<Attested>, Regi
     if voter.is_null() && reply.get("error").is_some_and(|error| !error.is_null()) {
         return Err(unavailable("its reply reports an error"));
     }
-    Ok(serde_json::from_value::<Option<Voter>>(voter).map_err(unavailable)?.map(Attested::from))
+    Ok(serde_json::from_value::<Option<Voter>>(voter).map_err(unavailable)?.map(AttestationResponse::from))
 }
 
 fn unavailable(error: impl Display) -> RegistryError {
     RegistryError::Unavailable(error.to_string())
 }
 
-impl Attestor for RegistryLine {
-    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
-        let Asking { unit, device, method } = asking;
-        let question =
-            Question { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
-        Box::pin(async move { self.ask(&question).await })
+impl Attestor for RegistryClient {
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
+        let AttestationRequest { unit, device, method } = request;
+        let payload =
+            RequestBody { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
+        Box::pin(async move { self.ask(&payload).await })
     }
 }
 

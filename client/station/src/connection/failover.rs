@@ -1,6 +1,6 @@
 //! Asks several instances of the registry, so that a station keeps working when one of them fails.
 
-use crate::{Asking, Attested, Attesting, Attestor};
+use crate::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -30,7 +30,11 @@ impl RegistryFailover {
         Self { instances, preferred: AtomicUsize::new(0) }
     }
 
-    async fn ask(&self, number: &PersonalNumber, asking: Asking) -> Result<Option<Attested>, RegistryError> {
+    async fn ask(
+        &self,
+        number: &PersonalNumber,
+        request: AttestationRequest,
+    ) -> Result<Option<AttestationResponse>, RegistryError> {
         let first = self.preferred.load(Ordering::Relaxed);
         let count = self.instances.len();
         let mut unasked = (0..count).map(|offset| (first + offset) % count);
@@ -42,7 +46,7 @@ impl RegistryFailover {
             if let Some(index) = unasked.next() {
                 let instance = Arc::clone(&self.instances[index]);
                 let number = number.clone();
-                requests.spawn(async move { (index, instance.attest(&number, asking).await) });
+                requests.spawn(async move { (index, instance.attest(&number, request).await) });
             }
             let wake = if unasked.len() > 0 { Some(Instant::now() + ASK_NEXT_AFTER) } else { deadline };
             let finished = match wake {
@@ -62,10 +66,10 @@ impl RegistryFailover {
                 }
                 // Revocations are permanent, so no instance can know better.
                 Err(RegistryError::Revoked) => return answer,
-                _ if weight(&answer) >= weight(&fallback) => fallback = answer,
+                _ if usefulness(&answer) >= usefulness(&fallback) => fallback = answer,
                 _ => {}
             }
-            if weight(&fallback) > 0 {
+            if usefulness(&fallback) > 0 {
                 deadline.get_or_insert_with(|| Instant::now() + SECOND_OPINION_WITHIN);
             }
         }
@@ -73,7 +77,7 @@ impl RegistryFailover {
 }
 
 /// Ranks the answers that have no attestation: "not listed" is more useful than a refusal, and both beat a failure.
-const fn weight(answer: &Result<Option<Attested>, RegistryError>) -> u8 {
+const fn usefulness(answer: &Result<Option<AttestationResponse>, RegistryError>) -> u8 {
     match answer {
         Ok(_) => 2,
         Err(RegistryError::Refused) => 1,
@@ -82,8 +86,8 @@ const fn weight(answer: &Result<Option<Attested>, RegistryError>) -> u8 {
 }
 
 impl Attestor for RegistryFailover {
-    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
-        Box::pin(self.ask(number, asking))
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
+        Box::pin(self.ask(number, request))
     }
 }
 
@@ -107,13 +111,17 @@ mod tests {
     use Behaviour::{Attests, Down, Hangs, NotListed, Refuses, Revoked};
 
     impl Attestor for Behaviour {
-        fn attest<'a>(&'a self, _: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
-            let attestation =
-                Attestation { registry: asking.device, at_ms: 0, nonce: Nonce([0; 16]), signature: Signature([0; 64]) };
+        fn attest<'a>(&'a self, _: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
+            let attestation = Attestation {
+                registry: request.device,
+                at_ms: 0,
+                nonce: Nonce([0; 16]),
+                signature: Signature([0; 64]),
+            };
             let voter = RollEntry { tag: Tag([0; 32]), home_station: 1 };
             Box::pin(async move {
                 match self {
-                    Attests => Ok(Some(Attested { voter, attestation })),
+                    Attests => Ok(Some(AttestationResponse { voter, attestation })),
                     NotListed => Ok(None),
                     Refuses => Err(RegistryError::Refused),
                     Revoked => Err(RegistryError::Revoked),
@@ -130,9 +138,9 @@ mod tests {
 
     /// Asks as the desk does, which gives up after eight seconds.
     async fn ask(failover: &RegistryFailover) -> Behaviour {
-        let asking = Asking { unit: UnitId { station: 1, unit: 1 }, device: KeyId([0; 16]), method: 4 };
+        let request = AttestationRequest { unit: UnitId { station: 1, unit: 1 }, device: KeyId([0; 16]), method: 4 };
         let number = "10000000000001".parse().unwrap();
-        match tokio::time::timeout(Duration::from_secs(8), failover.attest(&number, asking)).await {
+        match tokio::time::timeout(Duration::from_secs(8), failover.attest(&number, request)).await {
             Ok(Ok(Some(_))) => Attests,
             Ok(Ok(None)) => NotListed,
             Ok(Err(RegistryError::Refused)) => Refuses,

@@ -19,12 +19,14 @@ mod server;
 mod service;
 mod signature;
 
-pub use client::RegistryLine;
+#[doc(hidden)]
+pub use crate::compat::connection::*;
+pub use client::RegistryClient;
 pub use failover::RegistryFailover;
 pub use identity::{IdentityError, TlsIdentity};
 pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
 
-use super::Attested;
+use super::AttestationResponse;
 use serde::{Deserialize, Serialize};
 use tamga_author::registry::RollEntry;
 use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
@@ -38,7 +40,7 @@ const REVOKED: &str = "key-revoked\n";
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Question {
+struct RequestBody {
     personal_number: String,
     station: u32,
     unit: u32,
@@ -46,14 +48,14 @@ struct Question {
     method: u8,
 }
 
-impl Drop for Question {
+impl Drop for RequestBody {
     fn drop(&mut self) {
         zeroize::Zeroize::zeroize(&mut self.personal_number);
     }
 }
 
 #[derive(Serialize)]
-struct Reply {
+struct ResponseBody {
     voter: Option<Voter>,
 }
 
@@ -67,14 +69,14 @@ struct Voter {
     signature: Signature,
 }
 
-impl From<Attested> for Voter {
-    fn from(Attested { voter, attestation }: Attested) -> Self {
+impl From<AttestationResponse> for Voter {
+    fn from(AttestationResponse { voter, attestation }: AttestationResponse) -> Self {
         let Attestation { registry, at_ms, nonce, signature } = attestation;
         Self { tag: voter.tag, home_station: voter.home_station, registry, at_ms, nonce, signature }
     }
 }
 
-impl From<Voter> for Attested {
+impl From<Voter> for AttestationResponse {
     fn from(Voter { tag, home_station, registry, at_ms, nonce, signature }: Voter) -> Self {
         let attestation = Attestation { registry, at_ms, nonce, signature };
         Self { voter: RollEntry { tag, home_station }, attestation }

@@ -1,7 +1,7 @@
 //! The registry's side of the connection: its TLS listener, its limits and its shutdown.
 
 use super::admin::{self, ServerMetrics};
-use super::service::Service;
+use super::service::AttestationService;
 use super::{MESSAGE_BYTES_MAX, PATH, TlsIdentity};
 use crate::{LocalRegistry, RevokedKeys, StationCard};
 use axum::body::Bytes;
@@ -58,7 +58,7 @@ pub enum ServerError {
 
 /// A server that issues attestations to devices.
 pub struct RegistryServer<A> {
-    service: Service<A>,
+    service: AttestationService<A>,
     /// The cards by their TLS keys, or `None` if the ledger alone decides which devices may ask.
     cards: Option<BTreeMap<Digest, Arc<StationCard>>>,
     tls: TlsAcceptor,
@@ -67,7 +67,7 @@ pub struct RegistryServer<A> {
 
 /// The state that a server's connections and its admin port share.
 pub(super) struct RunningServer<A> {
-    pub(super) service: Service<A>,
+    pub(super) service: AttestationService<A>,
     pub(super) metrics: ServerMetrics,
     pub(super) is_stopping: AtomicBool,
     cards: Option<BTreeMap<Digest, Arc<StationCard>>>,
@@ -133,7 +133,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         };
         // With thousands of stations, a session would leave the cache before its station returns.
         config.send_tls13_tickets = 0;
-        let service = Service {
+        let service = AttestationService {
             voters,
             signer,
             clock,
@@ -237,8 +237,8 @@ async fn serve_connection<A>(server: &RunningServer<A>, stream: TcpStream, route
     let stream = timeout(STATION_TIMEOUT, server.tls.accept(stream)).await.ok()?.ok()?;
     let card = match &server.cards {
         Some(cards) => {
-            let shown = stream.get_ref().1.peer_certificates()?.first().and_then(pin::spki_sha256_of)?;
-            Some(Arc::clone(cards.get(&shown)?))
+            let presented = stream.get_ref().1.peer_certificates()?.first().and_then(pin::spki_sha256_of)?;
+            Some(Arc::clone(cards.get(&presented)?))
         }
         None => None,
     };

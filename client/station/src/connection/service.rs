@@ -2,8 +2,8 @@
 
 use super::limit::RequestBudget;
 use super::signature::{SignatureStatus, TIME_HEADER, check_request};
-use super::{Question, REVOKED, Reply, Voter};
-use crate::{Attested, RevokedKeys, StationCard};
+use super::{REVOKED, RequestBody, ResponseBody, Voter};
+use crate::{AttestationResponse, RevokedKeys, StationCard};
 use axum::Json;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -17,14 +17,14 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::clock::Clock;
 
 /// The registry and the conditions under which it answers.
-pub(super) struct Service<A> {
+pub(super) struct AttestationService<A> {
     pub(super) voters: A,
     pub(super) signer: AttestationSigner,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) ledger: Option<LedgerRegistry>,
     pub(super) revoked: RevokedKeys,
     /// Whether requests must be signed, and both the device's key and the registry's must be valid in the ledger. Only
-    /// a rehearsal with a list of cards does without.
+    /// a rehearsal with a list of cards is exempt.
     pub(super) is_strict: bool,
     pub(super) requires_signatures: bool,
     pub(super) requests_per_minute: NonZeroU32,
@@ -85,35 +85,35 @@ impl IntoResponse for Rejection {
     }
 }
 
-impl<A: RegistryAdapter> Service<A> {
+impl<A: RegistryAdapter> AttestationService<A> {
     /// Answers one request. `card` belongs to the client's TLS key, if the server has a list of cards.
     pub(super) async fn answer(
         &self,
         card: Option<&StationCard>,
         headers: &HeaderMap,
         body: &[u8],
-    ) -> Result<Json<Reply>, Rejection> {
+    ) -> Result<Json<ResponseBody>, Rejection> {
         let now_ms = self.clock.now_ms();
-        let question: Question = serde_json::from_slice(body).map_err(|_| Rejection::Malformed)?;
-        let (key, unit) = self.identify_device(card, &question.device, now_ms)?;
+        let payload: RequestBody = serde_json::from_slice(body).map_err(|_| Rejection::Malformed)?;
+        let (key, unit) = self.identify_device(card, &payload.device, now_ms)?;
         let device = key.id();
         let is_signed = self.check_signature(&key, headers, body, now_ms)?;
         self.take_budget(device, is_signed, now_ms)?;
-        if (question.station, question.unit, question.device) != (unit.station, unit.unit, device) {
+        if (payload.station, payload.unit, payload.device) != (unit.station, unit.unit, device) {
             return Err(Rejection::OtherDevice);
         }
-        let number: PersonalNumber = question.personal_number.parse().map_err(|_| Rejection::Malformed)?;
+        let number: PersonalNumber = payload.personal_number.parse().map_err(|_| Rejection::Malformed)?;
         // Nodes would refuse the attestation, so let the station try another instance.
         if !self.has_valid_key(now_ms) {
             return Err(Rejection::Unavailable);
         }
         let Some(voter) = self.voters.find(&number).map_err(|_| Rejection::Unavailable)? else {
-            return Ok(Json(Reply { voter: None }));
+            return Ok(Json(ResponseBody { voter: None }));
         };
         let facts =
-            AttestedVoter { unit, device, tag: voter.tag, home_station: voter.home_station, method: question.method };
+            AttestedVoter { unit, device, tag: voter.tag, home_station: voter.home_station, method: payload.method };
         let attestation = self.signer.attest(&facts, now_ms).await.map_err(|_| Rejection::Unavailable)?;
-        Ok(Json(Reply { voter: Some(Voter::from(Attested { voter, attestation })) }))
+        Ok(Json(ResponseBody { voter: Some(Voter::from(AttestationResponse { voter, attestation })) }))
     }
 
     /// Returns whether nodes would accept attestations that are signed now.

@@ -9,9 +9,10 @@ use http::HeaderMap;
 use tamga_ledger::ids::{ElectionId, PublicKey, Signature};
 use tamga_ledger::sign;
 
-/// In a request: when it was signed. In a 401 response: the registry's time. Milliseconds UTC, in decimal.
+/// The header with a request's signing time, or with the registry's time in a 401 response. The value is in Unix
+/// milliseconds, in decimal.
 pub(super) const TIME_HEADER: &str = "tamga-time";
-/// The Ed25519 signature, in hexadecimal.
+/// The header with the Ed25519 signature, in hexadecimal.
 pub(super) const SIGNATURE_HEADER: &str = "tamga-signature";
 /// How far the signed time may be from the registry's.
 const CLOCK_TOLERANCE_MS: u64 = 60_000;

@@ -3,7 +3,7 @@
 //! Members sign them together with the protocol. They stay in the station journal until the ledger has them, so a power
 //! cut loses none of them.
 
-use super::{Count, Signed};
+use super::{Count, MemberSignature};
 use minicbor::{Decode, Encode};
 use tamga_author::author::{AuthorError, Draft, Share};
 use tamga_ledger::commitment::Commitment;
@@ -41,7 +41,7 @@ pub(super) struct Attachment {
     #[n(5)]
     cells: Vec<(u32, Commitment)>,
     #[n(6)]
-    signatures: Vec<Signed>,
+    signatures: Vec<MemberSignature>,
     #[n(7)]
     is_accepted: bool,
     #[n(8)]
@@ -75,7 +75,8 @@ impl Attachment {
     }
 
     pub(super) fn with_signatures(self, shares: &[Share]) -> Self {
-        let signatures = shares.iter().map(|share| Signed { key: share.key, signature: share.signature }).collect();
+        let signatures =
+            shares.iter().map(|share| MemberSignature { key: share.key, signature: share.signature }).collect();
         Self { signatures, ..self }
     }
 
@@ -199,7 +200,7 @@ impl Count {
     pub(super) fn add_attachment_signatures(&mut self, signatures: Vec<(RecordId, Share)>) {
         for (id, Share { key, signature }) in signatures {
             if let Some(attachment) = self.attachment_mut(&id) {
-                attachment.signatures.push(Signed { key, signature });
+                attachment.signatures.push(MemberSignature { key, signature });
             }
         }
     }
@@ -213,7 +214,7 @@ impl Count {
     }
 
     /// Applies the ledger's verdict if it is about one of the attachments. This is idempotent.
-    pub(crate) fn settle_attachment(&mut self, id: &RecordId, judged: &Judged) {
+    pub(crate) fn apply_attachment_verdict(&mut self, id: &RecordId, judged: &Judged) {
         let Some(attachment) = self.attachment_mut(id) else { return };
         match &judged.verdict {
             Verdict::Accepted(_) => attachment.is_accepted = true,
@@ -227,7 +228,7 @@ impl Count {
     }
 
     /// Applies an accepted record if it is a complaint about one of the proofs.
-    pub(crate) fn learn_complaint(&mut self, record: &Record) {
+    pub(crate) fn apply_complaint(&mut self, record: &Record) {
         if record.kind == Kind::ShareComplaint as u16
             && let Ok(complaint) = ShareComplaint::from_bytes(&record.body)
             && let Some(proof) = self.attachment_mut(&complaint.proof)
@@ -238,7 +239,7 @@ impl Count {
 
     /// Returns the highest sequence number that `author` has in the protocol and its attachments, or 0.
     pub(crate) fn last_sequence(&self, author: &KeyId) -> u64 {
-        let protocol = self.to_sign().map(|draft| (draft.record().author_key(), draft.record().sequence));
+        let protocol = self.decode_draft().map(|draft| (draft.record().author_key(), draft.record().sequence));
         let attached = self.attachments().iter().map(|attachment| (attachment.author, attachment.sequence));
         let own = attached.chain(protocol).filter(|(key, _)| *key == Some(*author));
         own.map(|(_, sequence)| sequence).max().unwrap_or(0)

@@ -7,7 +7,7 @@
 use super::Count;
 use super::attachments::{Attachment, ProofStatus};
 use crate::Desk;
-use crate::error::{DeskError, Reported};
+use crate::error::{DeskError, ReportOutcome};
 use tamga_author::author::Draft;
 use tamga_author::counting::{Opening, ShareRecipients};
 use tamga_device::Stage;
@@ -33,19 +33,19 @@ impl Desk {
             return Ok(Vec::new());
         }
         let mut drafts = Vec::new();
-        if self.nodes_ms() < self.embargo_end_ms() {
+        if self.node_time_ms() < self.embargo_end_ms() {
             self.resume_author(signers, false)?;
             let notice = ProtocolNotice { protocol: protocol.id() };
-            drafts.push(self.scribe().draft(Scope::Unit(self.unit()), signers, &notice)?);
+            drafts.push(self.builder().draft(Scope::Unit(self.unit()), signers, &notice)?);
         }
         if let Some(recipients) = self.share_recipients() {
-            let unproven = select(count, openings, |status| *status != ProofStatus::Recorded);
+            let unproven = select_openings(count, openings, |status| *status != ProofStatus::Recorded);
             drafts.extend(self.draft_proofs(signers, &recipients, &unproven)?);
         }
         Ok(drafts.iter().map(Attachment::from_draft).collect())
     }
 
-    /// Proves these cells, and numbers each record in this machine's lane.
+    /// Proves these cells, and gives each record a sequence number that other machines will not use.
     fn draft_proofs(
         &self,
         signers: &[PublicKey],
@@ -53,9 +53,9 @@ impl Desk {
         openings: &[Opening],
     ) -> Result<Vec<Draft>, DeskError> {
         let mut drafts = Vec::new();
-        for proven in self.scribe().prove_cells(self.unit(), recipients, openings)? {
+        for proven in self.builder().prove_cells(self.unit(), recipients, openings)? {
             self.resume_author(signers, false)?;
-            drafts.push(self.scribe().draft_proven(signers, self.unit(), recipients, proven)?);
+            drafts.push(self.builder().draft_proven(signers, self.unit(), recipients, proven)?);
         }
         Ok(drafts)
     }
@@ -77,7 +77,7 @@ impl Desk {
         let recipients = self.share_recipients().ok_or(DeskError::HoldersUnknown)?;
         let (_, mut openings) = self.build_protocol(&sheet, &count)?;
         if status.needs_new_proof() {
-            openings = select(&count, &openings, ProofStatus::needs_new_proof);
+            openings = select_openings(&count, &openings, ProofStatus::needs_new_proof);
         }
         let signers: Vec<PublicKey> = members.iter().map(|member| member.public_key()).collect();
         let mut attachments = Vec::new();
@@ -85,7 +85,7 @@ impl Desk {
             let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
             attachments.push(Attachment::from_draft(&draft).with_signatures(&shares));
         }
-        self.book().change(|day| {
+        self.journal().update(|day| {
             // Proving takes a second, in which the form may have been sent twice or a correction started.
             if let Some(current) = day.count.as_mut().filter(|current| **current == count) {
                 current.attach(attachments);
@@ -97,11 +97,11 @@ impl Desk {
     /// Sends the notice while the protocol waits for the embargo, and the proofs once the ledger has the protocol.
     pub(super) async fn send_attachments(&self) -> Result<(), DeskError> {
         let Some(count) = self.day().count.filter(|count| count.is_signed()) else { return Ok(()) };
-        let is_held = count.leaf.is_none() && self.nodes_ms() < self.embargo_end_ms();
+        let is_held = count.leaf.is_none() && self.node_time_ms() < self.embargo_end_ms();
         let is_due = |attachment: &&Attachment| if attachment.is_proof() { count.is_recorded() } else { is_held };
         for attachment in count.pending_attachments().filter(is_due) {
             if let Some(reason) = self.send_attachment(attachment).await? {
-                self.book().change(|day| {
+                self.journal().update(|day| {
                     day.count.iter_mut().for_each(|count| count.reject_attachment(&attachment.id, reason.clone()));
                 })?;
             }
@@ -117,8 +117,8 @@ impl Desk {
                 self.device().withdraw(&attachment.id)?;
                 Ok(Some(text))
             }
-            (None, Some(submission)) => match self.hand_in(&submission).await? {
-                Reported::NotTaken(reason) => Ok(Some(reason)),
+            (None, Some(submission)) => match self.submit_signed(&submission).await? {
+                ReportOutcome::NotTaken(reason) => Ok(Some(reason)),
                 _ => Ok(None),
             },
             _ => Ok(None),
@@ -135,7 +135,7 @@ impl Desk {
 }
 
 /// Returns the openings of the cells whose proofs have a status that `is_wanted` accepts.
-fn select(count: &Count, openings: &[Opening], is_wanted: impl Fn(&ProofStatus) -> bool) -> Vec<Opening> {
+fn select_openings(count: &Count, openings: &[Opening], is_wanted: impl Fn(&ProofStatus) -> bool) -> Vec<Opening> {
     let status =
         |opening: &Opening| count.cell_status(opening.constituency, &commit(&opening.counts, &opening.blinding));
     openings.iter().filter(|opening| is_wanted(&status(opening))).cloned().collect()

@@ -11,7 +11,7 @@
 
 use crate::Desk;
 use std::io;
-use tamga_author::counting::{ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, seal_to};
+use tamga_author::counting::{ConfirmedHolders, OpeningKey, Part, SealedPart, UnitSeed, encrypt_to};
 use tamga_platform::entropy::random_bytes;
 use zeroize::Zeroizing;
 
@@ -22,7 +22,7 @@ const SEED_CONTEXT: &[u8] = b"tamga-unit-seed/v1";
 const SEED_BYTES_MAX: u64 = 256;
 const HOLDERS_BYTES_MAX: u64 = 64 * 1024;
 
-/// The file names for one form of the part.
+/// The file names of the part and of its pending correction, either encrypted or in the clear.
 struct PartNames {
     current: &'static str,
     next: &'static str,
@@ -46,16 +46,17 @@ impl Desk {
     /// Returns the unit's seed, creating it on first use. A seed that staff have copied into the folder takes priority.
     pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
         let mut bytes = Zeroizing::new([0; 32]);
-        let key = OpeningKey::of(&self.key);
+        let key = OpeningKey::from_record_key(&self.key);
         if let Some(text) = self.read_if_present(SEED, SEED_BYTES_MAX)? {
             hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice())
                 .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "unit.seed has not 64 hexadecimal digits"))?;
         } else if let Some(encrypted) = self.read_if_present(ENCRYPTED_SEED, SEED_BYTES_MAX)? {
-            let plain = key.open(&encrypted, SEED_CONTEXT).map_err(|error| invalid(ENCRYPTED_SEED, error))?;
+            let plain = key.decrypt(&encrypted, SEED_CONTEXT).map_err(|error| invalid(ENCRYPTED_SEED, error))?;
             *bytes = plain.as_slice().try_into().map_err(|error| invalid(ENCRYPTED_SEED, error))?;
         } else if encrypt {
             *bytes = random_bytes(self.entropy());
-            let encrypted = seal_to(key.public(), &*bytes, SEED_CONTEXT, self.entropy()).map_err(io::Error::other)?;
+            let encrypted =
+                encrypt_to(key.public(), &*bytes, SEED_CONTEXT, self.entropy()).map_err(io::Error::other)?;
             self.disk().replace(&self.folder().join(ENCRYPTED_SEED), &encrypted)?;
         } else {
             *bytes = random_bytes(self.entropy());

@@ -1,7 +1,7 @@
 //! Drafts the hand protocol, collects the members' signatures, and sends it once the embargo has ended.
 
-use super::{Count, Signed};
-use crate::error::{DeskError, Reported};
+use super::{Count, MemberSignature};
+use crate::error::{DeskError, ReportOutcome};
 use crate::{Desk, Sheet};
 use std::io;
 use std::sync::PoisonError;
@@ -27,7 +27,7 @@ impl Desk {
         let day = self.day();
         let sheet = self.sheet(None, &[]);
         let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
-        if count.typed.len() < 2 || !count.open().is_empty() {
+        if count.typed.len() < 2 || !count.unresolved_fields().is_empty() {
             return Ok(());
         }
         // A stale page was resubmitted. A new draft would overwrite the openings of the protocol that is being sent.
@@ -40,20 +40,20 @@ impl Desk {
         protocol.explanation = count.explanation;
         check_protocol(sheet.form, &protocol)?;
         if !self.has_rules_4() {
-            let part = Part::of_protocol(*self.scribe().election(), unit, openings.clone());
+            let part = Part::of_protocol(*self.builder().election(), unit, openings.clone());
             self.write_part(&part, self.holders()?.as_ref(), count.corrects.is_some())?;
         }
         self.resume_author(signers, false)?;
-        let draft = self.scribe().draft(Scope::Unit(unit), signers, &protocol)?;
+        let draft = self.builder().draft(Scope::Unit(unit), signers, &protocol)?;
         let draft = match count.corrects {
             Some(earlier) => draft.superseding(earlier)?,
             None => draft,
         };
         let attachments = self.draft_attachments(count, &draft, signers, &openings)?;
-        self.refuse_protocol(None);
-        Ok(self.book().change(|day| {
+        self.set_protocol_refusal(None);
+        Ok(self.journal().update(|day| {
             if let Some(count) = &mut day.count {
-                count.unsigned();
+                count.discard_draft();
                 count.draft = draft.bytes().to_vec();
                 count.seals = Some(seals);
                 count.attach(attachments);
@@ -68,7 +68,7 @@ impl Desk {
         let shown = votes.shown.as_ref().map(|(constituency, _)| *constituency);
         let committed = if self.has_rules_4() {
             let seed = self.unit_seed(true)?;
-            hide_cells(&seed, self.scribe().election(), self.unit(), self.definition(), &votes.hidden, shown)
+            hide_cells(&seed, self.builder().election(), self.unit(), self.definition(), &votes.hidden, shown)
         } else {
             let seed = self.unit_seed(self.holders()?.is_some())?;
             let number = protocol_number(self.unit(), ProtocolBasis::Hand, &votes.hidden);
@@ -84,11 +84,11 @@ impl Desk {
         self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    pub(super) fn refuse_protocol(&self, reason: Option<String>) {
+    pub(super) fn set_protocol_refusal(&self, reason: Option<String>) {
         *self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner) = reason;
     }
 
-    /// Adds one member's signature to the record that was `shown`, and to its notice and proofs. Does nothing if
+    /// Adds one member's signature to the record with the id `shown`, and to its notice and proofs. Does nothing if
     /// the draft has changed since.
     ///
     /// After the last signature the protocol is sent, provided that the embargo has ended. Returns `None` if it was not
@@ -96,15 +96,19 @@ impl Desk {
     ///
     /// # Errors
     /// [`DeskError::Author`] if the signer is not one of the record's signers.
-    pub async fn sign_protocol(&self, shown: &RecordId, signer: &dyn Signer) -> Result<Option<Reported>, DeskError> {
+    pub async fn sign_protocol(
+        &self,
+        shown: &RecordId,
+        signer: &dyn Signer,
+    ) -> Result<Option<ReportOutcome>, DeskError> {
         let Some(count) = self.day().count else { return Ok(None) };
-        let Some(draft) = count.to_sign().filter(|draft| draft.id() == *shown) else { return Ok(None) };
+        let Some(draft) = count.decode_draft().filter(|draft| draft.id() == *shown) else { return Ok(None) };
         let Share { key, signature } = draft.share_with(signer)?;
         let attached = count.sign_attachments(signer)?;
-        self.book().change(|day| {
+        self.journal().update(|day| {
             let count = day.count.as_mut().filter(|count| count.record() == Some(draft.id()));
             if let Some(count) = count.filter(|count| count.shares.iter().all(|share| share.key != key)) {
-                count.shares.push(Signed { key, signature });
+                count.shares.push(MemberSignature { key, signature });
                 count.add_attachment_signatures(attached);
             }
         })?;
@@ -118,37 +122,37 @@ impl Desk {
     }
 
     /// Whether there is a signed protocol that has not been passed to the device yet.
-    pub(crate) fn protocol_waits(&self) -> bool {
+    pub(crate) fn has_unsent_protocol(&self) -> bool {
         let count = self.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
         count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
     }
 
     /// Sends whatever is due: the notice during the embargo, then the protocol, then its proofs. Returns the protocol's
     /// outcome if it was sent now.
-    pub(crate) async fn send_count(&self) -> Result<Option<Reported>, DeskError> {
-        let reported = self.send_protocol().await?;
+    pub(crate) async fn send_count(&self) -> Result<Option<ReportOutcome>, DeskError> {
+        let outcome = self.send_protocol().await?;
         self.send_attachments().await?;
-        Ok(reported)
+        Ok(outcome)
     }
 
-    async fn send_protocol(&self) -> Result<Option<Reported>, DeskError> {
-        if !self.protocol_waits() || self.nodes_ms() < self.protocol_due_ms() {
+    async fn send_protocol(&self) -> Result<Option<ReportOutcome>, DeskError> {
+        if !self.has_unsent_protocol() || self.node_time_ms() < self.protocol_due_ms() {
             return Ok(None);
         }
         let Some(submission) = self.day().count.and_then(|count| count.submission()) else { return Ok(None) };
-        let reported = self.hand_in(&submission).await?;
-        if let Reported::NotTaken(reason) = &reported {
-            self.book().change(|day| day.count.iter_mut().for_each(Count::unsigned))?;
-            self.refuse_protocol(Some(reason.clone()));
+        let outcome = self.submit_signed(&submission).await?;
+        if let ReportOutcome::NotTaken(reason) = &outcome {
+            self.journal().update(|day| day.count.iter_mut().for_each(Count::discard_draft))?;
+            self.set_protocol_refusal(Some(reason.clone()));
         }
-        Ok(Some(reported))
+        Ok(Some(outcome))
     }
 
     /// Once a correction is in the ledger, replaces the earlier protocol's part with the correction's.
-    pub(crate) fn keep_part(&self) -> io::Result<()> {
+    pub(crate) fn promote_corrected_part(&self) -> io::Result<()> {
         // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
-        let book = self.book();
-        if !book.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
+        let journal = self.journal();
+        if !journal.day().count.as_ref().is_some_and(|count| count.corrects.is_some() && count.is_recorded()) {
             return Ok(());
         }
         self.promote_next_part()

@@ -1,10 +1,10 @@
 //! Signs and sends the members' reports, and delivers the records that wait in the spool.
 
 use super::{DELIVER_EVERY, Desk, RECEIPT_WITHIN};
-use crate::ballots::ToSign;
-use crate::error::{DeskError, Reported};
-use crate::journal::Report;
-use crate::sequence_numbers::Lane;
+use crate::ballots::ReportBody;
+use crate::error::{DeskError, ReportOutcome};
+use crate::journal::MemberReport;
+use crate::sequence_numbers::SequenceLane;
 use std::io;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -20,54 +20,59 @@ use tokio::time::sleep;
 /// How often the ledger is checked for this unit's reports that were submitted from elsewhere.
 const READ_EVERY: Duration = Duration::from_secs(60);
 /// The maximum number of attempts to sign a report when its sequence number turns out to be used.
-const NUMBERS_TRIED: u32 = 3;
+const SIGNING_ATTEMPTS_MAX: u32 = 3;
 
 impl Desk {
     /// Signs a report with the members' keys and sends it. The first member is its author.
     ///
     /// # Errors
     /// [`DeskError`] if the report cannot be drafted, signed or saved.
-    pub async fn report(&self, members: &[&dyn Signer], phase: &StationPhase) -> Result<Reported, DeskError> {
+    pub async fn report(&self, members: &[&dyn Signer], phase: &StationPhase) -> Result<ReportOutcome, DeskError> {
         if [Phase::OfflineEnd as u8, Phase::Close as u8].contains(&phase.phase) && self.day().is_offline() {
             // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
-            // answer, they do come after it.
-            let _ = self.hear_unanswered().await;
+            // answer, they are sent after it.
+            let _ = self.resend_unanswered().await;
         }
-        self.sign(members, ToSign::Phase(phase)).await
+        self.sign(members, ReportBody::Phase(phase)).await
     }
 
     /// Signs and sends a members' report, retrying with a new sequence number if the first is already used.
-    pub(crate) async fn sign(&self, members: &[&dyn Signer], what: ToSign<'_>) -> Result<Reported, DeskError> {
-        let mut tried = 1;
+    pub(crate) async fn sign(&self, members: &[&dyn Signer], body: ReportBody<'_>) -> Result<ReportOutcome, DeskError> {
+        let mut attempts = 1;
         loop {
-            let (record, reported) = self.sign_once(members, what).await?;
-            let taken = matches!(reported, Reported::Refused(Refusal::SequenceUsed | Refusal::SequenceTooOld));
-            if taken || matches!(reported, Reported::NotTaken(_)) {
-                self.book().change(|day| day.reports.retain(|report| report.record != record))?;
+            let (record, outcome) = self.sign_once(members, body).await?;
+            let is_number_used =
+                matches!(outcome, ReportOutcome::Refused(Refusal::SequenceUsed | Refusal::SequenceTooOld));
+            if is_number_used || matches!(outcome, ReportOutcome::NotTaken(_)) {
+                self.journal().update(|day| day.reports.retain(|report| report.record != record))?;
             }
-            if !taken || tried == NUMBERS_TRIED {
-                return Ok(reported);
+            if !is_number_used || attempts == SIGNING_ATTEMPTS_MAX {
+                return Ok(outcome);
             }
             // The author has since signed on the command line or on another machine. If the ledger cannot be read, try
             // the next number anyway.
             let _ = self.catch_up().await;
-            tried += 1;
+            attempts += 1;
         }
     }
 
-    async fn sign_once(&self, members: &[&dyn Signer], what: ToSign<'_>) -> Result<(RecordId, Reported), DeskError> {
+    async fn sign_once(
+        &self,
+        members: &[&dyn Signer],
+        body: ReportBody<'_>,
+    ) -> Result<(RecordId, ReportOutcome), DeskError> {
         let keys: Vec<PublicKey> = members.iter().map(|member| member.public_key()).collect();
-        let takes_over = match what {
-            ToSign::Phase(phase) => phase.phase == Phase::Replace as u8 && phase.list_total > 0,
-            ToSign::Left(_) | ToSign::Setup(..) => false,
+        let takes_over = match body {
+            ReportBody::Phase(phase) => phase.phase == Phase::Replace as u8 && phase.list_total > 0,
+            ReportBody::Left(_) | ReportBody::Setup(..) => false,
         };
         self.resume_author(&keys, takes_over)?;
         let scope = Scope::Unit(self.unit);
-        let (draft, phase, about) = match what {
-            ToSign::Phase(phase) => (self.scribe.draft(scope, &keys, phase)?, phase.phase, None),
-            ToSign::Left(left) => (self.scribe.draft(scope, &keys, left)?, 0, Some(left.target)),
-            ToSign::Setup(unit, setup) => {
-                let draft = self.scribe.draft(Scope::Unit(unit), &keys, &UnitSetup { setup: setup as u8 })?;
+        let (draft, phase, about) = match body {
+            ReportBody::Phase(phase) => (self.builder.draft(scope, &keys, phase)?, phase.phase, None),
+            ReportBody::Left(left) => (self.builder.draft(scope, &keys, left)?, 0, Some(left.target)),
+            ReportBody::Setup(unit, setup) => {
+                let draft = self.builder.draft(Scope::Unit(unit), &keys, &UnitSetup { setup: setup as u8 })?;
                 (draft, 0, None)
             }
         };
@@ -76,17 +81,17 @@ impl Desk {
         let record = submission.signed.id();
         let at_ms = self.clock.now_ms();
         self.device.keep(&submission)?;
-        let report = Report { record, phase, at_ms, leaf: None, refusal: 0, elsewhere: None, about, named: None };
-        self.book().change(|day| match what {
-            ToSign::Phase(phase) => day.report(report, phase),
-            ToSign::Left(_) => day.reports.push(report),
-            ToSign::Setup(unit, setup) => day.reports.push(report.with_setup(unit, setup)),
+        let report = MemberReport { record, phase, at_ms, leaf: None, refusal: 0, elsewhere: None, about, named: None };
+        self.journal().update(|day| match body {
+            ReportBody::Phase(phase) => day.add_report(report, phase),
+            ReportBody::Left(_) => day.reports.push(report),
+            ReportBody::Setup(unit, setup) => day.reports.push(report.with_setup(unit, setup)),
         })?;
         if self.day().is_offline() {
             // The members have declared this machine offline, so do not wait for the nodes.
-            return Ok((record, Reported::Kept));
+            return Ok((record, ReportOutcome::Kept));
         }
-        Ok((record, self.hand_in(&submission).await?))
+        Ok((record, self.submit_signed(&submission).await?))
     }
 
     /// Advances the author's sequence number to one that is not used elsewhere. Members also sign on other machines and
@@ -96,36 +101,40 @@ impl Desk {
             let day = self.day();
             // A protocol that waits for the embargo has its numbers already, but is not in the spool yet.
             let drafted = day.count.as_ref().map_or(0, |count| count.last_sequence(&author));
-            self.scribe.resume(author, drafted);
+            self.builder.resume(author, drafted);
             let takes_over = takes_over || day.before.is_some();
             let numbers = day.numbers.unwrap_or_default();
             let published = numbers.get(&author).copied().unwrap_or(0);
-            let used = self.device.used_numbers(&author)?.sequence.max(self.scribe.last_used(&author)).max(published);
-            let lane =
-                Lane { unit: self.unit.unit, takes_over, device: self.device_id(), opens_ms: self.station.opens_ms };
-            self.scribe.resume(author, lane.next(used, self.clock.now_ms()).saturating_sub(1));
+            let used = self.device.used_numbers(&author)?.sequence.max(self.builder.last_used(&author)).max(published);
+            let lane = SequenceLane {
+                unit: self.unit.unit,
+                takes_over,
+                device: self.device_id(),
+                opens_ms: self.station.opens_ms,
+            };
+            self.builder.resume(author, lane.next(used, self.clock.now_ms()).saturating_sub(1));
         }
         Ok(())
     }
 
     /// Stores and sends a record that members have signed, and applies the verdict to the journal.
-    pub(crate) async fn hand_in(&self, submission: &Submission) -> Result<Reported, DeskError> {
+    pub(crate) async fn submit_signed(&self, submission: &Submission) -> Result<ReportOutcome, DeskError> {
         let record = submission.signed.id();
         let answered = match self.device.submit_for_verdict(submission).await {
             Ok(answered) => answered,
-            Err(DeliveryError::Nodes(_)) => return Ok(Reported::Kept),
+            Err(DeliveryError::Nodes(_)) => return Ok(ReportOutcome::Kept),
             Err(error) => return Err(error.into()),
         };
-        self.settle_judged()?;
+        self.apply_pending_verdicts()?;
         match answered.outcome {
             Outcome::Promised { promise, .. } => {
-                let Some(judged) = promise.judged else { return Ok(Reported::Kept) };
+                let Some(judged) = promise.judged else { return Ok(ReportOutcome::Kept) };
                 // The members have only just signed the record, so its ledger time is the current time.
-                self.ahead_ms.store(self.now_ms().saturating_sub(judged.time_ms), Ordering::Relaxed);
-                self.settle(&record, &judged)?;
+                self.clock_ahead_ms.store(self.now_ms().saturating_sub(judged.time_ms), Ordering::Relaxed);
+                self.apply_verdict(&record, &judged)?;
                 Ok(match judged.verdict {
-                    Verdict::Accepted(flags) => Reported::Recorded(flags.iter().map(|flag| flag.code).collect()),
-                    Verdict::Refused(refusal) => Reported::Refused(refusal),
+                    Verdict::Accepted(flags) => ReportOutcome::Recorded(flags.iter().map(|flag| flag.code).collect()),
+                    Verdict::Refused(refusal) => ReportOutcome::Refused(refusal),
                 })
             }
             Outcome::Refused { refusal, .. } => {
@@ -133,21 +142,21 @@ impl Desk {
                 if refusal.code == Refusal::Embargo.slug() {
                     // This machine's clock is fast, and by the nodes' the embargo has not ended. Keep the record for
                     // later.
-                    self.ahead_ms.store(self.now_ms().saturating_sub(refusal.time_ms), Ordering::Relaxed);
-                    return Ok(Reported::Kept);
+                    self.clock_ahead_ms.store(self.now_ms().saturating_sub(refusal.time_ms), Ordering::Relaxed);
+                    return Ok(ReportOutcome::Kept);
                 }
-                Ok(Reported::NotTaken(refusal.text))
+                Ok(ReportOutcome::NotTaken(refusal.text))
             }
         }
     }
 
     /// Applies to the journal the verdicts of records that still await receipts, such as those stored while offline.
-    pub(super) fn settle_judged(&self) -> io::Result<()> {
+    pub(super) fn apply_pending_verdicts(&self) -> io::Result<()> {
         let stages = self.device.stages();
-        self.book().change(|day| {
+        self.journal().update(|day| {
             for Waiting { record, stage } in &stages {
                 if let Stage::Judged(judged) = stage {
-                    day.settle(record, judged);
+                    day.apply_verdict(record, judged);
                 }
             }
         })
@@ -158,24 +167,24 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Device`] if the nodes cannot be reached.
     pub async fn deliver(&self) -> Result<(), DeskError> {
-        if let Ok(in_hand) = self.in_hand.try_lock() {
+        if let Ok(last_announced) = self.last_announced.try_lock() {
             // The day's last voter has no successor to confirm their ballot. A disk error shows up at the next
             // identification.
-            let _ = self.hand_out_late(*in_hand);
+            let _ = self.hand_out_after_timeout(*last_announced);
         }
         self.send_count().await?;
-        self.keep_part()?;
+        self.promote_corrected_part()?;
         // Do this before the device discards refused records.
-        self.hear_unanswered().await?;
+        self.resend_unanswered().await?;
         let mut failed = None;
-        let told = |delivered: &tamga_device::Delivered| {
-            self.hear(&delivered.receipt.receipt);
+        let on_delivered = |delivered: &tamga_device::Delivered| {
+            self.observe_node_time(&delivered.receipt.receipt);
             let record = delivered.receipt.receipt.record_id();
-            if let Err(error) = self.book().change(|day| day.settle_for_good(&record, &delivered.judged)) {
+            if let Err(error) = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged)) {
                 failed.get_or_insert(error);
             }
         };
-        self.device.deliver(RECEIPT_WITHIN, told).await?;
+        self.device.deliver(RECEIPT_WITHIN, on_delivered).await?;
         failed.map_or(Ok(()), |error| Err(error.into()))
     }
 
@@ -197,7 +206,7 @@ impl Desk {
     /// the embargo to end or was rejected, and the proofs that it still needs.
     #[must_use]
     pub fn not_sent(&self) -> usize {
-        let protocol = usize::from(self.protocol_waits() || self.protocol_refusal().is_some());
+        let protocol = usize::from(self.has_unsent_protocol() || self.protocol_refusal().is_some());
         self.device.not_sent() + protocol + self.proofs_not_sent()
     }
 }

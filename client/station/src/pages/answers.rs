@@ -3,9 +3,9 @@
 //! Several tabs and an identification device may share one desk. "The ballot was not handed out" must apply to the
 //! voter whose answer the clerk is looking at, who need not be the last one that the desk has seen.
 
-use super::Site;
-use crate::ballots::Subject;
-use crate::{Answer, DeskError};
+use super::PageState;
+use crate::ballots::AnswerSubject;
+use crate::{DeskAnswer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_author::registry::PersonalNumber;
@@ -22,30 +22,30 @@ pub(super) enum BallotState {
     Unconfirmed,
     HandedOut,
     NotHandedOut,
-    /// The answer can no longer be used: the voter was identified again, or the members' reports have settled it.
+    /// The answer can no longer be used: the voter was identified again, or the members' reports have made it final.
     Superseded,
 }
 
-/// The origin of a question.
+/// The kind of client that asked for an identification.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Asker {
+pub(super) enum RequestOrigin {
     Browser,
     Device,
 }
 
-/// One answer, with what tells it apart from the others.
+/// An answer that the desk gave, with the id and label that distinguish it from the others.
 #[derive(Clone)]
 pub(super) struct LoggedAnswer {
-    /// Random, so that a page from before a restart cannot name an answer from after it.
+    /// The answer's id. It is random, so that a page from before a restart cannot name an answer from after it.
     pub(super) id: String,
-    /// Counts from 1 since the program started.
+    /// The answer's serial number, counted from 1 since the program started.
     pub(super) serial: u64,
     pub(super) at_ms: u64,
     /// The last digits of the personal number; empty if the input was not one.
     pub(super) last_digits: String,
-    pub(super) answer: Answer,
+    pub(super) answer: DeskAnswer,
     pub(super) state: BallotState,
-    subject: Option<Subject>,
+    subject: Option<AnswerSubject>,
 }
 
 impl LoggedAnswer {
@@ -60,8 +60,8 @@ impl LoggedAnswer {
 #[derive(Default)]
 pub(super) struct AnswerLog {
     answers: VecDeque<LoggedAnswer>,
-    /// The serial number of the newest question. It has no answer yet while the desk is working on it.
-    asked: u64,
+    /// The serial number of the newest request. It has no answer yet while the desk is working on it.
+    newest_serial: u64,
     last_for_device: Option<String>,
 }
 
@@ -70,9 +70,9 @@ impl AnswerLog {
         self.answers.iter().find(|logged| logged.id == id)
     }
 
-    /// The answer to the newest question, unless that question is still open.
+    /// Returns the answer to the newest request, or `None` while the desk is still working on it.
     pub(super) fn current(&self) -> Option<&LoggedAnswer> {
-        self.answers.iter().find(|logged| logged.serial == self.asked)
+        self.answers.iter().find(|logged| logged.serial == self.newest_serial)
     }
 
     /// The id of the newest answer about a voter that the identification device received.
@@ -81,8 +81,8 @@ impl AnswerLog {
     }
 
     fn next_serial(&mut self) -> u64 {
-        self.asked += 1;
-        self.asked
+        self.newest_serial += 1;
+        self.newest_serial
     }
 
     fn push(&mut self, new: LoggedAnswer) {
@@ -98,16 +98,16 @@ impl AnswerLog {
     }
 }
 
-impl Site {
+impl PageState {
     pub(super) fn answers(&self) -> MutexGuard<'_, AnswerLog> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Identifies the voter with this personal number, typed in groups or not, and logs the answer.
-    pub(super) async fn identify(&self, typed: &str, method: u8, asker: Asker) -> LoggedAnswer {
+    pub(super) async fn identify(&self, input: &str, method: u8, origin: RequestOrigin) -> LoggedAnswer {
         let serial = self.answers().next_serial();
-        let logged = match PersonalNumber::typed(typed.trim()) {
-            Err(_) => self.new_answer(serial, Answer::NotANumber),
+        let logged = match PersonalNumber::parse_grouped(input.trim()) {
+            Err(_) => self.new_answer(serial, DeskAnswer::NotANumber),
             Ok(number) => {
                 let (answer, subject) = self.desk().identify_subject(&number, method).await;
                 let digits = zeroize::Zeroizing::new(number.to_text());
@@ -117,7 +117,7 @@ impl Site {
         };
         let mut log = self.answers();
         log.push(logged.clone());
-        if asker == Asker::Device && logged.subject.is_some() {
+        if origin == RequestOrigin::Device && logged.subject.is_some() {
             log.last_for_device = Some(logged.id.clone());
         }
         logged
@@ -126,12 +126,12 @@ impl Site {
     /// Logs a disk error as an answer, so that the page shows it in large letters. Returns its id.
     pub(super) fn log_disk_error(&self, error: &DeskError) -> String {
         let serial = self.answers().next_serial();
-        let logged = self.new_answer(serial, Answer::Disk(error.to_string()));
+        let logged = self.new_answer(serial, DeskAnswer::Disk(error.to_string()));
         self.answers().push(logged.clone());
         logged.id
     }
 
-    fn new_answer(&self, serial: u64, answer: Answer) -> LoggedAnswer {
+    fn new_answer(&self, serial: u64, answer: DeskAnswer) -> LoggedAnswer {
         LoggedAnswer {
             id: hex::encode(random_bytes::<8>(self.desk().entropy())),
             serial,
@@ -147,12 +147,12 @@ impl Site {
     /// changes if the answer is unknown or no longer controls the ballot.
     pub(super) async fn record_ballot(&self, id: &str, handed_out: bool) -> Result<bool, DeskError> {
         // Wait for any identification in progress first: it may supersede this answer.
-        let mut in_hand = self.desk().in_hand.lock().await;
+        let mut last_announced = self.desk().last_announced.lock().await;
         let mut log = self.answers();
         let Some(logged) = log.answers.iter_mut().find(|logged| logged.id == id) else { return Ok(false) };
         let state = if handed_out { BallotState::HandedOut } else { BallotState::NotHandedOut };
         if let Some(subject) = logged.subject.filter(|_| logged.controls_ballot()) {
-            let is_recorded = self.desk().record_ballot(&mut in_hand, subject.voter, handed_out)?;
+            let is_recorded = self.desk().record_ballot(&mut last_announced, subject.voter, handed_out)?;
             logged.state = if is_recorded { state } else { BallotState::Superseded };
         }
         Ok(logged.state == state)

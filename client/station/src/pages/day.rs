@@ -1,10 +1,13 @@
 //! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
-use super::Site;
-use super::layout::{code_of, language, page};
-use super::reports::{Fields, became, correcting, due, figure, name, sign, visitors_label};
+use super::PageState;
+use super::layout::{language_code, parse_language, render_page};
+use super::reports::{
+    Fields, describe_outcome, parse_figure, phase_name, render_admitted_correction, render_report_forms, sign_report,
+    visitors_label,
+};
 use super::setup;
-use crate::{Conflict, Day, Report, Reported, hour};
+use crate::{Conflict, Day, MemberReport, ReportOutcome, format_time_of_day};
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -20,40 +23,41 @@ use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
-pub(super) fn routes() -> Router<Arc<Site>> {
+pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
-        .route("/{language}/day", get(show).post(report))
-        .route("/{language}/day/admitted", post(admitted))
-        .route("/{language}/day/ballot", post(has_ballot))
-        .route("/{language}/day/setup", post(report_setup))
+        .route("/{language}/day", get(show).post(post_report))
+        .route("/{language}/day/admitted", post(post_admitted))
+        .route("/{language}/day/ballot", post(post_ballot_given))
+        .route("/{language}/day/setup", post(post_setup))
 }
 
-async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let signed = site.shown().signed.clone();
-    let signed = signed.and_then(|(kind, reported)| Some((kind, by_now(&site.desk().day(), kind, reported)?)));
-    let notice = signed.map(|(kind, (good, reported))| (good, became(name(kind, language), &reported, language)));
-    page(&site, language, "/day", &content(&site, language, &Fields::new(), notice))
+async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let signed = site.notices().signed.clone();
+    let signed = signed.and_then(|(kind, outcome)| Some((kind, current_outcome(&site.desk().day(), kind, outcome)?)));
+    let notice =
+        signed.map(|(kind, (good, outcome))| (good, describe_outcome(phase_name(kind, language), &outcome, language)));
+    render_page(&site, language, "/day", &render_day(&site, language, &Fields::new(), notice))
 }
 
 /// Returns the current outcome of the last signed report, and whether it is a success.
 ///
 /// A report stored offline may have been delivered since. If it was accepted, this returns `None`, because the list of
 /// reports shows it.
-fn by_now(day: &Day, kind: Phase, reported: Reported) -> Option<(bool, Reported)> {
-    if reported != Reported::Kept {
-        return Some((true, reported));
+fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bool, ReportOutcome)> {
+    if outcome != ReportOutcome::Kept {
+        return Some((true, outcome));
     }
-    let kept = |report: &&Report| report.phase == kind as u8 && report.elsewhere != Some(true);
+    let kept = |report: &&MemberReport| report.phase == kind as u8 && report.elsewhere != Some(true);
     let kept = day.reports.iter().rev().find(kept)?;
     match (Refusal::from_number(kept.refusal), kept.leaf) {
-        (Some(refusal), _) => Some((false, Reported::Refused(refusal))),
+        (Some(refusal), _) => Some((false, ReportOutcome::Refused(refusal))),
         (None, Some(_)) => None,
-        (None, None) => Some((true, Reported::Kept)),
+        (None, None) => Some((true, ReportOutcome::Kept)),
     }
 }
 
-fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool, String)>) -> Markup {
+fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Option<(bool, String)>) -> Markup {
     let day = site.desk().day();
     let station = site.desk().station();
     html! {
@@ -78,15 +82,15 @@ fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool
                 ))
             }
         }
-        @if let Some(text) = elsewhere(&day, language) { p.notice { (text) } }
+        @if let Some(text) = elsewhere_notice(&day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {
                 (language.say("There is no line yet: whether this unit was opened with commands or on another machine is not known."))
             }
         }
-        (balance(site, &day, language))
-        @if day.before.is_some() && !day.is_closed() { (correcting(site, &day, language)) }
-        @for conflict in &day.conflicts { p.conflict { (in_words(conflict, language)) } }
+        (render_balance(site, &day, language))
+        @if day.before.is_some() && !day.is_closed() { (render_admitted_correction(site, &day, language)) }
+        @for conflict in &day.conflicts { p.conflict { (describe_conflict(conflict, language)) } }
         @for reason in refusals(site.desk().waiting()).into_iter().chain(site.desk().protocol_refusal()) {
             p.conflict {
                 (say!(
@@ -96,8 +100,8 @@ fn content(site: &Site, language: Language, typed: &Fields, notice: Option<(bool
                 ))
             }
         }
-        @if !day.reports.is_empty() { (reports(&day, language)) }
-        @if !day.is_closed() || site.desk().can_reopen() { (due(site, &day, language, typed)) }
+        @if !day.reports.is_empty() { (render_reports(&day, language)) }
+        @if !day.is_closed() || site.desk().can_reopen() { (render_report_forms(site, &day, language, typed)) }
         @if day.is_closed() { (setup::form_after_closing(site, language)) }
     }
 }
@@ -113,11 +117,11 @@ fn refusals(waiting: Vec<Waiting>) -> BTreeSet<String> {
 }
 
 /// Returns a notice if the unit was opened or closed with the command line or on another machine.
-fn elsewhere(day: &Day, language: Language) -> Option<String> {
+fn elsewhere_notice(day: &Day, language: Language) -> Option<String> {
     let about =
-        |report: &&Report| [Phase::Open as u8, Phase::Close as u8].contains(&report.phase) && report.refusal == 0;
+        |report: &&MemberReport| [Phase::Open as u8, Phase::Close as u8].contains(&report.phase) && report.refusal == 0;
     let last = day.reports.iter().rev().find(about).filter(|report| report.elsewhere == Some(true))?;
-    let time = hour(last.at_ms);
+    let time = format_time_of_day(last.at_ms);
     Some(match last.phase == Phase::Close as u8 {
         true => say!(language, "The unit was closed at {time}, with commands or on another machine.", time),
         false => say!(
@@ -129,8 +133,10 @@ fn elsewhere(day: &Day, language: Language) -> Option<String> {
 }
 
 /// Renders the running balance, which the ballot boxes and the printer should match.
-fn balance(site: &Site, day: &Day, language: Language) -> Markup {
-    let ([own, other], due, left) = (day.admitted(), day.due(), day.without_ballot().iter().sum::<u32>());
+fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
+    let [own, other] = day.admitted();
+    let due = day.due();
+    let left = day.without_ballot().iter().sum::<u32>();
     let handed_out = (own + other).saturating_sub(left).saturating_sub(u32::try_from(due.len()).unwrap_or(u32::MAX));
     html! {
         table {
@@ -141,10 +147,10 @@ fn balance(site: &Site, day: &Day, language: Language) -> Markup {
             @if left > 0 { tr { td { (language.say("Voters who left without a ballot")) } td.n { (left) } } }
         }
         @for visit in due {
-            @let time = hour(visit.at_ms);
+            @let time = format_time_of_day(visit.at_ms);
             p.waits { (say!(language, "Admitted at {time}. Was the ballot handed out?", time)) }
             @if let Some(identification) = visit.records.last() {
-                form method="post" action=(format!("/{}/day/ballot", code_of(language))) {
+                form method="post" action=(format!("/{}/day/ballot", language_code(language))) {
                     input type="hidden" name="identification" value=(identification);
                     button.quiet { (language.say("Yes, the voter has it")) }
                 }
@@ -154,7 +160,7 @@ fn balance(site: &Site, day: &Day, language: Language) -> Markup {
 }
 
 /// Describes a conflict that the commission must resolve.
-fn in_words(conflict: &Conflict, language: Language) -> String {
+fn describe_conflict(conflict: &Conflict, language: Language) -> String {
     let time = time_in_words(conflict.at_ms);
     let leaf = conflict.leaf;
     match (conflict.first, Refusal::from_number(conflict.refusal)) {
@@ -178,16 +184,16 @@ fn in_words(conflict: &Conflict, language: Language) -> String {
     }
 }
 
-fn reports(day: &Day, language: Language) -> Markup {
+fn render_reports(day: &Day, language: Language) -> Markup {
     html! {
         h2 { (language.say("Reports")) }
         table {
             @for report in &day.reports {
                 tr {
-                    td { (hour(report.at_ms)) }
+                    td { (format_time_of_day(report.at_ms)) }
                     td {
                         @match (Phase::from_number(report.phase), report.setup()) {
-                            (Some(phase), _) => (name(phase, language)),
+                            (Some(phase), _) => (phase_name(phase, language)),
                             (None, Some((unit, fact))) => (setup::title(unit, fact, language)),
                             (None, None) => (language.say("A voter left without a ballot")),
                         }
@@ -208,43 +214,61 @@ fn reports(day: &Day, language: Language) -> Markup {
     }
 }
 
-async fn has_ballot(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn post_ballot_given(
+    State(site): State<Arc<PageState>>,
+    Path(code): Path<String>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let identification = fields.get("identification").and_then(|id| id.parse::<RecordId>().ok());
-    let said = identification.map_or(Ok(()), |id| site.desk().has_ballot(&id));
-    written(&site, language, said.map_err(|error| language.fault(&error.to_string())))
+    let result = identification.map_or(Ok(()), |id| site.desk().mark_ballot_given(&id));
+    respond_to_form(&site, language, result.map_err(|error| language.fault(&error.to_string())))
 }
 
-async fn admitted(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let typed = |name| figure(&site, &fields, name, language);
+async fn post_admitted(
+    State(site): State<Arc<PageState>>,
+    Path(code): Path<String>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let typed = |name| parse_figure(&site, &fields, name, language);
     let counted = typed("own").and_then(|own| Ok([own, typed("other")?]));
     let corrected = |counted| site.desk().correct_admitted(counted).map_err(|error| language.fault(&error.to_string()));
-    written(&site, language, counted.and_then(corrected))
+    respond_to_form(&site, language, counted.and_then(corrected))
 }
 
-async fn report_setup(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    written(&site, language, setup::sign_form(&site, &fields, language).await)
+async fn post_setup(
+    State(site): State<Arc<PageState>>,
+    Path(code): Path<String>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    respond_to_form(&site, language, setup::sign_form(&site, &fields, language).await)
 }
 
 /// Responds to a form that is not a phase report: redirects on success, or shows the page with the error.
-fn written(site: &Site, language: Language, said: Result<(), String>) -> Response {
-    match said {
-        Ok(()) => Redirect::to(&format!("/{}/day", code_of(language))).into_response(),
-        Err(text) => page(site, language, "/day", &content(site, language, &Fields::new(), Some((false, text)))),
+fn respond_to_form(site: &PageState, language: Language, result: Result<(), String>) -> Response {
+    match result {
+        Ok(()) => Redirect::to(&format!("/{}/day", language_code(language))).into_response(),
+        Err(text) => {
+            render_page(site, language, "/day", &render_day(site, language, &Fields::new(), Some((false, text))))
+        }
     }
 }
 
-async fn report(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    match sign(&site, &fields, language).await {
+async fn post_report(
+    State(site): State<Arc<PageState>>,
+    Path(code): Path<String>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    match sign_report(&site, &fields, language).await {
         Ok(signed) => {
-            site.shown().signed = Some(signed);
-            Redirect::to(&format!("/{}/day", code_of(language))).into_response()
+            site.notices().signed = Some(signed);
+            Redirect::to(&format!("/{}/day", language_code(language))).into_response()
         }
         // Render the form directly with the typed values, so that they can be corrected.
-        Err(text) => page(&site, language, "/day", &content(&site, language, &fields, Some((false, text)))),
+        Err(text) => render_page(&site, language, "/day", &render_day(&site, language, &fields, Some((false, text)))),
     }
 }
 
@@ -262,18 +286,19 @@ mod tests {
 
     #[test]
     fn a_kept_report_is_not_called_kept_once_the_ledger_has_judged_it() {
-        let by_now_of = |leaf, refusal| {
+        let outcome_for = |leaf, refusal| {
             let record = RecordId([1; 32]);
             let phase = Phase::Close as u8;
-            let report = Report { record, phase, at_ms: 1, leaf, refusal, elsewhere: None, about: None, named: None };
+            let report =
+                MemberReport { record, phase, at_ms: 1, leaf, refusal, elsewhere: None, about: None, named: None };
             let day = Day { reports: vec![report], ..Day::default() };
-            by_now(&day, Phase::Close, Reported::Kept)
+            current_outcome(&day, Phase::Close, ReportOutcome::Kept)
         };
-        assert_eq!(by_now_of(None, 0), Some((true, Reported::Kept)));
-        assert_eq!(by_now_of(Some(7), 0), None);
+        assert_eq!(outcome_for(None, 0), Some((true, ReportOutcome::Kept)));
+        assert_eq!(outcome_for(Some(7), 0), None);
         let refusal = Refusal::AlreadyAdmitted;
-        assert_eq!(by_now_of(Some(7), refusal.number()), Some((false, Reported::Refused(refusal))));
-        let recorded = Reported::Recorded(Vec::new());
-        assert_eq!(by_now(&Day::default(), Phase::Open, recorded.clone()), Some((true, recorded)));
+        assert_eq!(outcome_for(Some(7), refusal.number()), Some((false, ReportOutcome::Refused(refusal))));
+        let recorded = ReportOutcome::Recorded(Vec::new());
+        assert_eq!(current_outcome(&Day::default(), Phase::Open, recorded.clone()), Some((true, recorded)));
     }
 }

@@ -1,9 +1,10 @@
-//! The local API for a country's existing identification devices: JSON over HTTP on this machine (docs/guides/station.md). The
-//! device recognises the person and supplies their personal number, and the desk replies with what to do.
+//! The local API for a country's existing identification devices: JSON over HTTP on this machine
+//! (docs/guides/station.md). The device recognises the person and supplies their personal number, and the desk replies
+//! with what to do.
 
-use super::Site;
-use super::answers::{Asker, LoggedAnswer};
-use crate::Answer;
+use super::PageState;
+use super::answers::{LoggedAnswer, RequestOrigin};
+use crate::DeskAnswer;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use tamga_words::Language;
 use zeroize::Zeroize as _;
 
-pub(super) fn routes() -> Router<Arc<Site>> {
+pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/device/v1/identify", post(identify))
         .route("/device/v1/ballot", post(ballot))
@@ -39,7 +40,7 @@ enum Method {
 }
 
 #[derive(Serialize)]
-struct Identified {
+struct IdentifyResponse {
     /// Names this answer in a later request about the ballot.
     id: String,
     answer: &'static str,
@@ -57,16 +58,16 @@ struct Texts {
     en: [String; 2],
 }
 
-async fn identify(State(site): State<Arc<Site>>, Json(mut asked): Json<Identify>) -> Response {
+async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Identify>) -> Response {
     let LoggedAnswer { id, answer, .. } =
-        site.identify(&asked.personal_number, asked.method as u8, Asker::Device).await;
-    asked.personal_number.zeroize();
-    let text = |language: Language| answer.text_at(site.desk(), language);
+        site.identify(&request.personal_number, request.method as u8, RequestOrigin::Device).await;
+    request.personal_number.zeroize();
+    let text = |language: Language| answer.text_for_desk(site.desk(), language);
     let text = Texts { ky: text(Language::Ky), ru: text(Language::Ru), en: text(Language::En) };
     let name = answer.name();
     let ballot = answer.is_ballot();
     let constituency = answer.constituency();
-    Json(Identified { id, answer: name, ballot, constituency, text }).into_response()
+    Json(IdentifyResponse { id, answer: name, ballot, constituency, text }).into_response()
 }
 
 #[derive(Deserialize)]
@@ -77,7 +78,7 @@ struct Ballot {
     id: Option<String>,
 }
 
-async fn ballot(State(site): State<Arc<Site>>, Json(ballot): Json<Ballot>) -> Response {
+async fn ballot(State(site): State<Arc<PageState>>, Json(ballot): Json<Ballot>) -> Response {
     let is_named = ballot.id.is_some();
     let id = ballot.id.or_else(|| site.answers().last_for_device());
     let recorded = match id {
@@ -93,14 +94,14 @@ async fn ballot(State(site): State<Arc<Site>>, Json(ballot): Json<Ballot>) -> Re
         }
         Ok(_) => StatusCode::NO_CONTENT.into_response(),
         Err(error) => {
-            let answer = Answer::Disk(error.to_string());
+            let answer = DeskAnswer::Disk(error.to_string());
             (StatusCode::INSUFFICIENT_STORAGE, answer.headline(Language::En)).into_response()
         }
     }
 }
 
 #[derive(Serialize)]
-struct Condition {
+struct StateResponse {
     station: u32,
     unit: u32,
     open: bool,
@@ -110,10 +111,10 @@ struct Condition {
     not_sent: usize,
 }
 
-async fn state(State(site): State<Arc<Site>>) -> Response {
+async fn state(State(site): State<Arc<PageState>>) -> Response {
     let desk = site.desk();
     let day = site.desk().day();
-    Json(Condition {
+    Json(StateResponse {
         station: desk.unit().station,
         unit: desk.unit().unit,
         open: day.is_open(),

@@ -10,7 +10,7 @@
 //! | `Origin` matches this address, for requests that change state | cross-site form submissions |
 //! | a separate token in `Authorization` | everything except the identification device |
 
-use super::Site;
+use super::PageState;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
@@ -24,22 +24,22 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; c
                       base-uri 'none'; frame-ancestors 'none'";
 
 /// Adds the `Host` check and security headers, which apply to all routes.
-pub(super) fn machine(router: Router<Arc<Site>>, site: &Arc<Site>) -> Router<Arc<Site>> {
-    router.layer(from_fn_with_state(Arc::clone(site), this_machine))
+pub(super) fn require_local_host(router: Router<Arc<PageState>>, site: &Arc<PageState>) -> Router<Arc<PageState>> {
+    router.layer(from_fn_with_state(Arc::clone(site), check_host))
 }
 
 /// Adds the token and `Origin` checks for browser pages.
-pub(super) fn pages(router: Router<Arc<Site>>, site: &Arc<Site>) -> Router<Arc<Site>> {
-    router.layer(from_fn_with_state(Arc::clone(site), this_browser))
+pub(super) fn require_browser(router: Router<Arc<PageState>>, site: &Arc<PageState>) -> Router<Arc<PageState>> {
+    router.layer(from_fn_with_state(Arc::clone(site), check_browser))
 }
 
 /// Adds the bearer token check for identification devices.
-pub(super) fn device(router: Router<Arc<Site>>, site: &Arc<Site>) -> Router<Arc<Site>> {
-    router.layer(from_fn_with_state(Arc::clone(site), this_device))
+pub(super) fn require_device(router: Router<Arc<PageState>>, site: &Arc<PageState>) -> Router<Arc<PageState>> {
+    router.layer(from_fn_with_state(Arc::clone(site), check_device))
 }
 
-async fn this_machine(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
-    if text(request.headers(), &header::HOST) != Some(&site.host) {
+async fn check_host(State(site): State<Arc<PageState>>, request: Request, next: Next) -> Response {
+    if header_text(request.headers(), &header::HOST) != Some(&site.host) {
         return (StatusCode::MISDIRECTED_REQUEST, "this address is not for that name\n").into_response();
     }
     let mut response = next.run(request).await;
@@ -56,46 +56,46 @@ async fn this_machine(State(site): State<Arc<Site>>, request: Request, next: Nex
     response
 }
 
-async fn this_browser(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
+async fn check_browser(State(site): State<Arc<PageState>>, request: Request, next: Next) -> Response {
     let cookie = format!("tamga-{}", site.host.rsplit(':').next().unwrap_or_default());
     let token = &site.plan.browser_token;
     let started = request.uri().query().and_then(|query| query.strip_prefix("start="));
-    if started.is_some_and(|given| same(given, token)) {
+    if started.is_some_and(|given| tokens_match(given, token)) {
         // Move the token out of the address bar, where others could read it.
-        let kept = format!("{cookie}={token}; Path=/; HttpOnly; SameSite=Strict");
-        return ([(header::SET_COOKIE, kept)], Redirect::to("/")).into_response();
+        let set_cookie = format!("{cookie}={token}; Path=/; HttpOnly; SameSite=Strict");
+        return ([(header::SET_COOKIE, set_cookie)], Redirect::to("/")).into_response();
     }
-    let cookies = text(request.headers(), &header::COOKIE).unwrap_or_default();
+    let cookies = header_text(request.headers(), &header::COOKIE).unwrap_or_default();
     let given = cookies.split("; ").find_map(|one| one.strip_prefix(&cookie)?.strip_prefix('='));
-    if !given.is_some_and(|given| same(given, token)) {
+    if !given.is_some_and(|given| tokens_match(given, token)) {
         // This may be a page left open from before a power cut. Its language is unknown, so answer in all three.
         let what = Language::ALL.map(|language| {
             language.say("Open the address that the program tamga station shows now: it is a new one after each start.")
         });
         return (StatusCode::FORBIDDEN, what.join("\n")).into_response();
     }
-    let origin = text(request.headers(), &header::ORIGIN).and_then(|origin| origin.strip_prefix("http://"));
+    let origin = header_text(request.headers(), &header::ORIGIN).and_then(|origin| origin.strip_prefix("http://"));
     if request.method() != Method::GET && origin != Some(&site.host) {
         return (StatusCode::FORBIDDEN, "this form is not of these pages\n").into_response();
     }
     next.run(request).await
 }
 
-async fn this_device(State(site): State<Arc<Site>>, request: Request, next: Next) -> Response {
-    let given = text(request.headers(), &header::AUTHORIZATION).and_then(|given| given.strip_prefix("Bearer "));
+async fn check_device(State(site): State<Arc<PageState>>, request: Request, next: Next) -> Response {
+    let given = header_text(request.headers(), &header::AUTHORIZATION).and_then(|given| given.strip_prefix("Bearer "));
     // Browsers send `Origin`; devices do not.
     let foreign = request.headers().contains_key(header::ORIGIN);
-    if foreign || !given.is_some_and(|given| same(given, &site.plan.device_token)) {
+    if foreign || !given.is_some_and(|given| tokens_match(given, &site.plan.device_token)) {
         return (StatusCode::FORBIDDEN, "the token in device.token is missing\n").into_response();
     }
     next.run(request).await
 }
 
-fn text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> Option<&'a str> {
+fn header_text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> Option<&'a str> {
     headers.get(name)?.to_str().ok()
 }
 
 /// Compares digests rather than the strings, so that timing reveals nothing about the token.
-fn same(given: &str, token: &str) -> bool {
+fn tokens_match(given: &str, token: &str) -> bool {
     blake3::hash(given.as_bytes()) == blake3::hash(token.as_bytes())
 }

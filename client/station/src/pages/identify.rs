@@ -3,10 +3,10 @@
 //! After each form the browser is redirected to `?answer=ID`, so a tab keeps showing its own voter, and its buttons
 //! apply to that voter.
 
-use super::Site;
-use super::answers::{Asker, BallotState, LoggedAnswer};
-use super::layout::{code_of, language, page};
-use crate::hour;
+use super::PageState;
+use super::answers::{BallotState, LoggedAnswer, RequestOrigin};
+use super::layout::{language_code, parse_language, render_page};
+use crate::format_time_of_day;
 use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -21,17 +21,17 @@ use zeroize::Zeroize as _;
 /// The identification method for a voter whose document the operator has checked.
 const DOCUMENT_SHOWN: u8 = 4;
 
-pub(super) fn routes() -> Router<Arc<Site>> {
+pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
-        .route("/", get(first))
+        .route("/", get(redirect_to_default_language))
         .route("/station.css", get(stylesheet))
         .route("/identify.js", get(script))
         .route("/{language}", get(show).post(identify))
         .route("/{language}/kept", post(not_handed_out))
 }
 
-async fn first(State(site): State<Arc<Site>>) -> Redirect {
-    Redirect::to(&format!("/{}", code_of(site.plan.language)))
+async fn redirect_to_default_language(State(site): State<Arc<PageState>>) -> Redirect {
+    Redirect::to(&format!("/{}", language_code(site.plan.language)))
 }
 
 async fn stylesheet() -> Response {
@@ -53,7 +53,7 @@ struct Fields {
 }
 
 impl Fields {
-    fn answer_id(&self, site: &Site) -> String {
+    fn answer_id(&self, site: &PageState) -> String {
         let current = || site.answers().current().map(|logged| logged.id.clone());
         let id = self.answer.clone().or_else(current).unwrap_or_default();
         // Sanitise the id, because it is echoed in URLs.
@@ -61,8 +61,8 @@ impl Fields {
     }
 }
 
-async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(fields): Query<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Query(fields): Query<Fields>) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let id = fields.answer_id(&site);
     let logged = site.answers().get(&id).cloned();
     let is_current = site.answers().current().is_some_and(|current| current.id == id);
@@ -83,34 +83,34 @@ async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(fie
             @match &logged {
                 Some(logged) => (render_answer(&site, logged, is_current, language)),
                 None if id.is_empty() => {}
-                None => (out_of_date(language)),
+                None => (render_out_of_date(language)),
             }
         }
         script src="/identify.js" {}
     };
-    page(&site, language, &query(&id), &main)
+    render_page(&site, language, &query(&id), &main)
 }
 
-fn render_answer(site: &Site, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
+fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
     let answer = &logged.answer;
-    let [headline, reason] = answer.text_at(site.desk(), language);
+    let [headline, reason] = answer.text_for_desk(site.desk(), language);
     html! {
         @match logged.state {
-            BallotState::Superseded => (out_of_date(language)),
+            BallotState::Superseded => (render_out_of_date(language)),
             BallotState::NotHandedOut => {
-                (label(logged, language))
+                (render_label(logged, language))
                 p.notice.bad role="status" {
                     (language.say("The ballot is still due. Type the same number again when you can hand it out."))
                 }
             }
             BallotState::HandedOut if answer.is_ballot() => {
-                (label(logged, language))
+                (render_label(logged, language))
                 p role="status" { (say!(language, "{ballot}: handed out.", ballot = headline)) }
             }
             BallotState::Unconfirmed | BallotState::HandedOut => {
                 section.answer.good[answer.is_ballot() && is_current].neutral[!is_current]
                     role="status" data-answer=(answer.name()) {
-                    (label(logged, language))
+                    (render_label(logged, language))
                     h1 { (headline) }
                     p { (reason) }
                 }
@@ -122,7 +122,7 @@ fn render_answer(site: &Site, logged: &LoggedAnswer, is_current: bool, language:
             }
         }
         @if logged.controls_ballot() {
-            form method="post" action=(format!("/{}/kept", code_of(language))) {
+            form method="post" action=(format!("/{}/kept", language_code(language))) {
                 input type="hidden" name="answer" value=(logged.id);
                 button.quiet { (language.say("The ballot was not handed out")) }
             }
@@ -130,11 +130,12 @@ fn render_answer(site: &Site, logged: &LoggedAnswer, is_current: bool, language:
     }
 }
 
-/// Tells two answers with the same text apart, and lets the clerk match an answer with the voter's document.
-fn label(logged: &LoggedAnswer, language: Language) -> Markup {
+/// Renders the label that distinguishes two answers with the same text, and lets the clerk match an answer with the
+/// voter's document.
+fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
     html! {
         p.label {
-            (say!(language, "Answer {serial} at {time}", serial = logged.serial, time = hour(logged.at_ms)))
+            (say!(language, "Answer {serial} at {time}", serial = logged.serial, time = format_time_of_day(logged.at_ms)))
             @if !logged.last_digits.is_empty() {
                 " · " (say!(language, "number ending in {digits}", digits = logged.last_digits))
             }
@@ -142,7 +143,7 @@ fn label(logged: &LoggedAnswer, language: Language) -> Markup {
     }
 }
 
-fn out_of_date(language: Language) -> Markup {
+fn render_out_of_date(language: Language) -> Markup {
     html! {
         p.notice.bad role="status" {
             (language.say("This page is out of date, and nothing was changed. Type the voter's number again."))
@@ -150,27 +151,31 @@ fn out_of_date(language: Language) -> Markup {
     }
 }
 
-async fn identify(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(mut fields): Form<Fields>) -> Response {
+async fn identify(
+    State(site): State<Arc<PageState>>,
+    Path(code): Path<String>,
+    Form(mut fields): Form<Fields>,
+) -> Response {
     if fields.number.trim().is_empty() {
         // Enter alone confirms that the voter has the ballot, and clears any other answer.
         let id = fields.answer_id(&site);
         let is_ballot = site.answers().get(&id).is_some_and(|logged| logged.answer.is_ballot());
         return if is_ballot { record_ballot(&site, &code, &id, true).await } else { redirect(&code, "") };
     }
-    let logged = site.identify(&fields.number, DOCUMENT_SHOWN, Asker::Browser).await;
+    let logged = site.identify(&fields.number, DOCUMENT_SHOWN, RequestOrigin::Browser).await;
     fields.number.zeroize();
     redirect(&code, &logged.id)
 }
 
 async fn not_handed_out(
-    State(site): State<Arc<Site>>,
+    State(site): State<Arc<PageState>>,
     Path(code): Path<String>,
     Form(fields): Form<Fields>,
 ) -> Response {
     record_ballot(&site, &code, &fields.answer_id(&site), false).await
 }
 
-async fn record_ballot(site: &Site, code: &str, id: &str, handed_out: bool) -> Response {
+async fn record_ballot(site: &PageState, code: &str, id: &str, handed_out: bool) -> Response {
     match site.record_ballot(id, handed_out).await {
         // The page shows whether it was recorded.
         Ok(_) => redirect(code, id),
@@ -184,8 +189,8 @@ fn query(id: &str) -> String {
 
 /// Redirects to the page with this answer, so that reloading it submits nothing twice.
 fn redirect(code: &str, id: &str) -> Response {
-    match language(code) {
-        Some(language) => Redirect::to(&format!("/{}{}", code_of(language), query(id))).into_response(),
+    match parse_language(code) {
+        Some(language) => Redirect::to(&format!("/{}{}", language_code(language), query(id))).into_response(),
         None => StatusCode::NOT_FOUND.into_response(),
     }
 }

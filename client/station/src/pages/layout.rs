@@ -1,6 +1,6 @@
 //! The layout that all station pages share.
 
-use super::Site;
+use super::PageState;
 use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse as _, Response};
 use maud::{DOCTYPE, Markup, html};
@@ -8,7 +8,7 @@ use tamga_device::{Stage, Waiting};
 use tamga_words::{Language, say};
 
 /// Returns the path and title of each page in the navigation.
-const fn pages(language: Language) -> [(&'static str, &'static str); 4] {
+const fn navigation(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("", language.say("Identify")),
         ("/day", language.say("The day")),
@@ -18,18 +18,18 @@ const fn pages(language: Language) -> [(&'static str, &'static str); 4] {
 }
 
 /// Parses the language code in a URL.
-pub(super) fn language(code: &str) -> Option<Language> {
-    Language::ALL.into_iter().find(|language| code_of(*language) == code)
+pub(super) fn parse_language(code: &str) -> Option<Language> {
+    Language::ALL.into_iter().find(|language| language_code(*language) == code)
 }
 
-pub(super) const fn code_of(language: Language) -> &'static str {
+pub(super) const fn language_code(language: Language) -> &'static str {
     language.of("ky", "ru", "en")
 }
 
-pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -> Response {
+pub(super) fn render_page(site: &PageState, language: Language, path: &str, main: &Markup) -> Response {
     let desk = site.desk();
     // Take the last matching prefix, so that a printable page belongs to the page that links to it.
-    let pages = pages(language);
+    let pages = navigation(language);
     let own = pages.iter().rfind(|(address, _)| path.starts_with(address)).copied();
     let (here, title) = own.unwrap_or_default();
     let unit = desk.unit();
@@ -45,7 +45,7 @@ pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -
     };
     let whole = html! {
         (DOCTYPE)
-        html lang=(code_of(language)) {
+        html lang=(language_code(language)) {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
@@ -60,13 +60,13 @@ pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -
                     p.place { strong { (place) } " · " (state) }
                     nav {
                         @for (address, title) in pages {
-                            a href=(format!("/{}{address}", code_of(language)))
+                            a href=(format!("/{}{address}", language_code(language)))
                                 aria-current=[(address == here).then_some("page")] { (title) }
                         }
                     }
                     nav.languages {
                         @for other in Language::ALL {
-                            a href=(format!("/{}{path}", code_of(other))) lang=(code_of(other))
+                            a href=(format!("/{}{path}", language_code(other))) lang=(language_code(other))
                                 aria-current=[(other == language).then_some("true")] {
                                 (other.of("Кыргызча", "Русский", "English"))
                             }
@@ -74,7 +74,7 @@ pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -
                     }
                 }
                 main { (main) }
-                footer { (arrived(not_sent, &desk.waiting(), language)) }
+                footer { (render_delivery_status(not_sent, &desk.waiting(), language)) }
             }
         }
     };
@@ -84,7 +84,7 @@ pub(super) fn page(site: &Site, language: Language, path: &str, main: &Markup) -
 
 /// Renders whether it is safe to switch the machine off. A record promised by only one node is lost with that node,
 /// unless this machine resends it.
-fn arrived(not_sent: usize, waiting: &[Waiting], language: Language) -> Markup {
+fn render_delivery_status(not_sent: usize, waiting: &[Waiting], language: Language) -> Markup {
     html! {
         @if not_sent > 0 {
             p.waits { (say!(language, "{count} not sent yet", count = not_sent)) }
@@ -104,9 +104,10 @@ mod tests {
     #[test]
     fn a_promise_of_one_node_is_not_the_ledger() {
         let promised = [Waiting { record: RecordId([1; 32]), stage: Stage::Promised }];
-        let said = |not_sent, waiting: &[Waiting]| arrived(not_sent, waiting, Language::En).into_string();
-        assert!(said(2, &promised).contains("2 not sent yet"));
-        assert!(said(0, &promised).contains("leave the program running"));
-        assert!(said(0, &[]).contains("Everything is in the ledger."));
+        let render =
+            |not_sent, waiting: &[Waiting]| render_delivery_status(not_sent, waiting, Language::En).into_string();
+        assert!(render(2, &promised).contains("2 not sent yet"));
+        assert!(render(0, &promised).contains("leave the program running"));
+        assert!(render(0, &[]).contains("Everything is in the ledger."));
     }
 }

@@ -1,7 +1,7 @@
 //! Signing by commission members. Each has their own key file and passphrase, and the passphrase is discarded
 //! immediately.
 
-use super::Site;
+use super::PageState;
 use maud::{Markup, html};
 use std::collections::HashMap;
 use std::fmt::Display;
@@ -12,7 +12,7 @@ use tamga_words::{Language, say};
 
 /// A member who can sign the unit's reports on this machine.
 #[derive(Debug, Clone)]
-pub struct Member {
+pub struct SigningMember {
     /// The member's display name, such as "chair" or "secretary".
     pub name: String,
     /// The path of the member's `record.key`.
@@ -21,7 +21,12 @@ pub struct Member {
 
 /// Renders a checkbox and passphrase field for each member. `form` distinguishes the forms on a page, and `sent` holds
 /// the values of a failed submission.
-pub(super) fn fields(site: &Site, language: Language, form: u8, sent: Option<&HashMap<String, String>>) -> Markup {
+pub(super) fn render_signature_fields(
+    site: &PageState,
+    language: Language,
+    form: u8,
+    sent: Option<&HashMap<String, String>>,
+) -> Markup {
     let quorum = site.plan.quorum;
     html! {
         fieldset {
@@ -30,7 +35,7 @@ pub(super) fn fields(site: &Site, language: Language, form: u8, sent: Option<&Ha
                 @let passphrase = say!(language, "Passphrase of {name}", name = member.name);
                 label {
                     input type="checkbox" name=(format!("signs{place}")) value="yes"
-                        checked[ticked(sent, place, place < quorum)];
+                        checked[is_ticked(sent, place, place < quorum)];
                     " " (member.name)
                 }
                 input type="password" id=(format!("passphrase{place}-{form}")) name=(format!("passphrase{place}"))
@@ -41,12 +46,16 @@ pub(super) fn fields(site: &Site, language: Language, form: u8, sent: Option<&Ha
 }
 
 /// Returns whether a member's checkbox is ticked: as previously submitted, or else the default.
-fn ticked(sent: Option<&HashMap<String, String>>, place: usize, usually: bool) -> bool {
-    sent.map_or(usually, |sent| sent.contains_key(&format!("signs{place}")))
+fn is_ticked(sent: Option<&HashMap<String, String>>, place: usize, default: bool) -> bool {
+    sent.map_or(default, |sent| sent.contains_key(&format!("signs{place}")))
 }
 
-/// Renders a checkbox per member for choosing the signers. `sent` is as in [`fields`].
-pub(super) fn choice(site: &Site, language: Language, sent: Option<&HashMap<String, String>>) -> Markup {
+/// Renders a checkbox per member for choosing the signers. `sent` is as in [`render_signature_fields`].
+pub(super) fn render_signer_choice(
+    site: &PageState,
+    language: Language,
+    sent: Option<&HashMap<String, String>>,
+) -> Markup {
     let quorum = site.plan.quorum;
     html! {
         fieldset {
@@ -54,7 +63,7 @@ pub(super) fn choice(site: &Site, language: Language, sent: Option<&HashMap<Stri
             @for (place, member) in site.plan.members.iter().enumerate() {
                 label {
                     input type="checkbox" name=(format!("signs{place}")) value="yes"
-                        checked[ticked(sent, place, true)];
+                        checked[is_ticked(sent, place, true)];
                     " " (member.name)
                 }
             }
@@ -63,15 +72,15 @@ pub(super) fn choice(site: &Site, language: Language, sent: Option<&HashMap<Stri
 }
 
 /// Returns the index and key id of each member whose key file is readable.
-pub(super) fn by_key(site: &Site) -> Vec<(usize, KeyId)> {
-    let key = |member: &Member| KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record).ok();
+pub(super) fn key_ids(site: &PageState) -> Vec<(usize, KeyId)> {
+    let key = |member: &SigningMember| KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record).ok();
     let keys = site.plan.members.iter().enumerate();
     keys.filter_map(|(place, member)| Some((place, key(member)?.public_key().id()))).collect()
 }
 
 /// Returns the public keys of the chosen signers, or an error message.
-pub(super) fn chosen(
-    site: &Site,
+pub(super) fn chosen_keys(
+    site: &PageState,
     form: &HashMap<String, String>,
     language: Language,
 ) -> Result<Vec<PublicKey>, String> {
@@ -79,33 +88,33 @@ pub(super) fn chosen(
     for (place, member) in site.plan.members.iter().enumerate() {
         if form.contains_key(&format!("signs{place}")) {
             let file = KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record);
-            keys.push(file.map_err(|error| not_signed(member, &error, language))?.public_key());
+            keys.push(file.map_err(|error| signing_error(member, &error, language))?.public_key());
         }
     }
-    enough(site, keys, language)
+    require_quorum(site, keys, language)
 }
 
-fn enough<T>(site: &Site, keys: Vec<T>, language: Language) -> Result<Vec<T>, String> {
+fn require_quorum<T>(site: &PageState, keys: Vec<T>, language: Language) -> Result<Vec<T>, String> {
     let quorum = site.plan.quorum;
     if keys.len() < quorum { Err(say!(language, "At least {quorum} members have to sign.", quorum)) } else { Ok(keys) }
 }
 
-fn not_signed(member: &Member, error: &dyn Display, language: Language) -> String {
+fn signing_error(member: &SigningMember, error: &dyn Display, language: Language) -> String {
     let error = language.fault(&error.to_string());
     say!(language, "{name} has not signed: {error}", name = member.name, error)
 }
 
 /// Unlocks one member's key.
-pub(super) fn unlock_one(site: &Site, place: usize, passphrase: &str, language: Language) -> Result<Key, String> {
+pub(super) fn unlock_one(site: &PageState, place: usize, passphrase: &str, language: Language) -> Result<Key, String> {
     let member = &site.plan.members[place];
     let file = KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record);
     let key = file.and_then(|file| file.unlock(&Passphrases::fixed(passphrase)));
-    key.map_err(|error| not_signed(member, &error, language))
+    key.map_err(|error| signing_error(member, &error, language))
 }
 
 /// Unlocks the chosen signers' keys, in member order, or returns an error message.
 pub(super) fn unlock(
-    site: &Site,
+    site: &PageState,
     form: &HashMap<String, String>,
     language: Language,
 ) -> Result<Vec<(usize, Key)>, String> {
@@ -116,5 +125,5 @@ pub(super) fn unlock(
             keys.push((place, unlock_one(site, place, passphrase, language)?));
         }
     }
-    enough(site, keys, language)
+    require_quorum(site, keys, language)
 }

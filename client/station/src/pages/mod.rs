@@ -15,7 +15,7 @@
 //! | `members` | signing with the members' own key files and passphrases |
 //! | `device` | the local API for identification devices |
 //!
-//! To add a page, create a file with a `routes` function, and add a line to `router` and to `frame::pages`.
+//! To add a page, create a file with a `routes` function, and add a line to `router` and to `layout::navigation`.
 
 mod answers;
 mod day;
@@ -30,9 +30,11 @@ mod protocol;
 mod reports;
 mod setup;
 
-pub use members::Member;
+#[doc(hidden)]
+pub use crate::compat::pages::*;
+pub use members::SigningMember;
 
-use super::{Desk, Reported};
+use super::{Desk, ReportOutcome};
 use answers::AnswerLog;
 use axum::Router;
 use std::io;
@@ -51,7 +53,7 @@ pub struct SitePlan {
     /// The desk that the pages operate.
     pub desk: Arc<Desk>,
     /// The members who can sign the unit's reports here.
-    pub members: Vec<Member>,
+    pub members: Vec<SigningMember>,
     /// The number of members who must sign.
     pub quorum: usize,
     /// The disk from which the members' keys are read.
@@ -69,36 +71,37 @@ pub struct SitePlan {
 }
 
 /// The state that the page handlers share.
-struct Site {
+struct PageState {
     plan: SitePlan,
-    /// `127.0.0.1:PORT`.
+    /// The address that the pages listen on, as `127.0.0.1:PORT`.
     host: String,
-    shown: Mutex<Shown>,
+    notices: Mutex<Notices>,
     answers: Mutex<AnswerLog>,
 }
 
+/// The outcomes of recent forms, which are shown after the redirect that follows each.
 #[derive(Default)]
-struct Shown {
+struct Notices {
     /// The last signed report and its outcome.
-    signed: Option<(Phase, Reported)>,
+    signed: Option<(Phase, ReportOutcome)>,
     /// The ledger's remark about the protocol, if any.
     remark: Option<String>,
 }
 
-impl Site {
+impl PageState {
     fn desk(&self) -> &Desk {
         &self.plan.desk
     }
 
-    fn shown(&self) -> MutexGuard<'_, Shown> {
-        self.shown.lock().unwrap_or_else(PoisonError::into_inner)
+    fn notices(&self) -> MutexGuard<'_, Notices> {
+        self.notices.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// The station's local web server.
 pub struct Pages {
     listener: TcpListener,
-    site: Arc<Site>,
+    site: Arc<PageState>,
 }
 
 impl Pages {
@@ -109,7 +112,10 @@ impl Pages {
     pub async fn listen(plan: SitePlan, port: u16) -> io::Result<Self> {
         let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
         let host = listener.local_addr()?.to_string();
-        Ok(Self { listener, site: Arc::new(Site { plan, host, shown: Mutex::default(), answers: Mutex::default() }) })
+        Ok(Self {
+            listener,
+            site: Arc::new(PageState { plan, host, notices: Mutex::default(), answers: Mutex::default() }),
+        })
     }
 
     /// Returns the URL to open in a browser on this machine. Keep it secret: anyone who has it can identify voters.
@@ -137,10 +143,10 @@ impl Pages {
     }
 }
 
-fn router(site: &Arc<Site>) -> Router {
+fn router(site: &Arc<PageState>) -> Router {
     let pages = identify::routes().merge(day::routes()).merge(protocol::routes()).merge(paper::routes());
-    let pages = guard::pages(pages, site);
-    let device = guard::device(device::routes(), site);
+    let pages = guard::require_browser(pages, site);
+    let device = guard::require_device(device::routes(), site);
     let all = pages.merge(device).layer(axum::extract::DefaultBodyLimit::max(REQUEST_BYTES_MAX));
-    guard::machine(all, site).with_state(Arc::clone(site))
+    guard::require_local_host(all, site).with_state(Arc::clone(site))
 }

@@ -1,9 +1,9 @@
 //! Printable fallbacks for when machines fail: the voter list, showing who was admitted, and a blank protocol.
 
-use super::Site;
-use super::layout::{code_of, language, page};
-use super::protocol::{groups, sheet};
-use crate::hour;
+use super::PageState;
+use super::layout::{language_code, parse_language, render_page};
+use super::protocol::{field_groups, sheet};
+use crate::format_time_of_day;
 use axum::Router;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
@@ -15,17 +15,17 @@ use std::sync::Arc;
 use tamga_author::author::time_in_words;
 use tamga_words::{Language, say};
 
-pub(super) fn routes() -> Router<Arc<Site>> {
+pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/{language}/paper", get(index))
         .route("/{language}/paper/voters", get(voters))
         .route("/{language}/paper/protocol", get(protocol))
 }
 
-async fn index(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn index(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let link = |path: &str, text: &str| {
-        let address = format!("/{}/paper/{path}", code_of(language));
+        let address = format!("/{}/paper/{path}", language_code(language));
         html! { li { a href=(address) { (text) } } }
     };
     let main = html! {
@@ -35,18 +35,18 @@ async fn index(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respo
             (link("voters", language.say("The voters' list, with who was admitted")))
             (link("protocol", language.say("An empty protocol")))
         }
-        form method="get" action=(format!("/{}/paper/protocol", code_of(language))) autocomplete="off" {
+        form method="get" action=(format!("/{}/paper/protocol", language_code(language))) autocomplete="off" {
             p { (language.say("If ballots of other constituencies may be in the boxes, print a protocol that has them:")) }
             label for="also" { (language.say("Numbers of the constituencies, with spaces between")) }
             input id="also" name="also" inputmode="numeric";
             button.quiet { (language.say("An empty protocol")) }
         }
     };
-    page(&site, language, "/paper", &main)
+    render_page(&site, language, "/paper", &main)
 }
 
 /// Renders a heading with the station, unit and time of printing.
-fn heading(site: &Site, language: Language, title: &str) -> Markup {
+fn heading(site: &PageState, language: Language, title: &str) -> Markup {
     let unit = site.desk().unit();
     let now = time_in_words(site.desk().now_ms());
     html! {
@@ -58,8 +58,8 @@ fn heading(site: &Site, language: Language, title: &str) -> Markup {
     }
 }
 
-async fn voters(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn voters(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let listed = site.desk().list();
     let day = site.desk().day();
     let [own, other] = day.admitted();
@@ -93,7 +93,7 @@ async fn voters(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Resp
                         tr {
                             td.n { (number) }
                             td { (voter.name) }
-                            td { @if let Some(at_ms) = voter.admitted_ms { (hour(at_ms)) } }
+                            td { @if let Some(at_ms) = voter.admitted_ms { (format_time_of_day(at_ms)) } }
                             td.line {}
                         }
                     }
@@ -101,20 +101,20 @@ async fn voters(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Resp
             }
         }
     };
-    page(&site, language, "/paper/voters", &main)
+    render_page(&site, language, "/paper/voters", &main)
 }
 
 async fn protocol(
-    State(site): State<Arc<Site>>,
+    State(site): State<Arc<PageState>>,
     Path(code): Path<String>,
-    Query(asked): Query<HashMap<String, String>>,
+    Query(params): Query<HashMap<String, String>>,
 ) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let Some(sheet) = sheet(&site, &asked) else { return StatusCode::NOT_FOUND.into_response() };
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let Some(sheet) = sheet(&site, &params) else { return StatusCode::NOT_FOUND.into_response() };
     let main = html! {
         article.paper {
             (heading(&site, language, language.say("Protocol of the count by hand")))
-            @for group in groups(&sheet, language) {
+            @for group in field_groups(&sheet, language) {
                 table.list {
                     caption { (group.title) }
                     @for (_, title) in &group.fields { tr { td { (title) } td.figure {} } }
@@ -127,5 +127,5 @@ async fn protocol(
             }
         }
     };
-    page(&site, language, "/paper/protocol", &main)
+    render_page(&site, language, "/paper/protocol", &main)
 }

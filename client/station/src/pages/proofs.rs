@@ -1,6 +1,6 @@
 //! The part of the protocol page that shows the proofs of hidden counts, and signs new ones (rules version 4).
 
-use super::Site;
+use super::PageState;
 use super::members;
 use super::reports::Fields;
 use crate::{Count, ProofStatus};
@@ -12,7 +12,7 @@ use tamga_words::{Language, say};
 const FORM: u8 = 0;
 
 /// Renders the status of a signed protocol's proofs, with the form for a new proof.
-pub(super) fn section(site: &Site, language: Language, count: &Count) -> Markup {
+pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Markup {
     let status = if site.desk().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
     let text = match &status {
         ProofStatus::NotNeeded => return html! {},
@@ -47,7 +47,7 @@ pub(super) fn section(site: &Site, language: Language, count: &Count) -> Markup 
                             (language.say("Only do this if a holder or the commission asks for it."))
                         }
                     }
-                    (members::fields(site, language, FORM, None))
+                    (members::render_signature_fields(site, language, FORM, None))
                     button { (title) }
                 }
             }
@@ -57,7 +57,7 @@ pub(super) fn section(site: &Site, language: Language, count: &Count) -> Markup 
 
 /// Handles the form for a new proof. A form that was already handled is ignored, because a cell can only be proven a
 /// few times.
-pub(super) async fn sign_form(site: &Site, fields: &Fields, language: Language) -> Result<(), String> {
+pub(super) async fn sign_form(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
     let keys = members::unlock(site, fields, language)?;
     let current = site.desk().day().count.map(|count| count.attachment_count().to_string());
     if current.as_ref() != fields.get("proofs") {

@@ -1,10 +1,10 @@
 //! The pages for the hand-count protocol. Two members type it independently and resolve any differences. The members
 //! then sign it in turn, and it is printed.
 
-use super::Site;
-use super::layout::{code_of, language, page};
+use super::PageState;
+use super::layout::{language_code, parse_language, render_page};
 use super::{members, proofs};
-use crate::{Count, DeskError, Field, Figures, Reported, Sheet, Typed};
+use crate::{Count, DeskError, Field, Figures, MemberFigures, ReportOutcome, Sheet};
 use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -23,10 +23,10 @@ use tamga_words::{Language, say};
 
 type Fields = HashMap<String, String>;
 
-pub(super) fn routes() -> Router<Arc<Site>> {
+pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/protocol.js", get(script))
-        .route("/{language}/protocol", get(show).post(act))
+        .route("/{language}/protocol", get(show).post(post_step))
         .route("/{language}/protocol/check", post(check))
         .route("/{language}/protocol/print", get(print))
 }
@@ -37,35 +37,41 @@ async fn script() -> Response {
 }
 
 /// Returns a field's name in the HTML form.
-fn name_of(field: Field) -> String {
+fn field_name(field: Field) -> String {
     format!("f{}-{}", field.constituency, field.place)
 }
 
 /// Returns the sheet selected by the form fields or query parameters.
-pub(super) fn sheet<'a>(site: &'a Site, asked: &Fields) -> Option<Sheet<'a>> {
-    let also = asked.get("also").map_or("", String::as_str);
-    let also: Vec<u32> = also.split(|sign: char| !sign.is_ascii_digit()).filter_map(|one| one.parse().ok()).collect();
-    site.desk().sheet(asked.get("form").map(String::as_str), &also)
+pub(super) fn sheet<'a>(site: &'a PageState, params: &Fields) -> Option<Sheet<'a>> {
+    let also = params.get("also").map_or("", String::as_str);
+    let also: Vec<u32> =
+        also.split(|character: char| !character.is_ascii_digit()).filter_map(|one| one.parse().ok()).collect();
+    site.desk().sheet(params.get("form").map(String::as_str), &also)
 }
 
-async fn show(State(site): State<Arc<Site>>, Path(code): Path<String>, Query(asked): Query<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Query(params): Query<Fields>) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let refused = site.desk().protocol_refusal().map(|reason| {
         (false, say!(language, "No node takes the protocol: {reason}", reason = language.fault(&reason)))
     });
-    let notice = site.shown().remark.take().map(|remark| (true, remark)).or(refused);
-    page(&site, language, "/protocol", &content(&site, language, &asked, notice))
+    let notice = site.notices().remark.take().map(|remark| (true, remark)).or(refused);
+    render_page(&site, language, "/protocol", &render_current_step(&site, language, &params, notice))
 }
 
 /// Renders the next step of the workflow.
-fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool, String)>) -> Markup {
+fn render_current_step(
+    site: &PageState,
+    language: Language,
+    params: &Fields,
+    notice: Option<(bool, String)>,
+) -> Markup {
     let day = site.desk().day();
-    let sheet = sheet(site, asked);
-    let closed = day.is_closed() || asked.contains_key("closed");
+    let sheet = sheet(site, params);
+    let closed = day.is_closed() || params.contains_key("closed");
     let count = day.count.unwrap_or_default();
     let corrected = day.corrected;
     // The submitted values, if this step's form was rejected.
-    let sent = |step: &str| asked.get("step").is_some_and(|sent| sent == step).then_some(asked);
+    let sent = |step: &str| params.get("step").is_some_and(|sent| sent == step).then_some(params);
     html! {
         h1 { (language.say("Protocol of the count by hand")) }
         @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
@@ -79,14 +85,14 @@ fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool
                     }
                 }
             }
-            Some(sheet) if count.typed.len() < 2 => (typing(site, language, sheet, &count, asked)),
+            Some(sheet) if count.typed.len() < 2 => (render_entry_form(site, language, sheet, &count, params)),
             Some(sheet) => {
                 @if count.record().is_some() {
-                    (signing(site, language, sheet, &count))
-                } @else if !count.open().is_empty() || sheet.remarks(&count.figures()).iter().any(|one| one.hard) {
-                    (settling(language, sheet, &count, sent("settle")))
+                    (render_signing(site, language, sheet, &count))
+                } @else if !count.unresolved_fields().is_empty() || sheet.remarks(&count.figures()).iter().any(|one| one.hard) {
+                    (render_reconciliation(language, sheet, &count, sent("settle")))
                 } @else {
-                    (review(site, language, sheet, &count, sent("draft")))
+                    (render_review(site, language, sheet, &count, sent("draft")))
                 }
             }
         }
@@ -100,21 +106,21 @@ fn content(site: &Site, language: Language, asked: &Fields, notice: Option<(bool
 }
 
 /// A group of fields as on the paper form, each with its label.
-pub(super) struct Group {
+pub(super) struct FieldGroup {
     pub(super) title: String,
     pub(super) fields: Vec<(Field, String)>,
 }
 
-pub(super) fn groups(sheet: &Sheet<'_>, language: Language) -> Vec<Group> {
+pub(super) fn field_groups(sheet: &Sheet<'_>, language: Language) -> Vec<FieldGroup> {
     let field = |constituency, place: usize| Field { constituency, place: u32::try_from(place).unwrap_or(u32::MAX) };
     let lines = sheet.form.lines.iter().enumerate().map(|(place, line)| {
         let title = language.of(&line.title.ky, &line.title.ru, &line.title.en);
         (field(0, place), format!("{}. {title}", line.code))
     });
-    let lines = Group { title: language.say("Lines of the protocol").to_owned(), fields: lines.collect() };
+    let lines = FieldGroup { title: language.say("Lines of the protocol").to_owned(), fields: lines.collect() };
     let ballot = |one: &&Constituency| {
         let names = positions(one, language).into_iter().enumerate();
-        Group {
+        FieldGroup {
             title: say!(language, "Votes, constituency {number}", number = one.number),
             fields: names.map(|(place, name)| (field(one.number, place), name)).collect(),
         }
@@ -131,48 +137,54 @@ fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
 }
 
 /// Renders a field with its label, and a message if a relation does not hold.
-fn row(
+fn render_field(
     (field, title): (Field, &str),
     value: Option<String>,
     [first, foreign]: [bool; 2],
-    said: Option<&String>,
+    messages: Option<&String>,
     more: &Markup,
 ) -> Markup {
-    let name = name_of(field);
+    let name = field_name(field);
     html! {
         div.row {
             label for=(name) { (title) (more) }
             input id=(name) name=(name) inputmode="numeric" pattern="[0-9 ]*" maxlength="12"
                 required[!foreign] placeholder=[foreign.then_some("0")] autocomplete="off" value=[value]
                 autofocus[first];
-            output for=(name) data-about=(name) { @if let Some(said) = said { (said) } }
+            output for=(name) data-about=(name) { @if let Some(messages) = messages { (messages) } }
         }
     }
 }
 
 /// Returns the validation messages, keyed by field name.
 fn remarks(sheet: &Sheet<'_>, figures: &Figures, language: Language) -> BTreeMap<String, String> {
-    let mut said = BTreeMap::<String, String>::new();
+    let mut messages = BTreeMap::<String, String>::new();
     for remark in sheet.remarks(figures) {
-        let text = said.entry(name_of(remark.field)).or_default();
+        let text = messages.entry(field_name(remark.field)).or_default();
         if !text.is_empty() {
             text.push(' ');
         }
         text.push_str(&remark.text(language));
     }
-    said
+    messages
 }
 
 /// Renders the form in which one member types the protocol. The other member's figures are hidden.
-fn typing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, asked: &Fields) -> Markup {
+fn render_entry_form(
+    site: &PageState,
+    language: Language,
+    sheet: &Sheet<'_>,
+    count: &Count,
+    params: &Fields,
+) -> Markup {
     let known = site.desk().known_figures(sheet);
     let typed = |field: Field| {
-        let typed = asked.get(&name_of(field)).cloned();
+        let typed = params.get(&field_name(field)).cloned();
         typed.or_else(|| known.get(&field).map(u32::to_string))
     };
-    let said = remarks(sheet, &read(sheet, asked).0, language);
+    let messages = remarks(sheet, &parse_figures(sheet, params).0, language);
     let others = site.plan.members.iter().filter(|member| count.typed.iter().all(|typed| typed.by != member.name));
-    let groups = groups(sheet, language);
+    let groups = field_groups(sheet, language);
     let is_empty = |field: Field| typed(field).is_none_or(|typed| typed.is_empty());
     let first = groups.iter().flat_map(|group| &group.fields).find(|(field, _)| is_empty(*field));
     let first = first.map(|(field, _)| *field);
@@ -192,46 +204,46 @@ fn typing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, ask
         @if !sheet.has_known_lines() {
             p.waits { (language.say("This program does not know the lines of this form: type every figure from the paper.")) }
         }
-        @if count.typed.is_empty() { (choices(site, language, sheet, asked)) }
-        form method="post" autocomplete="off" data-check=(format!("/{}/protocol/check", code_of(language))) {
+        @if count.typed.is_empty() { (render_sheet_choices(site, language, sheet, params)) }
+        form method="post" autocomplete="off" data-check=(format!("/{}/protocol/check", language_code(language))) {
             input type="hidden" name="step" value="type";
             input type="hidden" name="form" value=(sheet.form.code);
-            input type="hidden" name="also" value=(numbers(sheet));
-            @if asked.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
+            input type="hidden" name="also" value=(other_constituency_numbers(sheet));
+            @if params.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
             label for="by" { (language.say("Who types?")) }
             select id="by" name="by" {
-                @for member in others { option selected[asked.get("by") == Some(&member.name)] { (member.name) } }
+                @for member in others { option selected[params.get("by") == Some(&member.name)] { (member.name) } }
             }
             @for group in &groups {
                 fieldset {
                     legend { (group.title) }
                     @for (field, title) in &group.fields {
-                        @let marks = [first == Some(*field), is_foreign(sheet, *field)];
-                        (row((*field, title), typed(*field), marks, said.get(&name_of(*field)), &html! {}))
+                        @let marks = [first == Some(*field), is_other_constituency(sheet, *field)];
+                        (render_field((*field, title), typed(*field), marks, messages.get(&field_name(*field)), &html! {}))
                     }
                 }
             }
             button { (language.say("Everything is typed")) }
         }
-        @if count.typed.len() == 1 { (again(language)) }
+        @if count.typed.len() == 1 { (render_restart_button(language)) }
         script src="/protocol.js" defer {}
     }
 }
 
-fn numbers(sheet: &Sheet<'_>) -> String {
+fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
 
 /// Renders the controls for choosing another form, or adding constituencies whose ballots were not issued at this desk.
 /// Members may find such ballots while typing, so the script resubmits the figures entered so far.
-fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -> Markup {
+fn render_sheet_choices(site: &PageState, language: Language, sheet: &Sheet<'_>, params: &Fields) -> Markup {
     let forms = site.desk().forms();
     html! {
         details {
             summary { (language.say("Papers of another constituency were in the boxes")) }
             form method="post" autocomplete="off" {
                 input type="hidden" name="step" value="show";
-                @if asked.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
+                @if params.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
                 @if forms.len() > 1 {
                     label for="form" { (language.say("Form")) }
                     select id="form" name="form" {
@@ -239,7 +251,7 @@ fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -
                     }
                 }
                 label for="also" { (language.say("Numbers of the constituencies, with spaces between")) }
-                input id="also" name="also" inputmode="numeric" value=(numbers(sheet));
+                input id="also" name="also" inputmode="numeric" value=(other_constituency_numbers(sheet));
                 button.quiet { (language.say("Show their ballots")) }
             }
         }
@@ -247,19 +259,19 @@ fn choices(site: &Site, language: Language, sheet: &Sheet<'_>, asked: &Fields) -
 }
 
 /// Renders the fields on which the two members disagree, or that break a relation, for rechecking against the paper.
-fn settling(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
-    let open = count.open();
+fn render_reconciliation(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
+    let open = count.unresolved_fields();
     let figures = count.figures();
     let differ = !open.is_empty();
-    let said = remarks(sheet, &figures, language);
+    let messages = remarks(sheet, &figures, language);
     let broken = sheet.remarks(&figures).into_iter().filter(|remark| !differ && remark.hard);
     let broken: Vec<Field> = broken.flat_map(|remark| sheet.fields_in(&remark)).collect();
-    let groups = groups(sheet, language);
+    let groups = field_groups(sheet, language);
     let fields = groups.iter().flat_map(|group| &group.fields);
     let fields: Vec<_> = fields.filter(|(field, _)| open.contains(field) || broken.contains(field)).collect();
     let typed = |field: Field| count.typed.iter().map(move |typed| (&typed.by, typed.figures.get(&field).copied()));
     let value = |field: Field| {
-        let sent = sent.and_then(|sent| sent.get(&name_of(field)).cloned());
+        let sent = sent.and_then(|sent| sent.get(&field_name(field)).cloned());
         sent.or_else(|| count.figure(field).map(|figure| figure.to_string()))
     };
     html! {
@@ -272,7 +284,7 @@ fn settling(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&
         }
         form method="post" autocomplete="off" {
             input type="hidden" name="step" value="settle";
-            @for (place, (field, title)) in fields.into_iter().enumerate() {
+            @for (index, (field, title)) in fields.into_iter().enumerate() {
                 @let both = html! {
                     @if differ {
                         @for (by, figure) in typed(*field) {
@@ -280,15 +292,15 @@ fn settling(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&
                         }
                     }
                 };
-                (row((*field, title), value(*field), [place == 0, false], said.get(&name_of(*field)), &both))
+                (render_field((*field, title), value(*field), [index == 0, false], messages.get(&field_name(*field)), &both))
             }
             button { (language.say("This stands on the paper")) }
         }
-        (again(language))
+        (render_restart_button(language))
     }
 }
 
-fn again(language: Language) -> Markup {
+fn render_restart_button(language: Language) -> Markup {
     html! {
         form method="post" {
             input type="hidden" name="step" value="again";
@@ -298,9 +310,9 @@ fn again(language: Language) -> Markup {
 }
 
 /// Renders the figures that both members agree on.
-fn agreed(language: Language, sheet: &Sheet<'_>, figures: &Figures) -> Markup {
+fn render_agreed_figures(language: Language, sheet: &Sheet<'_>, figures: &Figures) -> Markup {
     html! {
-        @for group in groups(sheet, language) {
+        @for group in field_groups(sheet, language) {
             table.figures-typed {
                 caption { (group.title) }
                 @for (field, title) in &group.fields {
@@ -312,48 +324,54 @@ fn agreed(language: Language, sheet: &Sheet<'_>, figures: &Figures) -> Markup {
 }
 
 /// Renders the agreed figures for review, and asks who will sign.
-fn review(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
+fn render_review(
+    site: &PageState,
+    language: Language,
+    sheet: &Sheet<'_>,
+    count: &Count,
+    sent: Option<&Fields>,
+) -> Markup {
     let figures = count.figures();
-    let said = remarks(sheet, &figures, language);
+    let messages = remarks(sheet, &figures, language);
     let seals = sent.and_then(|sent| sent.get("seals").cloned());
     let seals = seals.or_else(|| count.seals.as_ref().map(|seals| seals.join(" ")));
     html! {
         p.notice { (language.say("Both members have typed the same. Compare it with the paper once more.")) }
-        @for text in said.values() { p.notice.bad { (text) } }
-        (agreed(language, sheet, &figures))
+        @for text in messages.values() { p.notice.bad { (text) } }
+        (render_agreed_figures(language, sheet, &figures))
         form method="post" autocomplete="off" {
             input type="hidden" name="step" value="draft";
             label for="seals" { (language.say("Numbers of the seals on the packed papers, with spaces between")) }
             input id="seals" name="seals" autofocus value=[seals];
-            (members::choice(site, language, sent))
+            (members::render_signer_choice(site, language, sent))
             button { (language.say("These figures are signed")) }
         }
-        (again(language))
+        (render_restart_button(language))
     }
 }
 
 /// A member who is to sign the protocol.
-struct Signer {
+struct ProtocolSigner {
     name: String,
     key: KeyId,
     signed: bool,
 }
 
 /// Returns the signers with the chair first, as on the paper form.
-fn signers(site: &Site, count: &Count) -> Vec<Signer> {
-    let members = members::by_key(site);
+fn signers(site: &PageState, count: &Count) -> Vec<ProtocolSigner> {
+    let members = members::key_ids(site);
     let place = |key: KeyId| members.iter().find(|(_, id)| *id == key).map(|(place, _)| *place);
     let mut signers = count.signers();
     signers.sort_by_key(|(key, _)| place(*key).unwrap_or(usize::MAX));
     let signer = |(key, signed)| {
         let name = place(key).map_or_else(|| key.to_string(), |place| site.plan.members[place].name.clone());
-        Signer { name, key, signed }
+        ProtocolSigner { name, key, signed }
     };
     signers.into_iter().map(signer).collect()
 }
 
 /// Renders the signing step, in which members sign in turn, and then the protocol's status.
-fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) -> Markup {
+fn render_signing(site: &PageState, language: Language, sheet: &Sheet<'_>, count: &Count) -> Markup {
     let signers = signers(site, count);
     let due = signers.iter().find(|signer| !signer.signed).map(|signer| signer.key);
     let code = count.record().map(|record| paper_code(&record)).unwrap_or_default();
@@ -364,7 +382,7 @@ fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) ->
             },
             (Some(leaf), None) => p.notice { (say!(language, "The protocol is in the ledger: entry {leaf}.", leaf)) },
             (None, None) if due.is_some() => p { (language.say("Each member signs with the own passphrase.")) },
-            (None, None) if site.desk().nodes_ms() < site.desk().protocol_due_ms() => p.notice {
+            (None, None) if site.desk().node_time_ms() < site.desk().protocol_due_ms() => p.notice {
                 (say!(
                     language,
                     "Signed. It is sent by itself when counts may be shown: {time}.",
@@ -374,12 +392,12 @@ fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) ->
             (None, None) => p.notice { (language.say("Signed and kept. It is sent when the line is back.")) },
         }
         @if due.is_some() {
-            (agreed(language, sheet, &count.figures()))
+            (render_agreed_figures(language, sheet, &count.figures()))
             @if let Some(seals) = count.seals.as_ref().filter(|seals| !seals.is_empty()) {
                 p { (say!(language, "Seals on the packed papers: {seals}", seals = seals.join(" "))) }
             }
         }
-        @for Signer { name, key, signed } in &signers {
+        @for ProtocolSigner { name, key, signed } in &signers {
             @if *signed {
                 p { "✓ " (say!(language, "{name} has signed.", name)) }
             } @else {
@@ -396,26 +414,26 @@ fn signing(site: &Site, language: Language, sheet: &Sheet<'_>, count: &Count) ->
         }
         @if due.is_none() && count.refusal == 0 {
             p { (language.say("Code on the paper")) ": " strong.code { (code) } }
-            p { a.button href=(format!("/{}/protocol/print", code_of(language))) { (language.say("Print the protocol")) } }
+            p { a.button href=(format!("/{}/protocol/print", language_code(language))) { (language.say("Print the protocol")) } }
             @if count.leaf.is_none() {
                 p { (language.say("If a figure is wrong, correct it here once the protocol is in the ledger.")) }
             }
             (proofs::section(site, language, count))
         }
         @if count.is_recorded() {
-            (correcting(language))
+            (render_correction_form(language))
         } @else if due.is_some() || count.refusal > 0 {
             form method="post" {
                 input type="hidden" name="step" value="signers";
                 button.quiet { (language.say("Keep the figures and choose again who signs")) }
             }
-            (again(language))
+            (render_restart_button(language))
         }
     }
 }
 
 /// Returns the reasons for replacing a protocol, in the order of their codes, starting at 1.
-fn reasons(language: Language) -> [&'static str; 7] {
+fn correction_reasons(language: Language) -> [&'static str; 7] {
     [
         language.say("arithmetic"),
         language.say("a figure in a wrong line"),
@@ -427,7 +445,7 @@ fn reasons(language: Language) -> [&'static str; 7] {
     ]
 }
 
-fn correcting(language: Language) -> Markup {
+fn render_correction_form(language: Language) -> Markup {
     html! {
         details {
             summary { (language.say("Correct the protocol")) }
@@ -436,7 +454,7 @@ fn correcting(language: Language) -> Markup {
                 p { (language.say("A new protocol replaces this one. Both stay in the ledger.")) }
                 label for="reason" { (language.say("Reason")) }
                 select id="reason" name="reason" {
-                    @for (number, reason) in (1..).zip(reasons(language)) { option value=(number) { (reason) } }
+                    @for (number, reason) in (1..).zip(correction_reasons(language)) { option value=(number) { (reason) } }
                 }
                 button.quiet { (language.say("Type a new protocol")) }
             }
@@ -445,21 +463,21 @@ fn correcting(language: Language) -> Markup {
 }
 
 /// Returns whether a field belongs to another constituency's ballot.
-fn is_foreign(sheet: &Sheet<'_>, field: Field) -> bool {
+fn is_other_constituency(sheet: &Sheet<'_>, field: Field) -> bool {
     sheet.others.iter().any(|one| one.number == field.constituency)
 }
 
 /// Parses the submitted figures, and returns them with the first field that has no valid number.
-fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
+fn parse_figures(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
     let mut figures = Figures::new();
     let mut missing = None;
     for field in sheet.fields() {
-        let typed = fields.get(&name_of(field)).map_or("", String::as_str);
-        let digits: String = typed.chars().filter(|sign| !sign.is_whitespace()).collect();
+        let typed = fields.get(&field_name(field)).map_or("", String::as_str);
+        let digits: String = typed.chars().filter(|character| !character.is_whitespace()).collect();
         match digits.parse::<u32>() {
             Ok(figure) => drop(figures.insert(field, figure)),
             // Most positions on another constituency's ballot have no votes, so an empty field there means zero.
-            Err(_) if typed.is_empty() && is_foreign(sheet, field) => drop(figures.insert(field, 0)),
+            Err(_) if typed.is_empty() && is_other_constituency(sheet, field) => drop(figures.insert(field, 0)),
             Err(_) => missing = missing.or(Some(field)),
         }
     }
@@ -467,96 +485,114 @@ fn read(sheet: &Sheet<'_>, fields: &Fields) -> (Figures, Option<Field>) {
 }
 
 /// Validates the figures typed so far, and returns messages by field.
-async fn check(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
-    let (Some(language), Some(sheet)) = (language(&code), sheet(&site, &fields)) else {
+async fn check(State(site): State<Arc<PageState>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
+    let (Some(language), Some(sheet)) = (parse_language(&code), sheet(&site, &fields)) else {
         return StatusCode::NOT_FOUND.into_response();
     };
-    Json(remarks(&sheet, &read(&sheet, &fields).0, language)).into_response()
+    Json(remarks(&sheet, &parse_figures(&sheet, &fields).0, language)).into_response()
 }
 
-async fn act(State(site): State<Arc<Site>>, Path(code): Path<String>, Form(fields): Form<Fields>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let done = match fields.get("step").map_or("", String::as_str) {
-        "show" => return page(&site, language, "/protocol", &content(&site, language, &fields, None)),
-        "type" => typed(&site, &fields, language),
-        "settle" => settled(&site, &fields, language),
-        "draft" => drafted(&site, &fields, language),
-        "sign" => signed(&site, &fields, language).await,
+async fn post_step(
+    State(site): State<Arc<PageState>>,
+    Path(code): Path<String>,
+    Form(fields): Form<Fields>,
+) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+    let result = match fields.get("step").map_or("", String::as_str) {
+        "show" => {
+            return render_page(&site, language, "/protocol", &render_current_step(&site, language, &fields, None));
+        }
+        "type" => enter_figures(&site, &fields, language),
+        "settle" => resolve_differences(&site, &fields, language),
+        "draft" => draft_for_signing(&site, &fields, language),
+        "sign" => add_signature(&site, &fields, language).await,
         "prove" => proofs::sign_form(&site, &fields, language).await.map(|()| None),
-        "signers" => site.desk().choose_signers().map(|()| None).map_err(|error| fault(&error, language)),
-        "keep" => site.desk().keep_protocol().map(|()| None).map_err(|error| fault(&error, language)),
-        "again" => site.desk().type_again().map(|()| None).map_err(|error| fault(&error, language)),
+        "signers" => site.desk().choose_signers().map(|()| None).map_err(|error| error_message(&error, language)),
+        "keep" => site.desk().keep_protocol().map(|()| None).map_err(|error| error_message(&error, language)),
+        "again" => site.desk().type_again().map(|()| None).map_err(|error| error_message(&error, language)),
         "correct" => {
             let reason =
                 fields.get("reason").and_then(|reason| reason.parse().ok()).filter(|one| (1..=7).contains(one));
-            site.desk().correct(reason.unwrap_or(7)).map(|()| None).map_err(|error| fault(&error, language))
+            site.desk().correct(reason.unwrap_or(7)).map(|()| None).map_err(|error| error_message(&error, language))
         }
         _ => Err(language.say("This form is not of these pages.").to_owned()),
     };
-    match done {
+    match result {
         Ok(notice) => {
-            site.shown().remark = notice;
-            Redirect::to(&format!("/{}/protocol", code_of(language))).into_response()
+            site.notices().remark = notice;
+            Redirect::to(&format!("/{}/protocol", language_code(language))).into_response()
         }
         // Render directly instead of redirecting, so that the typed values are not lost.
-        Err(text) => page(&site, language, "/protocol", &content(&site, language, &fields, Some((false, text)))),
+        Err(text) => render_page(
+            &site,
+            language,
+            "/protocol",
+            &render_current_step(&site, language, &fields, Some((false, text))),
+        ),
     }
 }
 
-type Done = Result<Option<String>, String>;
+/// The result of a submitted step: an optional notice to show, or an error message.
+type StepResult = Result<Option<String>, String>;
 
-fn fault(error: &DeskError, language: Language) -> String {
+fn error_message(error: &DeskError, language: Language) -> String {
     let error = language.fault(&error.to_string());
     say!(language, "Nothing was kept or signed: {error}", error)
 }
 
-fn missing(field: Field, sheet: &Sheet<'_>, language: Language) -> String {
-    let groups = groups(sheet, language);
+fn missing_figure_message(field: Field, sheet: &Sheet<'_>, language: Language) -> String {
+    let groups = field_groups(sheet, language);
     let title = groups.iter().flat_map(|group| &group.fields).find(|(one, _)| *one == field);
     say!(language, "No number stands at “{title}”.", title = title.map_or("", |(_, title)| title.as_str()))
 }
 
-fn typed(site: &Site, fields: &Fields, language: Language) -> Done {
+fn enter_figures(site: &PageState, fields: &Fields, language: Language) -> StepResult {
     let Some(sheet) = sheet(site, fields) else { return Ok(None) };
-    let (figures, gap) = read(&sheet, fields);
+    let (figures, gap) = parse_figures(&sheet, fields);
     if let Some(gap) = gap {
-        return Err(missing(gap, &sheet, language));
+        return Err(missing_figure_message(gap, &sheet, language));
     }
     let by = fields.get("by").filter(|by| site.plan.members.iter().any(|member| member.name == **by));
     // Ignore a double submit. An error page would show these figures to the next member, who must type independently.
-    let same = |typed: &Typed| Some(&typed.by) == by && typed.figures == figures;
+    let same = |typed: &MemberFigures| Some(&typed.by) == by && typed.figures == figures;
     if site.desk().day().count.is_some_and(|count| count.typed.iter().any(same)) {
         return Ok(None);
     }
-    let taken = match by {
-        Some(by) => site.desk().type_in(&sheet, by, figures).map_err(|error| fault(&error, language))?,
+    let is_accepted = match by {
+        Some(by) => site.desk().type_in(&sheet, by, figures).map_err(|error| error_message(&error, language))?,
         None => false,
     };
-    if taken { Ok(None) } else { Err(language.say("The second one to type has to be another member.").to_owned()) }
-}
-
-fn settled(site: &Site, fields: &Fields, language: Language) -> Done {
-    let Some(sheet) = sheet(site, &Fields::new()) else { return Ok(None) };
-    let (mut figures, _) = read(&sheet, fields);
-    figures.retain(|field, _| fields.contains_key(&name_of(*field)));
-    let gap =
-        sheet.fields().into_iter().find(|field| fields.contains_key(&name_of(*field)) && !figures.contains_key(field));
-    if let Some(gap) = gap {
-        return Err(missing(gap, &sheet, language));
+    if is_accepted {
+        Ok(None)
+    } else {
+        Err(language.say("The second one to type has to be another member.").to_owned())
     }
-    site.desk().settle_figures(figures).map(|()| None).map_err(|error| fault(&error, language))
 }
 
-fn drafted(site: &Site, fields: &Fields, language: Language) -> Done {
-    let keys = members::chosen(site, fields, language)?;
+fn resolve_differences(site: &PageState, fields: &Fields, language: Language) -> StepResult {
+    let Some(sheet) = sheet(site, &Fields::new()) else { return Ok(None) };
+    let (mut figures, _) = parse_figures(&sheet, fields);
+    figures.retain(|field, _| fields.contains_key(&field_name(*field)));
+    let gap = sheet
+        .fields()
+        .into_iter()
+        .find(|field| fields.contains_key(&field_name(*field)) && !figures.contains_key(field));
+    if let Some(gap) = gap {
+        return Err(missing_figure_message(gap, &sheet, language));
+    }
+    site.desk().resolve_figures(figures).map(|()| None).map_err(|error| error_message(&error, language))
+}
+
+fn draft_for_signing(site: &PageState, fields: &Fields, language: Language) -> StepResult {
+    let keys = members::chosen_keys(site, fields, language)?;
     let seals = fields.get("seals").map_or("", String::as_str).split_whitespace().map(str::to_owned).collect();
-    site.desk().draft_protocol(&keys, seals).map(|()| None).map_err(|error| fault(&error, language))
+    site.desk().draft_protocol(&keys, seals).map(|()| None).map_err(|error| error_message(&error, language))
 }
 
-async fn signed(site: &Site, fields: &Fields, language: Language) -> Done {
+async fn add_signature(site: &PageState, fields: &Fields, language: Language) -> StepResult {
     let key = fields.get("key").map_or("", String::as_str);
-    let member = members::by_key(site).into_iter().find(|(_, id)| id.to_string() == key);
-    let Some((place, _)) = member else {
+    let member = members::key_ids(site).into_iter().find(|(_, id)| id.to_string() == key);
+    let Some((index, _)) = member else {
         return Err(language.say("This member's key is not on this machine.").to_owned());
     };
     // The figures may have been retyped in another window since this page was opened.
@@ -567,23 +603,24 @@ async fn signed(site: &Site, fields: &Fields, language: Language) -> Done {
             .say("The protocol has changed since this page was opened. Nothing was signed. Compare the figures again.")
             .to_owned());
     };
-    let key = members::unlock_one(site, place, fields.get("passphrase").map_or("", String::as_str), language)?;
-    let reported = site.desk().sign_protocol(&shown, key.signer()).await.map_err(|error| fault(&error, language))?;
-    match reported {
-        Some(Reported::Recorded(flags)) if !flags.is_empty() => {
+    let key = members::unlock_one(site, index, fields.get("passphrase").map_or("", String::as_str), language)?;
+    let outcome =
+        site.desk().sign_protocol(&shown, key.signer()).await.map_err(|error| error_message(&error, language))?;
+    match outcome {
+        Some(ReportOutcome::Recorded(flags)) if !flags.is_empty() => {
             let flags = flags.into_iter().filter_map(FlagCode::from_number).map(|flag| language.say(flag.text()));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             Ok(Some(say!(language, "Recorded, with a remark: {remarks}", remarks)))
         }
-        Some(Reported::NotTaken(reason)) => Err(say!(language, "No node takes the protocol: {reason}", reason)),
+        Some(ReportOutcome::NotTaken(reason)) => Err(say!(language, "No node takes the protocol: {reason}", reason)),
         // The page itself shows the other outcomes.
         _ => Ok(None),
     }
 }
 
 /// Renders the recorded protocol for printing, with its short code and a QR code for phones.
-async fn print(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Response {
-    let Some(language) = language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn print(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
+    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let (Some(count), Some(sheet)) = (site.desk().day().count, site.desk().sheet(None, &[])) else {
         return StatusCode::NOT_FOUND.into_response();
     };
@@ -603,7 +640,7 @@ async fn print(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respo
             }
             h1 { (language.say("Protocol of the count by hand")) }
             p { (station.title) ". " (say!(language, "Unit {unit}.", unit = site.desk().unit().unit)) }
-            (figures_of(&protocol, &sheet, language))
+            (render_recorded_figures(&protocol, &sheet, language))
             table.signatures {
                 caption { (language.say("Signed by")) }
                 @for signer in signers(&site, &count) { tr { td { (signer.name) } td.line {} } }
@@ -622,11 +659,11 @@ async fn print(State(site): State<Arc<Site>>, Path(code): Path<String>) -> Respo
             }
         }
     };
-    page(&site, language, "/protocol/print", &main)
+    render_page(&site, language, "/protocol/print", &main)
 }
 
 /// Renders the recorded lines and votes. Counts so small that they would reveal votes are left off the paper too.
-fn figures_of(protocol: &Protocol, sheet: &Sheet<'_>, language: Language) -> Markup {
+fn render_recorded_figures(protocol: &Protocol, sheet: &Sheet<'_>, language: Language) -> Markup {
     let hidden = protocol.counts.is_empty();
     let papers = protocol.cells.iter().filter(|cell| cell.papers > 0);
     html! {

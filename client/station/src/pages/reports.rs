@@ -1,9 +1,9 @@
 //! The forms for the reports that a unit's members can make next, and the signing of those reports.
 
-use super::Site;
-use super::layout::code_of;
+use super::PageState;
+use super::layout::language_code;
 use super::{members, setup};
-use crate::{Day, Reported, hour};
+use crate::{Day, ReportOutcome, format_time_of_day};
 use maud::{Markup, html};
 use std::collections::HashMap;
 use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
@@ -20,7 +20,7 @@ pub(super) type Fields = HashMap<String, String>;
 
 /// A figure that members count by hand.
 #[derive(Clone, Copy)]
-enum Figure {
+enum CounterField {
     PrintedOwn,
     PrintedOther,
     Spoiled,
@@ -29,11 +29,11 @@ enum Figure {
     Scanned,
 }
 
-impl Figure {
+impl CounterField {
     const ALL: [Self; 6] =
         [Self::PrintedOwn, Self::PrintedOther, Self::Spoiled, Self::Slips, Self::Signatures, Self::Scanned];
 
-    /// Its field in the form.
+    /// Returns the name of the figure's field in the HTML form.
     const fn field(self) -> &'static str {
         match self {
             Self::PrintedOwn => "printed_own",
@@ -45,7 +45,7 @@ impl Figure {
         }
     }
 
-    fn text(self, site: &Site, language: Language) -> &'static str {
+    fn text(self, site: &PageState, language: Language) -> &'static str {
         let by_station = site.desk().serves_everybody();
         match self {
             Self::PrintedOwn if by_station => language.say("Ballots printed for this station's voters"),
@@ -61,7 +61,7 @@ impl Figure {
 }
 
 /// Returns a phase's display name.
-pub(super) const fn name(phase: Phase, language: Language) -> &'static str {
+pub(super) const fn phase_name(phase: Phase, language: Language) -> &'static str {
     match phase {
         Phase::Open => language.say("Opening"),
         Phase::Suspend => language.say("Interruption"),
@@ -77,7 +77,7 @@ pub(super) const fn name(phase: Phase, language: Language) -> &'static str {
 }
 
 /// Returns the label for the number of admitted voters who are on another station's roll.
-pub(super) fn visitors_label(site: &Site, language: Language) -> &'static str {
+pub(super) fn visitors_label(site: &PageState, language: Language) -> &'static str {
     match site.desk().serves_everybody() {
         true => language.say("Voters of other stations admitted"),
         false => language.say("Voters of other constituencies admitted"),
@@ -86,7 +86,7 @@ pub(super) fn visitors_label(site: &Site, language: Language) -> &'static str {
 
 /// A report's form, with the typed values if it was submitted but not signed.
 struct ReportForm<'a> {
-    site: &'a Site,
+    site: &'a PageState,
     language: Language,
     phase: Phase,
     typed: Option<&'a Fields>,
@@ -111,7 +111,8 @@ impl ReportForm<'_> {
 
     fn figures(&self) -> Markup {
         let has_scanner = self.site.desk().has_scanner();
-        let figures = Figure::ALL.into_iter().filter(|figure| has_scanner || !matches!(figure, Figure::Scanned));
+        let figures =
+            CounterField::ALL.into_iter().filter(|figure| has_scanner || !matches!(figure, CounterField::Scanned));
         html! {
             div.figures {
                 @for figure in figures {
@@ -125,10 +126,10 @@ impl ReportForm<'_> {
         html! {
             details open[self.phase == Phase::Open || self.typed.is_some()] {
                 summary { strong { (title) } }
-                form method="post" action=(format!("/{}/day", code_of(self.language))) autocomplete="off" {
+                form method="post" action=(format!("/{}/day", language_code(self.language))) autocomplete="off" {
                     input type="hidden" name="phase" value=(self.phase as u8);
                     (content)
-                    (members::fields(self.site, self.language, self.phase as u8, self.typed))
+                    (members::render_signature_fields(self.site, self.language, self.phase as u8, self.typed))
                     button { (title) }
                 }
             }
@@ -138,25 +139,25 @@ impl ReportForm<'_> {
 
 /// Renders the checkbox for signing despite a warning. It keeps its state if signing fails, since otherwise the same
 /// warning would stop the members again.
-fn anyway(sheet: &ReportForm<'_>, name: &str, text: &str) -> Markup {
+fn render_override(sheet: &ReportForm<'_>, name: &str, text: &str) -> Markup {
     let ticked = sheet.typed.is_some_and(|typed| typed.contains_key(name));
     html! { label { input type="checkbox" name=(name) value="yes" checked[ticked]; " " (text) } }
 }
 
 /// Renders the forms for the reports that can come next. A closed unit can only resume. `typed` holds the values of a
 /// failed submission.
-pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) -> Markup {
+pub(super) fn render_report_forms(site: &PageState, day: &Day, language: Language, typed: &Fields) -> Markup {
     let sheet = |phase: Phase| {
         let sent = typed.get("phase").is_some_and(|sent| *sent == (phase as u8).to_string());
         ReportForm { site, language, phase, typed: sent.then_some(typed) }
     };
     let plain = |phase: Phase, title: &str, text: &str| sheet(phase).form(title, &html! { p { (text) } });
-    let sealed = |phase: Phase, title: &str, text: &str| {
+    let with_seals = |phase: Phase, title: &str, text: &str| {
         let sheet = sheet(phase);
-        sheet.form(title, &html! { p { (text) } (sheet.seals()) (others(&sheet, day)) })
+        sheet.form(title, &html! { p { (text) } (sheet.seals()) (render_numbers_override(&sheet, day)) })
     };
     if day.is_closed() {
-        return sealed(
+        return with_seals(
             Phase::Resume,
             language.say_as("report", "Voting goes on"),
             language.say("A unit that was closed by mistake, or whose voting was extended, can go on until its hour."),
@@ -164,10 +165,10 @@ pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) ->
     }
     html! {
         @if !day.has_begun() {
-            (opening(&sheet(Phase::Open)))
-            (replacing(&sheet(Phase::Replace), day, true))
+            (render_opening(&sheet(Phase::Open)))
+            (render_replacement(&sheet(Phase::Replace), day, true))
         } @else {
-            (balance(&sheet(Phase::Balance)))
+            (render_balance(&sheet(Phase::Balance)))
             @if can_follow(Phase::OfflineEnd, day) {
                 (plain(Phase::OfflineEnd, language.say("The line is back"), language.say("What was kept is sent first.")))
             }
@@ -179,38 +180,38 @@ pub(super) fn due(site: &Site, day: &Day, language: Language, typed: &Fields) ->
                 ))
             }
             @if day.is_box_out() {
-                (sealed(
+                (with_seals(
                     Phase::BoxIn,
                     language.say("The mobile box is back"),
                     language.say("The seals have to be those with which it left.")
                 ))
             } @else if day.is_open() {
-                (sealed(
+                (with_seals(
                     Phase::BoxOut,
                     language.say("The mobile box leaves"),
                     language.say("For voters who cannot come. Whoever gets a ballot outside is identified first.")
                 ))
             }
             @if day.is_open() {
-                (sealed(
+                (with_seals(
                     Phase::Suspend,
                     language.say("Interrupt voting"),
                     language.say("Nobody is identified until voting goes on. The boxes are sealed.")
                 ))
             } @else {
-                (sealed(
+                (with_seals(
                     Phase::Resume,
                     language.say_as("report", "Voting goes on"),
                     language.say("The seals have to be those of the interruption.")
                 ))
             }
-            (replacing(&sheet(Phase::Replace), day, day.is_new_here()))
-            (closing(&sheet(Phase::Close), day))
+            (render_replacement(&sheet(Phase::Replace), day, day.is_new_here()))
+            (render_closing(&sheet(Phase::Close), day))
         }
     }
 }
 
-fn opening(sheet: &ReportForm<'_>) -> Markup {
+fn render_opening(sheet: &ReportForm<'_>) -> Markup {
     let language = sheet.language;
     let desk = sheet.site.desk();
     // Stations abroad and stations for remote voting usually have no roll.
@@ -227,7 +228,7 @@ fn opening(sheet: &ReportForm<'_>) -> Markup {
 }
 
 /// Renders the form for replacing a piece of equipment, or for this machine to take over during the day.
-fn replacing(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
+fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
     let language = sheet.language;
     let listed = sheet.site.desk().listed().map(|listed| listed.to_string());
     let listed = day.list_total.map(|total| total.to_string()).or(listed);
@@ -241,29 +242,29 @@ fn replacing(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
             @if this_machine {
                 p { (language.say("The unit is open, and the machine that was used so far has failed. Count the signatures in the paper list.")) }
                 (sheet.field("list_total", language.say("Voters on the paper list"), listed, true))
-                (admitted(sheet, day, None))
+                (render_admitted_fields(sheet, day, None))
             }
             (sheet.field("old", language.say("Serial number of what goes"), None, false))
             (sheet.field("new", language.say("Serial number of what comes"), None, false))
-            (others(sheet, day))
+            (render_numbers_override(sheet, day))
         },
     )
 }
 
-/// Renders the number of admitted voters for the members to confirm. `said` is what they entered before.
-fn admitted(sheet: &ReportForm<'_>, day: &Day, said: Option<[u32; 2]>) -> Markup {
+/// Renders the number of admitted voters for the members to confirm. `entered` is what they entered before.
+fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u32; 2]>) -> Markup {
     let language = sheet.language;
     // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
     let read = day.elsewhere.filter(|_| day.has_begun());
-    let known = read.and(day.in_ledger()).or(said);
-    let [own, other] = [0, 1].map(|place| known.map(|known| known[place].to_string()));
+    let known = read.and(day.in_ledger()).or(entered);
+    let [own, other] = [0, 1].map(|index| known.map(|known| known[index].to_string()));
     html! {
         @if let Some(elsewhere) = read {
             p {
                 (say!(
                     language,
                     "The numbers of voters are those that the ledger had at {time}. If the paper list has more signatures, type their number.",
-                    time = hour(elsewhere.at_ms)
+                    time = format_time_of_day(elsewhere.at_ms)
                 ))
             }
         }
@@ -274,55 +275,55 @@ fn admitted(sheet: &ReportForm<'_>, day: &Day, said: Option<[u32; 2]>) -> Markup
 
 /// Renders the form for correcting a mistyped voter count after a takeover. The error would otherwise carry into every
 /// later report.
-pub(super) fn correcting(site: &Site, day: &Day, language: Language) -> Markup {
+pub(super) fn render_admitted_correction(site: &PageState, day: &Day, language: Language) -> Markup {
     let sheet = ReportForm { site, language, phase: Phase::Replace, typed: None };
     let title = language.say("Correct how many voters were admitted");
     html! {
         details {
             summary { strong { (title) } }
-            form method="post" action=(format!("/{}/day/admitted", code_of(language))) autocomplete="off" {
-                (admitted(&sheet, day, Some(day.admitted())))
+            form method="post" action=(format!("/{}/day/admitted", language_code(language))) autocomplete="off" {
+                (render_admitted_fields(&sheet, day, Some(day.admitted())))
                 button { (title) }
             }
         }
     }
 }
 
-fn balance(sheet: &ReportForm<'_>) -> Markup {
-    sheet.form(sheet.language.say("Report the balance"), &html! { (sheet.figures()) (different(sheet)) })
+fn render_balance(sheet: &ReportForm<'_>) -> Markup {
+    sheet.form(sheet.language.say("Report the balance"), &html! { (sheet.figures()) (render_figures_override(sheet)) })
 }
 
 /// Renders the override for seal or serial numbers that differ from earlier ones, after a failed submission.
-fn others(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+fn render_numbers_override(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     html! {
         @if sheet.typed.is_some() && day.named_before(sheet.phase).is_some() {
-            (anyway(sheet, "different", sheet.language.say("Looked again: it is so. Sign all the same.")))
+            (render_override(sheet, "different", sheet.language.say("Looked again: it is so. Sign all the same.")))
         }
     }
 }
 
 /// Renders the override for figures that do not add up, after a failed submission.
-fn different(sheet: &ReportForm<'_>) -> Markup {
+fn render_figures_override(sheet: &ReportForm<'_>) -> Markup {
     html! {
         @if sheet.typed.is_some() {
-            (anyway(sheet, "different", sheet.language.say("Counted again: it is so. Sign all the same.")))
+            (render_override(sheet, "different", sheet.language.say("Counted again: it is so. Sign all the same.")))
         }
     }
 }
 
-fn closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+fn render_closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let language = sheet.language;
     sheet.form(
         language.say("Close the unit"),
         &html! {
             p { (language.say("After the hour a closed unit cannot go on. First serve those who wait and may still vote.")) }
             @if day.is_box_out() { p.waits { (language.say("The mobile box is not back yet.")) } }
-            (leaving(sheet, day))
+            (render_uncollected_ballots(sheet, day))
             (sheet.figures())
             (setup::questions(sheet.site, language, sheet.typed))
-            (different(sheet))
-            @if early(sheet.site) {
-                (anyway(sheet, "early", language.say("The hour has not come. Close all the same.")))
+            (render_figures_override(sheet))
+            @if is_before_closing_time(sheet.site) {
+                (render_override(sheet, "early", language.say("The hour has not come. Close all the same.")))
             }
         },
     )
@@ -330,7 +331,7 @@ fn closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
 
 /// Renders the admitted voters who have no ballot yet. Members only sign that they left when closing, because that is
 /// irreversible and they may still return for their ballot.
-fn leaving(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let due = day.due().into_iter().filter_map(|visit| Some((visit.at_ms, visit.records.last()?.to_string())));
     let language = sheet.language;
     let due = due.collect::<Vec<_>>();
@@ -342,34 +343,38 @@ fn leaving(sheet: &ReportForm<'_>, day: &Day) -> Markup {
             p { (language.say("Say above who has it. Of the others you sign with the closing that they left without a ballot.")) }
             input type="hidden" name="left" value=(identifications.join(" "));
             @for (at_ms, identification) in &due {
-                (anyway(sheet, &format!("printed-{identification}"), &format!("{}. {printed}", hour(*at_ms))))
+                (render_override(sheet, &format!("printed-{identification}"), &format!("{}. {printed}", format_time_of_day(*at_ms))))
             }
         }
     }
 }
 
-fn early(site: &Site) -> bool {
-    !site.desk().unit().is_mobile() && site.desk().nodes_ms() < site.desk().closes_ms()
+fn is_before_closing_time(site: &PageState) -> bool {
+    !site.desk().unit().is_mobile() && site.desk().node_time_ms() < site.desk().closes_ms()
 }
 
 /// Signs and submits the report in the form. Returns its outcome, or a message explaining why it was not submitted.
-pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Result<(Phase, Reported), String> {
+pub(super) async fn sign_report(
+    site: &PageState,
+    fields: &Fields,
+    language: Language,
+) -> Result<(Phase, ReportOutcome), String> {
     let number = fields.get("phase").and_then(|phase| phase.parse().ok()).and_then(Phase::from_number);
     let kind = number.ok_or_else(|| language.say("This form is not of these pages.").to_owned())?;
     let day = site.desk().day();
-    if kind == Phase::Close && early(site) && !fields.contains_key("early") {
+    if kind == Phase::Close && is_before_closing_time(site) && !fields.contains_key("early") {
         return Err(language.say("The hour has not come. Nothing was signed.").to_owned());
     }
-    let body = body(site, kind, fields, &day, language)?;
-    let left = left(fields, &day);
+    let body = build_report(site, kind, fields, &day, language)?;
+    let left = voters_who_left(fields, &day);
     if matches!(kind, Phase::Balance | Phase::Close) && !fields.contains_key("different") {
-        let wrong = wrong(&body.counters, &day, left.len());
-        let wrong: Vec<String> = wrong.iter().map(|one| in_words(one, language)).collect();
+        let wrong = find_discrepancies(&body.counters, &day, left.len());
+        let wrong: Vec<String> = wrong.iter().map(|one| describe_discrepancy(one, language)).collect();
         if !wrong.is_empty() {
             return Err(say!(language, "{wrong} Nothing was signed. Count again.", wrong = wrong.join(" ")));
         }
     }
-    if let Some(numbers) = named_otherwise(kind, &body, &day).filter(|_| !fields.contains_key("different")) {
+    if let Some(numbers) = mismatched_numbers(kind, &body, &day).filter(|_| !fields.contains_key("different")) {
         return Err(say!(language, "Named before: {numbers}. Nothing was signed. Look at the numbers again.", numbers));
     }
     if kind == Phase::Close && can_follow(kind, &day) {
@@ -398,14 +403,16 @@ pub(super) async fn sign(site: &Site, fields: &Fields, language: Language) -> Re
     let reported = site.desk().report(&signers, &body).await;
     let reported = reported.map_err(|error| language.fault(&error.to_string()))?;
     match reported {
-        Reported::Refused(_) | Reported::NotTaken(_) => Err(became(name(kind, language), &reported, language)),
+        ReportOutcome::Refused(_) | ReportOutcome::NotTaken(_) => {
+            Err(describe_outcome(phase_name(kind, language), &reported, language))
+        }
         reported => Ok((kind, reported)),
     }
 }
 
 /// Returns the voters recorded as leaving without a ballot: those that the form showed, minus any who have received one
 /// since.
-fn left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
+fn voters_who_left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
     let shown = fields.get("left").map_or("", String::as_str);
     let due = day.due().into_iter().filter_map(|visit| visit.records.last().copied());
     let left = due.filter(|identification| shown.contains(&identification.to_string()));
@@ -416,7 +423,7 @@ fn left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
     left.map(ballot).collect()
 }
 
-/// Whether a report can come next, as [`due`] offers it and the ledger judges it.
+/// Whether a report can come next, as [`render_report_forms`] offers it and the ledger judges it.
 fn can_follow(kind: Phase, day: &Day) -> bool {
     match kind {
         Phase::Open => !day.has_begun(),
@@ -433,26 +440,26 @@ fn can_follow(kind: Phase, day: &Day) -> bool {
 }
 
 /// Describes the outcome of the report called `name`.
-pub(super) fn became(name: &str, reported: &Reported, language: Language) -> String {
+pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: Language) -> String {
     match reported {
-        Reported::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
-        Reported::Recorded(flags) => {
+        ReportOutcome::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
+        ReportOutcome::Recorded(flags) => {
             let flags =
                 flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.say(flag.text()));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             say!(language, "{name}: recorded, with a remark: {remarks}", name, remarks)
         }
-        Reported::Kept => say!(language, "{name}: signed and kept. It is sent when the line is back.", name),
-        Reported::Refused(refusal) => {
+        ReportOutcome::Kept => say!(language, "{name}: signed and kept. It is sent when the line is back.", name),
+        ReportOutcome::Refused(refusal) => {
             say!(language, "{name}: refused. {reason}", name, reason = language.say(refusal.text()))
         }
-        Reported::NotTaken(reason) => say!(language, "{name}: refused. {reason}", name, reason),
+        ReportOutcome::NotTaken(reason) => say!(language, "{name}: refused. {reason}", name, reason),
     }
 }
 
 /// Returns the previously reported seal or serial numbers if the new ones differ. The ledger treats a seal number with
 /// one typo as a different seal, and flags it.
-fn named_otherwise(kind: Phase, body: &StationPhase, day: &Day) -> Option<String> {
+fn mismatched_numbers(kind: Phase, body: &StationPhase, day: &Day) -> Option<String> {
     let mut before = day.named_before(kind)?;
     let mut now: Vec<&String> = body.seals.iter().collect();
     before.sort_unstable();
@@ -468,7 +475,7 @@ fn named_otherwise(kind: Phase, body: &StationPhase, day: &Day) -> Option<String
 
 /// Returns the discrepancies that the ledger would flag. `leaving` is how many more voters are about to be recorded as
 /// leaving without a ballot.
-fn wrong(counters: &Counters, day: &Day, leaving: usize) -> Vec<Discrepancy> {
+fn find_discrepancies(counters: &Counters, day: &Day, leaving: usize) -> Vec<Discrepancy> {
     let [identified_local, identified_remote] = day.admitted();
     let left = day.without_ballot().iter().sum::<u32>() as usize + leaving;
     let voided = (0..).take(left).map(|voter| (voter, VoidedBallot::NotPrinted)).collect();
@@ -477,7 +484,7 @@ fn wrong(counters: &Counters, day: &Day, leaving: usize) -> Vec<Discrepancy> {
     discrepancies(counters, &unit, Moment::Running)
 }
 
-fn in_words(&Discrepancy { term, reported, due }: &Discrepancy, language: Language) -> String {
+fn describe_discrepancy(&Discrepancy { term, reported, due }: &Discrepancy, language: Language) -> String {
     match term {
         Term::Ballots => {
             say!(
@@ -494,17 +501,17 @@ fn in_words(&Discrepancy { term, reported, due }: &Discrepancy, language: Langua
 }
 
 fn roles(keys: &[(usize, Key)]) -> Vec<MemberRole> {
-    let role = |(place, key): &(usize, Key)| MemberRole {
+    let role = |(index, key): &(usize, Key)| MemberRole {
         key: key.signer().public_key().id(),
         // The roles are chair, secretary, and then ordinary members.
-        role: u8::try_from(place + 1).unwrap_or(3).min(3),
+        role: u8::try_from(index + 1).unwrap_or(3).min(3),
     };
     keys.iter().map(role).collect()
 }
 
 /// Returns the label that the forms show for a numeric field.
-fn figure_label(site: &Site, name: &str, language: Language) -> &'static str {
-    match (Figure::ALL.into_iter().find(|figure| figure.field() == name), name) {
+fn figure_label(site: &PageState, name: &str, language: Language) -> &'static str {
+    match (CounterField::ALL.into_iter().find(|figure| figure.field() == name), name) {
         (Some(figure), _) => figure.text(site, language),
         (None, "own") => language.say("Voters of this station admitted"),
         (None, "other") => visitors_label(site, language),
@@ -513,7 +520,7 @@ fn figure_label(site: &Site, name: &str, language: Language) -> &'static str {
 }
 
 /// Parses a typed number, allowing spaces between digit groups. The error names the field.
-pub(super) fn figure(site: &Site, fields: &Fields, name: &str, language: Language) -> Result<u32, String> {
+pub(super) fn parse_figure(site: &PageState, fields: &Fields, name: &str, language: Language) -> Result<u32, String> {
     let typed = fields.get(name).map_or("", String::as_str).trim();
     let digits: String = typed.split_whitespace().collect();
     digits.parse::<u32>().map_err(|_| {
@@ -522,12 +529,19 @@ pub(super) fn figure(site: &Site, fields: &Fields, name: &str, language: Languag
     })
 }
 
-fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language) -> Result<StationPhase, String> {
+fn build_report(
+    site: &PageState,
+    kind: Phase,
+    fields: &Fields,
+    day: &Day,
+    language: Language,
+) -> Result<StationPhase, String> {
     let typed = |name: &str| fields.get(name).map_or("", String::as_str).trim();
-    let figure = |name: &str| figure(site, fields, name, language);
+    let figure = |name: &str| parse_figure(site, fields, name, language);
     // Split on commas too. Otherwise a trailing comma would make the seal number differ in the evening.
     let listed = |name: &str| {
-        let numbers = typed(name).split(|sign: char| sign.is_whitespace() || sign == ',' || sign == ';');
+        let numbers =
+            typed(name).split(|character: char| character.is_whitespace() || character == ',' || character == ';');
         numbers.filter(|number| !number.is_empty()).map(str::to_owned).collect::<Vec<_>>()
     };
     let counters = || -> Result<Counters, String> {
@@ -540,16 +554,16 @@ fn body(site: &Site, kind: Phase, fields: &Fields, day: &Day, language: Language
         Ok(Counters {
             identified_local,
             identified_remote,
-            slips: figure(Figure::Slips.field())?,
-            signatures: figure(Figure::Signatures.field())?,
-            printed_own: figure(Figure::PrintedOwn.field())?,
-            printed_other: figure(Figure::PrintedOther.field())?,
-            spoiled: figure(Figure::Spoiled.field())?,
-            scanned: if site.desk().has_scanner() { figure(Figure::Scanned.field())? } else { 0 },
+            slips: figure(CounterField::Slips.field())?,
+            signatures: figure(CounterField::Signatures.field())?,
+            printed_own: figure(CounterField::PrintedOwn.field())?,
+            printed_other: figure(CounterField::PrintedOther.field())?,
+            spoiled: figure(CounterField::Spoiled.field())?,
+            scanned: if site.desk().has_scanner() { figure(CounterField::Scanned.field())? } else { 0 },
         })
     };
-    let pack = site.desk().listed().and_then(|listed| u32::try_from(listed).ok());
-    let list_total = day.list_total.or(pack).unwrap_or(0);
+    let roll_size = site.desk().listed().and_then(|listed| u32::try_from(listed).ok());
+    let list_total = day.list_total.or(roll_size).unwrap_or(0);
     Ok(match kind {
         Phase::Open => {
             let seals = listed("seals");

@@ -1,11 +1,11 @@
 //! The questions about a failed scanner and unused mobile boxes (rules version 4). They are part of the closing form,
 //! and have a form of their own afterwards.
 
-use super::Site;
-use super::layout::code_of;
+use super::PageState;
+use super::layout::language_code;
 use super::members;
-use super::reports::{Fields, became};
-use crate::Reported;
+use super::reports::{Fields, describe_outcome};
+use crate::ReportOutcome;
 use maud::{Markup, html};
 use tamga_ledger::kinds::Setup;
 use tamga_ledger::record::UnitId;
@@ -32,7 +32,7 @@ pub(super) fn title(unit: u32, setup: Setup, language: Language) -> String {
 }
 
 /// Renders the questions. `typed` holds the values of a failed submission.
-pub(super) fn questions(site: &Site, language: Language, typed: Option<&Fields>) -> Markup {
+pub(super) fn questions(site: &PageState, language: Language, typed: Option<&Fields>) -> Markup {
     let has = |name: &str, value: &str| typed.and_then(|typed| typed.get(name)).is_some_and(|sent| sent == value);
     html! {
         @if site.desk().can_report_scanner_failure() {
@@ -59,15 +59,15 @@ pub(super) fn questions(site: &Site, language: Language, typed: Option<&Fields>)
 }
 
 /// Renders the same questions for a unit that has closed, in case the members gave a wrong answer.
-pub(super) fn form_after_closing(site: &Site, language: Language) -> Markup {
+pub(super) fn form_after_closing(site: &PageState, language: Language) -> Markup {
     let title = language.say("Report a failed scanner or an unused mobile box");
     html! {
         @if site.desk().can_report_scanner_failure() || !site.desk().mobile_boxes().is_empty() {
             details {
                 summary { strong { (title) } }
-                form method="post" action=(format!("/{}/day/setup", code_of(language))) autocomplete="off" {
+                form method="post" action=(format!("/{}/day/setup", language_code(language))) autocomplete="off" {
                     (questions(site, language, None))
-                    (members::fields(site, language, FORM, None))
+                    (members::render_signature_fields(site, language, FORM, None))
                     button { (title) }
                 }
             }
@@ -77,7 +77,7 @@ pub(super) fn form_after_closing(site: &Site, language: Language) -> Markup {
 
 /// Fails if the unit would close before its scanner's last batch. The closing report would be flagged, and the Voting
 /// seal would wait for the batch.
-pub(super) async fn check_last_batch(site: &Site, fields: &Fields, language: Language) -> Result<(), String> {
+pub(super) async fn check_last_batch(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
     let expects_batch = site.desk().can_report_scanner_failure() && !fields.contains_key(SCANNER_FAILED);
     if expects_batch && site.desk().lacks_last_batch().await {
         let text = language.say(
@@ -90,31 +90,31 @@ pub(super) async fn check_last_batch(site: &Site, fields: &Fields, language: Lan
 
 /// Signs and sends a record for each answer that needs one. Stops at the first that the ledger rejects.
 pub(super) async fn sign_answers(
-    site: &Site,
+    site: &PageState,
     fields: &Fields,
     signers: &[&dyn Signer],
     language: Language,
 ) -> Result<(), String> {
     let desk = site.desk();
-    let check = |unit: UnitId, setup: Setup, reported: Reported| match reported {
-        Reported::Recorded(_) | Reported::Kept => Ok(()),
-        rejected => Err(became(&title(unit.unit, setup, language), &rejected, language)),
+    let check = |unit: UnitId, setup: Setup, outcome: ReportOutcome| match outcome {
+        ReportOutcome::Recorded(_) | ReportOutcome::Kept => Ok(()),
+        rejected => Err(describe_outcome(&title(unit.unit, setup, language), &rejected, language)),
     };
     if fields.contains_key(SCANNER_FAILED) && desk.can_report_scanner_failure() {
-        let reported = desk.report_scanner_failure(signers).await;
-        check(desk.unit(), Setup::ScannerFailed, reported.map_err(|error| language.fault(&error.to_string()))?)?;
+        let outcome = desk.report_scanner_failure(signers).await;
+        check(desk.unit(), Setup::ScannerFailed, outcome.map_err(|error| language.fault(&error.to_string()))?)?;
     }
     for unit in desk.mobile_boxes() {
         if fields.get(&box_field(unit)).is_some_and(|answer| answer == UNUSED) {
-            let reported = desk.report_unused_box(signers, unit).await;
-            check(unit, Setup::Unused, reported.map_err(|error| language.fault(&error.to_string()))?)?;
+            let outcome = desk.report_unused_box(signers, unit).await;
+            check(unit, Setup::Unused, outcome.map_err(|error| language.fault(&error.to_string()))?)?;
         }
     }
     Ok(())
 }
 
 /// Handles the form of [`form_after_closing`].
-pub(super) async fn sign_form(site: &Site, fields: &Fields, language: Language) -> Result<(), String> {
+pub(super) async fn sign_form(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
     let keys = members::unlock(site, fields, language)?;
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
     sign_answers(site, fields, &signers, language).await

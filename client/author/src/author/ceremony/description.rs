@@ -9,7 +9,12 @@ use tamga_verify::evidence::Language;
 use tamga_words::say;
 
 /// Returns the description as a list of lines.
-pub(super) fn in_words(election: &Election, definition: &Definition, quorum: usize, language: Language) -> Vec<String> {
+pub(super) fn describe_draft(
+    election: &Election,
+    definition: &Definition,
+    quorum: usize,
+    language: Language,
+) -> Vec<String> {
     let all = election.organisations.len();
     let title = &election.title;
     let decree = &election.decree;
@@ -135,7 +140,7 @@ fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> 
     lines
 }
 
-/// Returns what a founder must know or do before signing.
+/// Returns the warnings and advice that an organisation must read before signing.
 fn warnings(election: &Election, definition: &Definition, quorum: usize, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
     for form in definition.forms().values().filter(|form| election.real != 0 && is_rehearsal_form(form)) {

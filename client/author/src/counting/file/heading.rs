@@ -4,7 +4,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_tables::read::{Row, is_one_of, plain, same_heading, words};
 
-/// Columns before the counts: the batch and the constituency.
+/// The number of columns before the counts: the batch and the constituency.
 pub(super) const KEY_COLUMNS: usize = 2;
 
 const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
@@ -29,7 +29,7 @@ pub(super) enum ArrangeError {
 
 /// The meaning of a column, according to its heading.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Label {
+enum ColumnLabel {
     /// No label: the column's index determines its position.
     None,
     /// A bare number: the position on the ballot, from 1.
@@ -42,7 +42,7 @@ enum Label {
     Name(String),
 }
 
-impl Label {
+impl ColumnLabel {
     fn parse(text: &str) -> Self {
         let words = words(text);
         let has = |list: &[&str]| words.iter().any(|word| is_one_of(word, list));
@@ -87,12 +87,12 @@ fn is_called(candidate: &Candidate, heading: &str) -> bool {
         && [&candidate.name_ky, &candidate.name_ru].into_iter().any(matches)
 }
 
-/// The heading in force. Without one, counts are in ballot order.
+/// The heading that applies to the current rows. Without one, counts are in ballot order.
 #[derive(Debug, Default)]
 pub(super) struct CountsHeading {
     /// Whether the constituency's column comes before the batch's.
     pub(super) constituency_first: bool,
-    labels: Vec<Label>,
+    labels: Vec<ColumnLabel>,
     /// Whether the labels differ from the order of every ballot.
     is_reordered: bool,
 }
@@ -105,8 +105,8 @@ impl CountsHeading {
             self.constituency_first = is_constituency(0) && !is_constituency(1);
         }
         for place in (KEY_COLUMNS..row.width()).filter(|place| !row.text(*place).is_empty()) {
-            self.labels.resize(self.labels.len().max(place + 1 - KEY_COLUMNS), Label::None);
-            self.labels[place - KEY_COLUMNS] = Label::parse(&plain(&row.text(place)));
+            self.labels.resize(self.labels.len().max(place + 1 - KEY_COLUMNS), ColumnLabel::None);
+            self.labels[place - KEY_COLUMNS] = ColumnLabel::parse(&plain(&row.text(place)));
         }
         let follows = |ballot: &Constituency| {
             self.labels.iter().enumerate().all(|(column, label)| label.index(column, ballot) == Some(column))
@@ -121,11 +121,11 @@ impl CountsHeading {
         let mut counts = vec![None; due];
         let mut stray = None;
         for (column, count) in cells.iter().enumerate().filter_map(|(column, cell)| Some((column, (*cell)?))) {
-            let label = self.labels.get(column).unwrap_or(&Label::None);
+            let label = self.labels.get(column).unwrap_or(&ColumnLabel::None);
             match label.index(column, ballot) {
                 Some(index) if counts[index].is_none() => counts[index] = Some(count),
                 // Columns of other constituencies' candidates may have zeros.
-                None if count == 0 && matches!(label, Label::Name(_) | Label::Candidate(_)) => {}
+                None if count == 0 && matches!(label, ColumnLabel::Name(_) | ColumnLabel::Candidate(_)) => {}
                 _ => stray = stray.or(Some(column)),
             }
         }
@@ -133,7 +133,8 @@ impl CountsHeading {
             return Ok(counts);
         }
         // Below the heading of one ballot, rows of other ballots are simply written in their own order.
-        let names_this_ballot = |label: &Label| matches!(label, Label::Name(_)) && label.index(0, ballot).is_some();
+        let names_this_ballot =
+            |label: &ColumnLabel| matches!(label, ColumnLabel::Name(_)) && label.index(0, ballot).is_some();
         let may_be_in_order = !self.is_reordered && !self.labels.iter().any(names_this_ballot);
         let given: Vec<u64> = cells.iter().flatten().copied().collect();
         if may_be_in_order && given.len() == due && cells.len() == due {

@@ -1,8 +1,10 @@
 //! Converts a table of candidates into a definition's constituencies.
 
-use super::{CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, number_in, says, take_from_above};
+use super::{
+    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, fill_from_above, matches_phrase, number_in,
+};
 use crate::election::lists::has_lost_letters;
-use crate::election::second_round::write::{quoted, title as written};
+use crate::election::second_round::write::{quoted, title as format_title};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -25,7 +27,7 @@ const TITLE: usize = 10;
 /// This column and any later ones are only read under rules version 4.
 const REGISTRATION: usize = 11;
 
-/// In the order of the constants above.
+/// The accepted headings of each column, in the order of the index constants above.
 const COLUMNS: [Column<'static>; 12] = [
     Column::due("constituency", CONSTITUENCY_NAMES),
     Column::optional(
@@ -166,7 +168,7 @@ pub struct Ballots {
     pub file: String,
 }
 
-struct One {
+struct CandidateRow {
     line: u64,
     place: Option<u32>,
     ky: String,
@@ -179,11 +181,11 @@ struct One {
 }
 
 #[derive(Default)]
-struct Constituency {
+struct ConstituencyRows {
     line: u64,
     seats: Option<u32>,
     title: String,
-    candidates: Vec<One>,
+    candidates: Vec<CandidateRow>,
 }
 
 /// Reads a table of candidates. Missing titles and numbers of seats come from `seats` or from `known`, the
@@ -199,10 +201,11 @@ pub fn candidates(
     read_candidates(table, known, seats, &[]).map(|(ballots, _)| ballots)
 }
 
-/// As [`candidates`], and also returns what was left out. `ignored` has the unread columns that the user has confirmed.
+/// Like [`candidates`], and also returns what was left out. `ignored` has the unread columns that the user has
+/// confirmed.
 ///
 /// # Errors
-/// As [`candidates`].
+/// Same as [`candidates`].
 pub fn read_candidates(
     table: Table<impl Read>,
     known: &BTreeMap<u32, (u32, Title)>,
@@ -212,11 +215,11 @@ pub fn read_candidates(
     read_candidates_for(table, known, seats, ignored, &ImportTarget::default())
 }
 
-/// As [`read_candidates`], for a particular definition. With a single constituency the table needs no column for it,
+/// Like [`read_candidates`], for a particular definition. With a single constituency the table needs no column for it,
 /// and under rules version 4 the order of registration is read.
 ///
 /// # Errors
-/// As [`candidates`].
+/// Same as [`candidates`].
 pub fn read_candidates_for(
     mut table: Table<impl Read>,
     known: &BTreeMap<u32, (u32, Title)>,
@@ -230,10 +233,10 @@ pub fn read_candidates_for(
     let columns = if target.has_rules_4 { &columns[..] } else { &columns[..REGISTRATION] };
     let mut table = table.screen(columns, columns.len(), ROWS_MAX)?;
     table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
-    let from_above = take_from_above(&mut table, CONSTITUENCY, |_| !is_single);
+    let from_above = fill_from_above(&mut table, CONSTITUENCY, |_| !is_single);
     let mut faults = RowFaults::from_defects(&table);
     let records = table.records;
-    let mut all: BTreeMap<u32, Constituency> = BTreeMap::new();
+    let mut all: BTreeMap<u32, ConstituencyRows> = BTreeMap::new();
     for row in &records.rows {
         let Some(number) = number_in(row, Noun::Constituency, CONSTITUENCY).or(is_single.then_some(1)) else {
             faults.add(row.line, RowFault::Constituency { text: row.text(CONSTITUENCY).to_owned() });
@@ -241,13 +244,14 @@ pub fn read_candidates_for(
         };
         let stated_seats = number_in(row, Noun::Quantity, SEATS);
         if stated_seats.is_none() && !row.text(SEATS).is_empty() {
-            faults.add(row.line, unread(row, SEATS, "Мандаты"));
+            faults.add(row.line, not_a_number(row, SEATS, "Мандаты"));
         }
-        let constituency = all.entry(number).or_insert_with(|| Constituency { line: row.line, ..Default::default() });
-        if !constituency.adopt(stated_seats, row.text(TITLE)) {
+        let constituency =
+            all.entry(number).or_insert_with(|| ConstituencyRows { line: row.line, ..Default::default() });
+        if !constituency.merge_details(stated_seats, row.text(TITLE)) {
             faults.add(row.line, RowFault::Otherwise { constituency: number });
         }
-        if let Some(one) = candidate(row, &mut faults) {
+        if let Some(one) = parse_candidate(row, &mut faults) {
             constituency.candidates.push(one);
         }
     }
@@ -287,13 +291,13 @@ pub fn read_candidates_for(
             },
             (title, _) => Title { ky: title.to_owned(), ru: title.to_owned(), en: title.to_owned() },
         };
-        constituency.in_order(number, &mut faults);
+        constituency.sort_by_position(number, &mut faults);
         constituency.write(number, seats, &title, &mut ballots.file);
     }
-    faults.end((ballots, table.omitted))
+    faults.into_result((ballots, table.omitted))
 }
 
-fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
+fn parse_candidate(row: &Record, faults: &mut RowFaults) -> Option<CandidateRow> {
     let parts = [SURNAME, GIVEN, FATHER].map(|column| row.text(column)).join(" ");
     let parts = parts.split_whitespace().collect::<Vec<_>>().join(" ");
     let or = |text: &str, other: &str| if text.is_empty() { other.to_owned() } else { text.to_owned() };
@@ -307,37 +311,37 @@ fn candidate(row: &Record, faults: &mut RowFaults) -> Option<One> {
         faults.add(row.line, RowFault::OldFont { name: name.clone() });
     }
     let sex = row.text(SEX);
-    let woman = says(sex, &["ж", "жен*", "а", "аял*", "f", "female", "w", "woman"], &[]);
-    if !woman && !says(sex, &["м", "муж*", "э", "эр*", "m", "male", "man"], &[]) {
+    let woman = matches_phrase(sex, &["ж", "жен*", "а", "аял*", "f", "female", "w", "woman"], &[]);
+    if !woman && !matches_phrase(sex, &["м", "муж*", "э", "эр*", "m", "male", "man"], &[]) {
         faults.add(row.line, RowFault::Sex { text: sex.to_owned() });
     }
-    let status = status(row.text(STATUS)).unwrap_or_else(|| {
+    let status = parse_status(row.text(STATUS)).unwrap_or_else(|| {
         faults.add(row.line, RowFault::Status { text: row.text(STATUS).to_owned() });
         None
     });
     let place = number_in(row, Noun::Quantity, PLACE);
     // Ignoring an unreadable position would silently make the row order the ballot order.
     if place.is_none() && status.is_none() && !row.text(PLACE).is_empty() {
-        faults.add(row.line, unread(row, PLACE, "№"));
+        faults.add(row.line, not_a_number(row, PLACE, "№"));
     }
     let is_stated = !row.text(REGISTRATION).is_empty();
     let registration = is_stated.then(|| number_in(row, Noun::Quantity, REGISTRATION)).flatten();
     if is_stated && registration.is_none() {
-        faults.add(row.line, unread(row, REGISTRATION, "Очередность регистрации"));
+        faults.add(row.line, not_a_number(row, REGISTRATION, "Очередность регистрации"));
     }
     let one_language = row.text(NAME_KY).is_empty() != (row.text(NAME_RU).is_empty() && parts.is_empty());
-    Some(One { line: row.line, place, ky, ru, one_language, woman, registration, status })
+    Some(CandidateRow { line: row.line, place, ky, ru, one_language, woman, registration, status })
 }
 
 /// Returns the error for a cell that should be a number but is not.
-fn unread(row: &Record, column: usize, name: &str) -> RowFault {
+fn not_a_number(row: &Record, column: usize, name: &str) -> RowFault {
     let why = row.figure_as(Noun::Quantity, column).err().unwrap_or(NotWhole::Other);
     RowFault::Figure { column: name.to_owned(), why }
 }
 
 /// Parses a status. Returns `Some(None)` for a candidate on the ballot, `Some(Some(reason))` for one who is not, and
 /// `None` for unrecognised text.
-fn status(text: &str) -> Option<Option<&'static str>> {
+fn parse_status(text: &str) -> Option<Option<&'static str>> {
     // Words that add a date or a reason without changing the status.
     const FILLER: &[&str] = &[
         "в",
@@ -388,13 +392,13 @@ fn status(text: &str) -> Option<Option<&'static str>> {
             ],
         ),
     ];
-    kinds.into_iter().find(|(_, words)| says(text, words, FILLER)).map(|(status, _)| status)
+    kinds.into_iter().find(|(_, words)| matches_phrase(text, words, FILLER)).map(|(status, _)| status)
 }
 
-impl Constituency {
+impl ConstituencyRows {
     /// Takes the seats and the title from one of its rows, where merged cells leave most of them empty. Returns false
     /// if the row contradicts an earlier one.
-    fn adopt(&mut self, seats: Option<u32>, title: &str) -> bool {
+    fn merge_details(&mut self, seats: Option<u32>, title: &str) -> bool {
         self.seats = self.seats.or(seats);
         if self.title.is_empty() {
             title.clone_into(&mut self.title);
@@ -403,7 +407,7 @@ impl Constituency {
     }
 
     /// Sorts the candidates by ballot position if the table has positions. Otherwise the row order is kept.
-    fn in_order(&mut self, number: u32, faults: &mut RowFaults) {
+    fn sort_by_position(&mut self, number: u32, faults: &mut RowFaults) {
         let on_ballot = || self.candidates.iter().filter(|one| one.status.is_none());
         let mut places: Vec<u32> = on_ballot().filter_map(|one| one.place).collect();
         if places.is_empty() {
@@ -420,10 +424,11 @@ impl Constituency {
     }
 
     fn write(&self, number: u32, seats: u32, title: &Title, file: &mut String) {
-        let _ = writeln!(file, "\n[[constituency]]\nnumber = {number}\nseats = {seats}\ntitle = {}", written(title));
+        let _ =
+            writeln!(file, "\n[[constituency]]\nnumber = {number}\nseats = {seats}\ntitle = {}", format_title(title));
         *file += "candidate = [\n";
         let mut position = 0;
-        for One { ky, ru, woman, registration, status, .. } in &self.candidates {
+        for CandidateRow { ky, ru, woman, registration, status, .. } in &self.candidates {
             let place = match status {
                 Some(_) => String::new(),
                 None => {

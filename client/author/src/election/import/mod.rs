@@ -280,7 +280,7 @@ impl RowFaults {
         }
     }
 
-    fn end<T>(mut self, value: T) -> Result<T, ImportError> {
+    fn into_result<T>(mut self, value: T) -> Result<T, ImportError> {
         if self.list.is_empty() {
             return Ok(value);
         }
@@ -302,7 +302,7 @@ fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
 ///
 /// If two consecutive rows have the same value, the column has no merged cells and an empty cell is an error. Values do
 /// not carry over a subheading, but a subheading that names a constituency applies to the rows below it.
-fn take_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
+fn fill_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
     let rows = &mut table.records.rows;
     let mut subheadings = table.subheadings.iter().peekable();
     let repeats = |pair: &[Record]| !pair[0].text(column).is_empty() && pair[0].text(column) == pair[1].text(column);
@@ -325,11 +325,11 @@ fn take_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(
     taken
 }
 
-/// Returns whether a whole cell says one of `phrases`, followed by nothing but `filler` words, dates and numbers.
+/// Returns whether a whole cell is one of `phrases`, followed by nothing but `filler` words, dates and numbers.
 ///
 /// Case and punctuation do not matter, and a word that ends in `*` may have any ending. The empty phrase matches only
 /// an empty cell.
-fn says(text: &str, phrases: &[&str], filler: &[&str]) -> bool {
+fn matches_phrase(text: &str, phrases: &[&str], filler: &[&str]) -> bool {
     let words = words(text);
     let matches = |phrase: &&str| {
         let mut words = words.iter();

@@ -74,10 +74,10 @@ pub fn copies(table: Table<impl Read>, known: &Definition, form: &Form) -> Resul
     read_protocols(table, known, form, true).map(|(typed, _)| typed)
 }
 
-/// As [`copies`] if a unit may have `several` rows, or else as [`protocols`]. Also returns what was left out.
+/// Like [`copies`] if `several` is true, and otherwise like [`protocols`]. Also returns what was left out.
 ///
 /// # Errors
-/// As [`protocols`].
+/// Same as [`protocols`].
 pub fn read_protocols(
     mut table: Table<impl Read>,
     known: &Definition,
@@ -85,20 +85,20 @@ pub fn read_protocols(
     several: bool,
 ) -> Result<(TypedProtocols, Omissions), ImportError> {
     table.transpose_station_columns()?;
-    let mut names = names(known, form);
+    let mut names = accepted_headings(known, form);
     let end = names.len();
-    let called = candidates_called(&mut table, known)?;
+    let called = find_candidate_headings(&mut table, known)?;
     names.extend(called.values().map(|name| vec![name.clone()]));
     let names: Vec<Vec<&str>> = names.iter().map(|names| names.iter().map(String::as_str).collect()).collect();
-    let columns: Vec<Column<'_>> = (0..).zip(&names).map(|(place, names)| asked(place, names)).collect();
+    let columns: Vec<Column<'_>> = (0..).zip(&names).map(|(index, names)| column_spec(index, names)).collect();
     let TableContents { records, omitted, defects, .. } = table.screen(&columns, LINES, ROWS_MAX)?;
     let heading = &records.heading;
     let at = |column: usize| heading.places.get(column).copied().flatten();
     let named = called.into_keys().zip(end..).filter(|(_, column)| at(*column).is_some()).collect();
     let invalid = invalid_line(form).filter(|column| at(*column).is_some());
-    let ballot = Ballot { known, first: LINES + form.lines.len(), end, invalid, named };
+    let ballot = VoteColumns { known, first: LINES + form.lines.len(), end, invalid, named };
     let title = |column: usize| {
-        let name = at(column).and_then(|place| heading.names.get(place)).map(String::as_str);
+        let name = at(column).and_then(|index| heading.names.get(index)).map(String::as_str);
         name.or_else(|| names.get(column)?.first().copied()).unwrap_or_default().to_owned()
     };
     let mut typed = TypedProtocols { totals: records.totals.clone(), ..Default::default() };
@@ -110,7 +110,7 @@ pub fn read_protocols(
             typed.blank.push(row.line);
             continue;
         }
-        let unit = match unit(row) {
+        let unit = match parse_unit(row) {
             Ok(unit) => unit,
             Err(fault) => {
                 faults.add(row.line, fault);
@@ -129,7 +129,8 @@ pub fn read_protocols(
         used.extend(own.iter().filter_map(|column| at(*column)));
         // Report a missing column once. Otherwise every row would report a missing figure and hide the cause.
         let absent = counts.iter().enumerate().filter(|(_, column)| at(**column).is_none());
-        let absent: Vec<String> = absent.map(|(place, column)| ballot.wanted(unit, place, &title(*column))).collect();
+        let absent: Vec<String> =
+            absent.map(|(index, column)| ballot.suggest_heading(unit, index, &title(*column))).collect();
         if !absent.is_empty() {
             let missing = absent.join(", ");
             let there = listed(&heading.names);
@@ -140,8 +141,8 @@ pub fn read_protocols(
             if let Err(why) = read {
                 // An illegible figure on a copy cannot be fixed, but one that a spreadsheet turned into a date can.
                 let is_illegible = several && matches!(why, NotWhole::Empty | NotWhole::Other);
-                let told = if is_illegible { &mut typed.illegible } else { &mut faults.list };
-                told.push((row.line, RowFault::Figure { column: title(column), why }));
+                let errors = if is_illegible { &mut typed.illegible } else { &mut faults.list };
+                errors.push((row.line, RowFault::Figure { column: title(column), why }));
             }
             read.ok()
         };
@@ -152,7 +153,7 @@ pub fn read_protocols(
             }
         }
         let counts = counts.into_iter().map(&mut figure).collect();
-        for column in ballot.of_others(&own) {
+        for column in ballot.other_candidates(&own) {
             // A dash or a cross means that the candidate is not on this ballot.
             let has_digits = row.text(column).contains(|letter: char| letter.is_ascii_digit());
             if has_digits && row.figure(column) != Ok(0) {
@@ -161,7 +162,7 @@ pub fn read_protocols(
         }
         typed.protocols.push(TypedProtocol { row: row.line, unit, lines, counts });
     }
-    let unused = heading.names.iter().enumerate().filter(|(place, name)| !name.is_empty() && !used.contains(place));
+    let unused = heading.names.iter().enumerate().filter(|(index, name)| !name.is_empty() && !used.contains(index));
     let unnamed = omitted.columns.iter().filter(|column| column.name.is_empty()).map(|column| column.label());
     typed.unused = unused.map(|(_, name)| name.clone()).chain(unnamed).collect();
     // A row that only lacks cells at its end is blank, or has already been reported by the figures that are missing.
@@ -171,7 +172,7 @@ pub fn read_protocols(
     };
     let defects = defects.into_iter().filter(|defect| !is_explained(defect));
     faults.list.splice(0..0, defects.map(|(line, defect)| (line, RowFault::Row(defect))));
-    faults.end((typed, omitted))
+    faults.into_result((typed, omitted))
 }
 
 /// Checks that every row has what a commission needs to record it: all the form's lines, and the votes.
@@ -190,16 +191,16 @@ pub fn complete(typed: &TypedProtocols, known: &Definition, form: &Form) -> Resu
             _ => {}
         }
     }
-    faults.end(())
+    faults.into_result(())
 }
 
-fn asked<'a>(place: usize, names: &'a [&'a str]) -> Column<'a> {
-    if place == STATION { Column::due("station", names) } else { Column::optional("figure", names) }
+fn column_spec<'a>(index: usize, names: &'a [&'a str]) -> Column<'a> {
+    if index == STATION { Column::due("station", names) } else { Column::optional("figure", names) }
 }
 
 /// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. A date is
 /// rejected: spreadsheets turn `12/2` into one.
-fn unit(row: &Record) -> Result<UnitId, RowFault> {
+fn parse_unit(row: &Record) -> Result<UnitId, RowFault> {
     let text = row.text(STATION);
     let nowhere = || RowFault::Station { text: text.to_owned() };
     if is_date(text) || row.cells.get(STATION).is_some_and(|cell| cell.kind == Kind::Date) {
@@ -232,13 +233,16 @@ fn spellings(one: &Candidate) -> impl Iterator<Item = String> {
 }
 
 /// Finds candidates' names in the table's heading. Maps each normalised name to its spelling in the table.
-fn candidates_called(table: &mut Table<impl Read>, known: &Definition) -> Result<BTreeMap<String, String>, TableError> {
+fn find_candidate_headings(
+    table: &mut Table<impl Read>,
+    known: &Definition,
+) -> Result<BTreeMap<String, String>, TableError> {
     let all = known.constituencies().iter().flat_map(|one| &one.candidates);
     let all: BTreeSet<String> = all.flat_map(spellings).collect();
     let mut called = BTreeMap::new();
     let mut rows = 0;
     table.look(|row| {
-        for text in (0..row.width()).map(|place| row.text(place)) {
+        for text in (0..row.width()).map(|index| row.text(index)) {
             let name = same_heading(&text);
             if all.contains(&name) {
                 called.entry(name).or_insert_with(|| plain(&text));
@@ -252,7 +256,7 @@ fn candidates_called(table: &mut Table<impl Read>, known: &Definition) -> Result
 
 /// The layout of the vote columns. Ballots differ in length, so there is one column per position of the longest ballot.
 /// These are followed by "against all" and "invalid", and then by the columns headed by candidates' names.
-struct Ballot<'a> {
+struct VoteColumns<'a> {
     known: &'a Definition,
     first: usize,
     /// The index just after the "invalid" column.
@@ -263,14 +267,14 @@ struct Ballot<'a> {
     named: BTreeMap<String, usize>,
 }
 
-impl Ballot<'_> {
+impl VoteColumns<'_> {
     /// Returns the column of each candidate on the unit's own ballot, matched by name or else by position.
     fn own(&self, unit: UnitId) -> Vec<usize> {
         let by_name = |one: &Candidate| spellings(one).find_map(|name| self.named.get(&name).copied());
         let named: Vec<Option<usize>> = candidates(self.known, unit).iter().map(by_name).collect();
         // A name that two candidates share identifies neither.
         let is_alone = |column: &usize| named.iter().flatten().filter(|other| *other == column).count() == 1;
-        let column = |(named, place): (&Option<usize>, usize)| named.filter(is_alone).unwrap_or(place);
+        let column = |(named, index): (&Option<usize>, usize)| named.filter(is_alone).unwrap_or(index);
         named.iter().zip(self.first..).map(column).collect()
     }
 
@@ -287,14 +291,14 @@ impl Ballot<'_> {
     }
 
     /// Returns the columns of candidates who are not on the unit's ballot.
-    fn of_others(&self, own: &[usize]) -> impl Iterator<Item = usize> {
+    fn other_candidates(&self, own: &[usize]) -> impl Iterator<Item = usize> {
         let all = (self.first + own.len()..self.end - 2).chain(self.named.values().copied());
         all.filter(move |column| !own.contains(column))
     }
 
     /// Suggests a heading for a count column that the table lacks.
-    fn wanted(&self, unit: UnitId, place: usize, title: &str) -> String {
-        let name = candidates(self.known, unit).get(place).map(|one| format!(" ({})", one.name_ru));
+    fn suggest_heading(&self, unit: UnitId, index: usize, title: &str) -> String {
+        let name = candidates(self.known, unit).get(index).map(|one| format!(" ({})", one.name_ru));
         format!("\"{title}\"{}", name.unwrap_or_default())
     }
 }
@@ -308,11 +312,11 @@ fn invalid_line(form: &Form) -> Option<usize> {
         _ => None,
     });
     let code = codes.next()?;
-    form.lines.iter().position(|line| line.code == *code).map(|place| LINES + place)
+    form.lines.iter().position(|line| line.code == *code).map(|index| LINES + index)
 }
 
 /// Returns the accepted headings for each column, apart from candidates' names.
-fn names(known: &Definition, form: &Form) -> Vec<Vec<String>> {
+fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
     let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
     let station = [
         "УИК",

@@ -1,7 +1,9 @@
 //! Converts a table of stations into a definition's station list.
 
 use super::territories::TerritoryList;
-use super::{CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, number_in, says, take_from_above};
+use super::{
+    CONSTITUENCY_NAMES, ImportError, ImportTarget, RowFault, RowFaults, fill_from_above, matches_phrase, number_in,
+};
 use crate::election::instant::{offset_minutes, time_of_day};
 use crate::election::lists::STATIONS_MAX;
 use crate::election::second_round::write::quoted;
@@ -25,7 +27,7 @@ const REGION: usize = 9;
 const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
 
-/// In the order of the constants above.
+/// The accepted headings of each column, in the order of the index constants above.
 const COLUMNS: [Column<'static>; 12] = [
     Column::due(
         "station",
@@ -197,21 +199,21 @@ pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
     read_stations(table, &[]).map(|(list, _)| list)
 }
 
-/// As [`stations`], and also returns what was left out. `ignored` has the unread columns that the user has confirmed.
+/// Like [`stations`], and also returns what was left out. `ignored` has the unread columns that the user has confirmed.
 ///
 /// # Errors
-/// As [`stations`].
+/// Same as [`stations`].
 pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(StationList, Omissions), ImportError> {
     read_stations_for(table, ignored, &ImportTarget::default()).map(|(list, _, omitted)| (list, omitted))
 }
 
-/// As [`read_stations`], for a particular definition. With a single constituency the table needs no column for it.
+/// Like [`read_stations`], for a particular definition. With a single constituency the table needs no column for it.
 ///
 /// Under rules version 4, the regions, territorial commissions and scanners are read too. The territories are returned
 /// if they replace those of the definition, which is also the case when only the definition has any.
 ///
 /// # Errors
-/// As [`stations`].
+/// Same as [`stations`].
 pub fn read_stations_for(
     mut table: Table<impl Read>,
     ignored: &[String],
@@ -228,7 +230,7 @@ pub fn read_stations_for(
     table.omitted.require_confirmation(SIGNIFICANT, ignored)?;
     // Only ordinary stations have a constituency.
     let from_above =
-        take_from_above(&mut table, CONSTITUENCY, |row| implied.is_none() && kind_of(row) == Some("ordinary"));
+        fill_from_above(&mut table, CONSTITUENCY, |row| implied.is_none() && kind_of(row) == Some("ordinary"));
     faults = RowFaults::from_defects(&table);
     let records = table.records;
     let mut lines: BTreeMap<u32, u64> = BTreeMap::new();
@@ -244,7 +246,7 @@ pub fn read_stations_for(
         if let Some(line) = lines.insert(number, row.line) {
             faults.add(row.line, RowFault::Again { number, line });
         }
-        station(number, row, implied, &mut faults, &mut file);
+        write_station(number, row, implied, &mut faults, &mut file);
         write_scanner(row, &mut faults, &mut file);
         if let Some(outermost) = outermost {
             write_territory_number(row, outermost, &mut territories, &mut faults, &mut file);
@@ -259,7 +261,7 @@ pub fn read_stations_for(
     let (regions, districts) = territories.counts();
     let replaces_territories = regions > 0 || !target.territories.is_empty();
     let territories = replaces_territories.then(|| TerritoryImport { regions, districts, file: territories.to_file() });
-    faults.end((list, territories, table.omitted))
+    faults.into_result((list, territories, table.omitted))
 }
 
 /// Writes a station's territory. `outermost` is the column that every row must fill, except for stations abroad.
@@ -282,9 +284,9 @@ fn write_territory_number(
 
 fn write_scanner(row: &Record, faults: &mut RowFaults, file: &mut String) {
     let text = row.text(SCANNER);
-    if text == "0" || says(text, &["нет", "жок", "no"], &[]) {
+    if text == "0" || matches_phrase(text, &["нет", "жок", "no"], &[]) {
         file.push_str("scanner = false\n");
-    } else if text != "1" && !says(text, &["", "да", "есть", "ооба", "бар", "yes"], &[]) {
+    } else if text != "1" && !matches_phrase(text, &["", "да", "есть", "ооба", "бар", "yes"], &[]) {
         faults.add(row.line, RowFault::Scanner { text: text.to_owned() });
     }
 }
@@ -298,7 +300,7 @@ fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError>
     let mut is_narrow = true;
     table.look(|row| {
         rows += 1;
-        if (0..row.width()).any(|place| is_pin(&row.text(place))) {
+        if (0..row.width()).any(|index| is_pin(&row.text(index))) {
             first = first.or(Some(row.line));
             is_narrow &= row.width() == 2;
         }
@@ -307,7 +309,7 @@ fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError>
     let mut has_pin_heading = false;
     table.look(|row| {
         has_pin_heading |=
-            (0..row.width()).any(|place| says(&row.text(place), &["пин", "pin", "жин"], &["избирателя"]));
+            (0..row.width()).any(|index| matches_phrase(&row.text(index), &["пин", "pin", "жин"], &["избирателя"]));
         Some(row.line) < first
     })?;
     Ok(first.filter(|_| is_narrow || has_pin_heading))
@@ -321,11 +323,11 @@ fn kind_of(row: &Record) -> Option<&'static str> {
         ("remote", &["дистанц*", "аралык*", "remote"]),
         ("abroad", &["за рубеж*", "за границ*", "зарубеж*", "чет өлк*", "чет эл*", "abroad"]),
     ];
-    known.into_iter().find(|(_, words)| says(row.text(KIND), words, FILLER)).map(|(name, _)| name)
+    known.into_iter().find(|(_, words)| matches_phrase(row.text(KIND), words, FILLER)).map(|(name, _)| name)
 }
 
 /// Writes one station. `implied` is the constituency of all ordinary stations, if the table has no column for it.
-fn station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaults, file: &mut String) {
+fn write_station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaults, file: &mut String) {
     let _ = writeln!(file, "\n[[stations]]\nnumber = {number}");
     let kind = row.text(KIND);
     let read = kind_of(row);
@@ -351,7 +353,7 @@ fn station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaul
     let title = if title.is_empty() { format!("УИК № {number}") } else { title.to_owned() };
     let _ = writeln!(file, "title = {}", quoted(&title));
     for (column, key) in [(OPENS, "opens"), (CLOSES, "closes")] {
-        match (row.text(column), time(row.text(column))) {
+        match (row.text(column), normalise_time(row.text(column))) {
             ("", _) => {}
             (_, Some(time)) => {
                 let _ = writeln!(file, "{key} = \"{time}\"");
@@ -359,7 +361,7 @@ fn station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaul
             (text, None) => faults.add(row.line, RowFault::Time { text: text.to_owned() }),
         }
     }
-    match (row.text(OFFSET), offset(row.text(OFFSET))) {
+    match (row.text(OFFSET), normalise_offset(row.text(OFFSET))) {
         ("", _) if read == Some("abroad") => faults.add(row.line, RowFault::Clock),
         ("", _) => {}
         (_, Some(offset)) => {
@@ -380,7 +382,7 @@ fn station(number: u32, row: &Record, implied: Option<u32>, faults: &mut RowFaul
 
 /// Normalises a time to `08:00`. Accepts `8:00`, `08.00`, `08:00:00`, a workbook's time with a date in front, and
 /// `PT08H00M00S` from an `.ods` file.
-fn time(text: &str) -> Option<String> {
+fn normalise_time(text: &str) -> Option<String> {
     let text = text.rsplit('T').next()?.replace(['.', 'H', 'M'], ":");
     let text = text.trim_end_matches('S');
     let text = text.strip_suffix(":00").filter(|rest| rest.contains(':')).unwrap_or(text);
@@ -389,7 +391,7 @@ fn time(text: &str) -> Option<String> {
 }
 
 /// Normalises `+06:00`, `UTC+6` or `+6` to `+06:00`. Russian zones are relative to Moscow time: `МСК+2` is `+05:00`.
-fn offset(text: &str) -> Option<String> {
+fn normalise_offset(text: &str) -> Option<String> {
     let text = text.to_uppercase().replace(' ', "").replace('−', "-");
     if let Some(ahead) = ["МСК", "MSK"].iter().find_map(|zone| text.strip_prefix(zone)) {
         const MOSCOW_HOURS: i8 = 3;
@@ -405,11 +407,11 @@ fn offset(text: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{offset, time};
+    use super::{normalise_offset, normalise_time};
 
     #[test]
     fn hours_are_read_as_people_write_them() {
-        for (text, due) in [
+        for (text, expected) in [
             ("8:00", Some("08:00")),
             ("08.00", Some("08:00")),
             ("20:00:00", Some("20:00")),
@@ -418,9 +420,9 @@ mod tests {
             ("8", None),
             ("25:00", None),
         ] {
-            assert_eq!(time(text).as_deref(), due, "{text}");
+            assert_eq!(normalise_time(text).as_deref(), expected, "{text}");
         }
-        for (text, due) in [
+        for (text, expected) in [
             ("+06:00", Some("+06:00")),
             ("UTC+9", Some("+09:00")),
             ("-3:30", Some("-03:30")),
@@ -429,7 +431,7 @@ mod tests {
             ("МСК+2", Some("+05:00")),
             ("Бишкек -3", None),
         ] {
-            assert_eq!(offset(text).as_deref(), due, "{text}");
+            assert_eq!(normalise_offset(text).as_deref(), expected, "{text}");
         }
     }
 }

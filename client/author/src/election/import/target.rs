@@ -40,7 +40,7 @@ impl ImportTarget {
         let mut has_column = false;
         let mut rows = 0;
         table.look(|row| {
-            let cells: Vec<String> = (0..row.width()).map(|place| row.text(place).to_string()).collect();
+            let cells: Vec<String> = (0..row.width()).map(|index| row.text(index).to_string()).collect();
             has_column = !places_of(&cells, CONSTITUENCY_NAMES).is_empty();
             rows += 1;
             !has_column && rows < HEADING_ROWS_MAX

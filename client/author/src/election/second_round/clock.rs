@@ -4,14 +4,13 @@
 //! zone can be inferred from when it opened. The generated times always give the same instants, shifted by a whole
 //! number of days.
 
+use crate::author::CLOCK_OFFSET_MINUTES;
 use crate::election::instant::instant_ms;
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::Station;
 use tamga_platform::calendar::iso_utc;
 use toml::value::{Date, Time};
 
-/// Kyrgyzstan has been on UTC+6 without daylight saving time since 2005.
-const HOME_OFFSET: i64 = 6 * 60;
 const DAY_MINUTES: i64 = 24 * 60;
 const MINUTE_MS: i64 = 60_000;
 /// The largest UTC offset in use, in minutes.
@@ -19,7 +18,7 @@ const OFFSET_MAX: i64 = 14 * 60;
 
 /// A station's UTC offset and local opening and closing times, in minutes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Voting {
+pub(super) struct LocalHours {
     pub(super) offset: i64,
     pub(super) opens: i64,
     pub(super) closes: i64,
@@ -31,7 +30,7 @@ pub(super) struct Clock {
     first_ms: i64,
     second_ms: i64,
     /// The voting hours of domestic stations.
-    pub(super) home: Voting,
+    pub(super) home: LocalHours,
 }
 
 impl Clock {
@@ -40,26 +39,26 @@ impl Clock {
         let mut common: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         stations.values().for_each(|one| *common.entry((one.opens_ms, one.closes_ms)).or_default() += 1);
         let ((opens_ms, closes_ms), _) = common.into_iter().max_by_key(|(_, count)| *count)?;
-        let local = i64::try_from(opens_ms).ok()? + HOME_OFFSET * MINUTE_MS;
+        let local = i64::try_from(opens_ms).ok()? + CLOCK_OFFSET_MINUTES * MINUTE_MS;
         let first_ms = local - local.rem_euclid(DAY_MINUTES * MINUTE_MS);
         let midnight = Time { hour: 0, minute: 0, second: None, nanosecond: None };
         let second_ms = i64::try_from(instant_ms(day, midnight, 0)?).ok()?;
-        let home = Voting { offset: HOME_OFFSET, opens: 0, closes: 0 };
+        let home = LocalHours { offset: CLOCK_OFFSET_MINUTES, opens: 0, closes: 0 };
         let clock = Self { first_ms, second_ms, home };
-        Some(Self { home: clock.by(HOME_OFFSET, opens_ms, closes_ms)?, ..clock })
+        Some(Self { home: clock.hours_at_offset(CLOCK_OFFSET_MINUTES, opens_ms, closes_ms)?, ..clock })
     }
 
     /// Returns a station's local hours, or `None` if they do not fall within one day.
-    pub(super) fn voting(&self, station: &Station) -> Option<Voting> {
+    pub(super) fn voting(&self, station: &Station) -> Option<LocalHours> {
         let opens = station.opens_ms;
         let closes = station.closes_ms;
         let greenwich = (i64::try_from(opens).ok()? - self.first_ms).div_euclid(MINUTE_MS);
-        let own = self.by(self.home.opens - greenwich, opens, closes);
-        let home = self.by(HOME_OFFSET, opens, closes);
+        let own = self.hours_at_offset(self.home.opens - greenwich, opens, closes);
+        let home = self.hours_at_offset(CLOCK_OFFSET_MINUTES, opens, closes);
         if station.station_kind == 2 { own.or(home) } else { home.or(own) }
     }
 
-    fn by(&self, offset: i64, opens_ms: u64, closes_ms: u64) -> Option<Voting> {
+    fn hours_at_offset(&self, offset: i64, opens_ms: u64, closes_ms: u64) -> Option<LocalHours> {
         let minute = |ms: u64| {
             let since = i64::try_from(ms).ok()? - self.first_ms + offset * MINUTE_MS;
             let minute = since / MINUTE_MS;
@@ -67,31 +66,31 @@ impl Clock {
         };
         let opens = minute(opens_ms)?;
         let closes = minute(closes_ms)?;
-        (offset.abs() <= OFFSET_MAX).then_some(Voting { offset, opens, closes })
+        (offset.abs() <= OFFSET_MAX).then_some(LocalHours { offset, opens, closes })
     }
 
     /// Formats a time on the first round's day in the domestic time zone. Returns `None` unless it is a whole minute of
     /// that day.
     pub(super) fn time(&self, ms: u64) -> Option<String> {
-        self.by(HOME_OFFSET, ms, ms).map(|voting| time_of_day(voting.opens))
+        self.hours_at_offset(CLOCK_OFFSET_MINUTES, ms, ms).map(|voting| time_of_day(voting.opens))
     }
 
     /// Shifts an instant to the second round and formats it for TOML in the domestic time zone, rounded up to a second.
-    pub(super) fn later(&self, ms: u64) -> String {
+    pub(super) fn format_shifted(&self, ms: u64) -> String {
         let later = i64::try_from(ms).unwrap_or(i64::MAX).saturating_add(self.second_ms - self.first_ms);
-        let local = later.saturating_add(HOME_OFFSET * MINUTE_MS + 999);
+        let local = later.saturating_add(CLOCK_OFFSET_MINUTES * MINUTE_MS + 999);
         let text = iso_utc(u64::try_from(local).unwrap_or(0));
         let seconds = text.split_once('.').map_or(text.as_str(), |(seconds, _)| seconds);
-        format!("{seconds}{}", offset(HOME_OFFSET))
+        format!("{seconds}{}", offset(CLOCK_OFFSET_MINUTES))
     }
 }
 
-/// `08:00`.
+/// Formats minutes since midnight as a time such as `08:00`.
 pub(super) fn time_of_day(minute: i64) -> String {
     format!("{:02}:{:02}", minute / 60, minute % 60)
 }
 
-/// `+06:00`.
+/// Formats minutes east of UTC as an offset such as `+06:00`.
 pub(super) fn offset(minutes: i64) -> String {
     format!("{}{}", if minutes < 0 { '-' } else { '+' }, time_of_day(minutes.abs()))
 }

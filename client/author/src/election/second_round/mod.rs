@@ -21,7 +21,7 @@ pub(super) use version_4::write_territory;
 use super::follows::Follows;
 use super::plan::ElectionPlan;
 use super::shipped::ELECTION_FILE;
-use super::sources::Files;
+use super::sources::DefinitionSource;
 use crate::document::Problems;
 use clock::Clock;
 use serde::Serialize;
@@ -36,30 +36,30 @@ use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest, tall
 use tamga_verify::evidence::Language;
 use toml::value::Date;
 
-/// The list of keys.
+/// The name of the file that lists the keys to register again, before rules version 4.
 const KEYS_FILE: &str = "keys.csv";
-/// The keys that are carried over under rules version 4.
+/// The name of the file with the keys that are carried over under rules version 4.
 const CARRIED_KEYS_FILE: &str = "carried-keys.cbor";
-/// A human-readable summary of the first round's result.
+/// The name of the file with a human-readable summary of the first round's result.
 const RESULT_FILE: &str = "first-round.txt";
 
 /// The date of the second round and the act that calls it.
 #[derive(Debug, Clone)]
-pub struct Appointed {
+pub struct SecondRoundDecree {
     /// The day of voting.
     pub day: Date,
-    /// Number of the act.
+    /// The act's number.
     pub number: String,
-    /// Its date.
+    /// The act's date.
     pub date: String,
     /// The name of the file with the act's text, next to the definition.
     pub file: String,
 }
 
-/// A file of the definition.
+/// One generated file of a second round's definition.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SecondRoundFile {
-    /// Its name.
+    /// The file's name.
     pub name: String,
     /// The file's contents.
     pub bytes: Vec<u8>,
@@ -113,7 +113,7 @@ pub enum SecondRoundError {
     TooFew {
         /// The constituency's number.
         constituency: u32,
-        /// The number of candidates who did.
+        /// The number of candidates who received votes.
         count: usize,
     },
     /// A station's hours do not fall within one day.
@@ -148,23 +148,23 @@ impl SecondRoundError {
 pub fn second_round(
     state: &State,
     election: &Election,
-    appointed: Appointed,
+    decree: SecondRoundDecree,
     act: Option<Vec<u8>>,
 ) -> Result<SecondRound, SecondRoundError> {
     let definition = state.definition();
     let tally = tally(state);
-    let going_on = going_on(definition, &tally)?;
-    let clock = Clock::new(definition.stations(), appointed.day)
+    let advancing = advancing_candidates(definition, &tally)?;
+    let clock = Clock::new(definition.stations(), decree.day)
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;
     let follows = follows_of(state);
-    let renumbered: BTreeMap<u32, u32> = going_on.iter().map(|(known, _)| known.number).zip(1..).collect();
-    let stations = again(definition.stations().values(), &renumbered);
+    let renumbered: BTreeMap<u32, u32> = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
+    let stations = stations_voting_again(definition.stations().values(), &renumbered);
     let (names, mut files) = write::forms(definition.forms().values());
-    let result = first_round(&follows, &tally, &going_on);
-    let appointed =
-        Appointed { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| appointed.file.clone()), ..appointed };
-    let mut text = write::head(election, definition, &names, &follows, &appointed, &clock)?;
-    for ((known, candidates), number) in going_on.iter().zip(1..) {
+    let result = summarise_first_round(&follows, &tally, &advancing);
+    let decree =
+        SecondRoundDecree { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| decree.file.clone()), ..decree };
+    let mut text = write::head(election, definition, &names, &follows, &decree, &clock)?;
+    for ((known, candidates), number) in advancing.iter().zip(1..) {
         let registered = definition.registration_order(known.number).unwrap_or_default();
         write::constituency(&mut text, number, known, candidates, registered);
     }
@@ -174,7 +174,7 @@ pub fn second_round(
     write::stations(&mut text, &stations, &territories, definition, has_rules_4, &clock)?;
     files.push(SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });
     files.push(SecondRoundFile { name: RESULT_FILE.to_owned(), bytes: result.into_bytes() });
-    files.extend(act.map(|bytes| SecondRoundFile { name: appointed.file, bytes }));
+    files.extend(act.map(|bytes| SecondRoundFile { name: decree.file, bytes }));
     let keys = if has_rules_4 {
         add_carried_keys(state, &follows, &mut files)?
     } else {
@@ -184,7 +184,7 @@ pub fn second_round(
     };
     read_plan(&files)?;
     let voters = stations.iter().filter_map(|station| state.roll(station.number));
-    let names = going_on.iter().flat_map(|(_, candidates)| candidates);
+    let names = advancing.iter().flat_map(|(_, candidates)| candidates);
     Ok(SecondRound {
         follows,
         sealed: state.seal(Stage::Results).is_some(),
@@ -210,7 +210,7 @@ fn follows_of(state: &State) -> Follows {
 }
 
 fn read_plan(files: &[SecondRoundFile]) -> Result<ElectionPlan, SecondRoundError> {
-    ElectionPlan::read(&Made(files), ELECTION_FILE).map_err(SecondRoundError::Unsound)
+    ElectionPlan::read(&GeneratedFiles(files), ELECTION_FILE).map_err(SecondRoundError::Unsound)
 }
 
 /// Adds the file of carried keys and returns their number. Which keys carry over depends on the new definition, so that
@@ -229,28 +229,34 @@ fn add_carried_keys(
 }
 
 /// The constituencies that vote again, each with its advancing candidates in first-round ballot order.
-type GoingOn<'a> = Vec<(&'a Constituency, Vec<&'a Candidate>)>;
+type AdvancingCandidates<'a> = Vec<(&'a Constituency, Vec<&'a Candidate>)>;
 
-fn going_on<'a>(definition: &'a Definition, tally: &Tally) -> Result<GoingOn<'a>, SecondRoundError> {
+fn advancing_candidates<'a>(
+    definition: &'a Definition,
+    tally: &Tally,
+) -> Result<AdvancingCandidates<'a>, SecondRoundError> {
     let mut found = Vec::new();
     for (known, row) in definition.constituencies().iter().zip(&tally.constituencies) {
         let constituency = known.number;
         if matches!(row.seats, Seats::Incomplete | Seats::Uncertain { .. }) {
             return Err(SecondRoundError::Open { constituency });
         }
-        let Some(due) = &row.standing.second_round else { continue };
-        let positions = due.positions().ok_or(SecondRoundError::Lot { constituency })?;
+        let Some(expected) = &row.standing.second_round else { continue };
+        let positions = expected.positions().ok_or(SecondRoundError::Lot { constituency })?;
         if positions.len() < 2 {
             return Err(SecondRoundError::TooFew { constituency, count: positions.len() });
         }
-        let goes_on = |candidate: &&Candidate| positions.contains(&candidate.position);
-        found.push((known, known.candidates.iter().filter(goes_on).collect()));
+        let advances = |candidate: &&Candidate| positions.contains(&candidate.position);
+        found.push((known, known.candidates.iter().filter(advances).collect()));
     }
     if found.is_empty() { Err(SecondRoundError::NotNeeded) } else { Ok(found) }
 }
 
 /// Returns the stations whose constituency votes again, with its new number, plus all stations without a constituency.
-fn again<'a>(stations: impl Iterator<Item = &'a Station>, renumbered: &BTreeMap<u32, u32>) -> Vec<Station> {
+fn stations_voting_again<'a>(
+    stations: impl Iterator<Item = &'a Station>,
+    renumbered: &BTreeMap<u32, u32>,
+) -> Vec<Station> {
     let new = |station: &Station| match station.constituency {
         0 => Some(station.clone()),
         old => renumbered.get(&old).map(|number| Station { constituency: *number, ..station.clone() }),
@@ -259,13 +265,13 @@ fn again<'a>(stations: impl Iterator<Item = &'a Station>, renumbered: &BTreeMap<
 }
 
 /// Summarises the first round's result in a few lines that anyone can verify.
-fn first_round(follows: &Follows, tally: &Tally, going_on: &GoingOn<'_>) -> String {
+fn summarise_first_round(follows: &Follows, tally: &Tally, advancing: &AdvancingCandidates<'_>) -> String {
     let Follows { election, size, sha256, tally: digest } = follows;
     let mut text = format!(
         "Биринчи тур / Первый тур / First round\n\nelection {election}\ncheckpoint of {size} entries, SHA-256 root \
          {sha256}\ntally {digest}\n"
     );
-    for (known, candidates) in going_on {
+    for (known, candidates) in advancing {
         let row = tally.constituencies.iter().find(|row| row.constituency == known.number);
         let took_part = row.map_or(0, ConstituencyResult::took_part);
         let _ = write!(
@@ -283,9 +289,9 @@ fn first_round(follows: &Follows, tally: &Tally, going_on: &GoingOn<'_>) -> Stri
 }
 
 /// The generated files, so that they can be validated with the normal reader.
-struct Made<'a>(&'a [SecondRoundFile]);
+struct GeneratedFiles<'a>(&'a [SecondRoundFile]);
 
-impl Files for Made<'_> {
+impl DefinitionSource for GeneratedFiles<'_> {
     fn read(&self, name: &str) -> Result<Vec<u8>, String> {
         let found = self.0.iter().find(|file| file.name == name);
         found.map(|file| file.bytes.clone()).ok_or_else(|| format!("{name} is not among the files"))

@@ -1,6 +1,6 @@
 //! Compares a second round's definition with a founder's own audit of the first round.
 
-use super::{follows_of, going_on};
+use super::{advancing_candidates, follows_of};
 use crate::election::ElectionPlan;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{CarriedKey, CarriedKeys};
@@ -35,18 +35,18 @@ pub enum Discrepancy {
 pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
     let definition = plan.definition();
     let carried = definition.carried_keys().map(|stated| (stated, first_round.keys_to_carry(definition)));
-    let is_same_root = carried.as_ref().is_none_or(|(stated, due)| stated.blake3_root == due.blake3_root);
+    let is_same_root = carried.as_ref().is_none_or(|(stated, expected)| stated.blake3_root == expected.blake3_root);
     if plan.follows() != Some(&follows_of(first_round)) || !is_same_root {
         return vec![Discrepancy::Checkpoint];
     }
     let mut found = Vec::new();
-    let advancing = going_on(first_round.definition(), &tally(first_round)).unwrap_or_default();
-    let due = advancing.iter().map(|(_, candidates)| sorted_names(candidates.iter().copied()));
-    if !due.eq(definition.constituencies().iter().map(|one| sorted_names(one.candidates.iter()))) {
+    let advancing = advancing_candidates(first_round.definition(), &tally(first_round)).unwrap_or_default();
+    let expected = advancing.iter().map(|(_, candidates)| sorted_names(candidates.iter().copied()));
+    if !expected.eq(definition.constituencies().iter().map(|one| sorted_names(one.candidates.iter()))) {
         found.push(Discrepancy::Candidates);
     }
-    if let Some((stated, due)) = carried {
-        found.extend(compare_keys(stated, &due));
+    if let Some((stated, expected)) = carried {
+        found.extend(compare_keys(stated, &expected));
     }
     found
 }
@@ -58,8 +58,8 @@ fn sorted_names<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> Vec<(&'a
     names
 }
 
-fn compare_keys(stated: &CarriedKeys, due: &CarriedKeys) -> Vec<Discrepancy> {
-    let mut unmatched: BTreeMap<KeyId, &CarriedKey> = due.keys.iter().map(|key| (key.key.id(), key)).collect();
+fn compare_keys(stated: &CarriedKeys, expected: &CarriedKeys) -> Vec<Discrepancy> {
+    let mut unmatched: BTreeMap<KeyId, &CarriedKey> = expected.keys.iter().map(|key| (key.key.id(), key)).collect();
     let mut found = Vec::new();
     for key in &stated.keys {
         let id = key.key.id();
@@ -68,7 +68,7 @@ fn compare_keys(stated: &CarriedKeys, due: &CarriedKeys) -> Vec<Discrepancy> {
         }
     }
     found.extend(unmatched.into_keys().map(Discrepancy::MissingKey));
-    if stated.revoked != due.revoked {
+    if stated.revoked != expected.revoked {
         found.push(Discrepancy::RevokedKeys);
     }
     found

@@ -1,8 +1,8 @@
-//! The files of a second round, as text.
+//! Formats a second round's definition files as TOML.
 
-use super::clock::{Clock, Voting, offset, time_of_day};
+use super::clock::{Clock, LocalHours, offset, time_of_day};
 use super::version_4::write_law;
-use super::{Appointed, CARRIED_KEYS_FILE, SecondRoundError, SecondRoundFile};
+use super::{CARRIED_KEYS_FILE, SecondRoundDecree, SecondRoundError, SecondRoundFile};
 use crate::election::file::REHEARSAL_TITLES;
 use crate::election::follows::Follows;
 use crate::election::form::FormFile;
@@ -33,10 +33,10 @@ pub(super) fn head(
     definition: &Definition,
     forms: &[String],
     follows: &Follows,
-    appointed: &Appointed,
+    decree: &SecondRoundDecree,
     clock: &Clock,
 ) -> Result<String, SecondRoundError> {
-    let named = named(&election.title, election.real == 0);
+    let named = second_round_title(&election.title, election.real == 0);
     let time = |ms: u64| clock.time(ms).map(|time| quoted(&time));
     let hours: Option<Vec<String>> = election.official_hours.iter().map(|hour| time(hour.at_ms)).collect();
     let hours = hours.ok_or(SecondRoundError::Unwritable("an official hour is no time of the day of voting"))?;
@@ -48,19 +48,19 @@ pub(super) fn head(
         forms.join(", ")
     );
     let _ = writeln!(text, "rehearsal = {}", election.real == 0);
-    let _ = writeln!(text, "origin = {}", quoted(&format!("{}/{}", election.origin_prefix, follows.named())));
+    let _ = writeln!(text, "origin = {}", quoted(&format!("{}/{}", election.origin_prefix, follows.origin_suffix())));
     let _ = writeln!(text, "title = {}\n", title(&named));
-    let Voting { opens, closes, .. } = clock.home;
-    let _ = writeln!(text, "day = {}\nutc_offset = \"{}\"", appointed.day, offset(clock.home.offset));
+    let LocalHours { opens, closes, .. } = clock.home;
+    let _ = writeln!(text, "day = {}\nutc_offset = \"{}\"", decree.day, offset(clock.home.offset));
     let _ = writeln!(text, "opens = \"{}\"\ncloses = \"{}\"", time_of_day(opens), time_of_day(closes));
     let _ = writeln!(text, "official_hours = [{}]", hours.join(", "));
-    let _ = writeln!(text, "embargo = {}\n", clock.later(election.embargo_ms));
+    let _ = writeln!(text, "embargo = {}\n", clock.format_shifted(election.embargo_ms));
     follows.write(&mut text);
     if election.rules_version >= 4 {
         let _ = writeln!(text, "keys = {}", quoted(CARRIED_KEYS_FILE));
     }
     text.push('\n');
-    let Appointed { number, date, file, .. } = appointed;
+    let SecondRoundDecree { number, date, file, .. } = decree;
     let _ = writeln!(text, "[decree]\nnumber = {}\ndate = {}", quoted(number), quoted(date));
     let _ = writeln!(text, "file = {}\n", quoted(file));
     rules(&mut text, election, follows);
@@ -71,7 +71,7 @@ pub(super) fn head(
 }
 
 /// Appends "second round" to the first round's title. A rehearsal's title also gets the required prefix.
-fn named(first: &Title, rehearsal: bool) -> Title {
+fn second_round_title(first: &Title, rehearsal: bool) -> Title {
     let named = |title: &str, mark: &str, round: &str| {
         let mark = if rehearsal && !title.starts_with(mark) { format!("{mark} ") } else { String::new() };
         format!("{mark}{title}, {round}")
@@ -90,7 +90,7 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
     if election.rules_version >= 4 {
         let _ = writeln!(text, "version = {}", election.rules_version);
     }
-    let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.named())));
+    let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.origin_suffix())));
     let _ = writeln!(text, "cell_papers_min = {}", election.cell_papers_min);
     let _ = writeln!(text, "attestation_validity_s = {}", election.attestation_validity_ms.div_ceil(1_000));
     let _ = writeln!(text, "offline_identifications_max = {}", election.offline_identifications_max);
@@ -104,12 +104,12 @@ pub(super) fn constituency(
     text: &mut String,
     number: u32,
     known: &Constituency,
-    going_on: &[&Candidate],
+    advancing: &[&Candidate],
     registered: &[u32],
 ) {
     let _ = writeln!(text, "[[constituency]]\nnumber = {number}\nseats = 1\ntitle = {}", title(&known.title));
     let _ = writeln!(text, "candidate = [");
-    for (candidate, position) in going_on.iter().zip(1..) {
+    for (candidate, position) in advancing.iter().zip(1..) {
         let ky = quoted(&candidate.name_ky);
         let ru = quoted(&candidate.name_ru);
         let sex = if candidate.sex == 1 { "woman" } else { "man" };
@@ -123,25 +123,25 @@ pub(super) fn constituency(
 
 /// The settings that the stations of one group share.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Group {
+struct StationGroup {
     kind: u8,
     constituency: u32,
     territory: Option<u32>,
-    units: Units,
-    voting: Voting,
+    units: StationUnits,
+    voting: LocalHours,
     title: String,
 }
 
 /// A station's rooms and mobile boxes, and which of them have scanners.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Units {
+struct StationUnits {
     rooms: usize,
     boxes: usize,
     /// Whether the rooms and the boxes have scanners, or `None` before rules version 4.
     scanners: Option<(bool, bool)>,
 }
 
-impl Units {
+impl StationUnits {
     /// Splits a station's units into rooms and boxes. The ledger does not tell them apart, so under version 4 the boxes
     /// begin where the presence of scanners changes.
     fn of_station(station: &Station, definition: &Definition, has_rules_4: bool) -> Result<Self, SecondRoundError> {
@@ -186,19 +186,19 @@ pub(super) fn stations(
     has_rules_4: bool,
     clock: &Clock,
 ) -> Result<(), SecondRoundError> {
-    let mut groups: BTreeMap<Group, Vec<u32>> = BTreeMap::new();
+    let mut groups: BTreeMap<StationGroup, Vec<u32>> = BTreeMap::new();
     for station in stations {
         let number = station.number;
         let voting = clock.voting(station).ok_or(SecondRoundError::Hours { station: number })?;
-        let units = Units::of_station(station, definition, has_rules_4)?;
+        let units = StationUnits::of_station(station, definition, has_rules_4)?;
         let territory = territories.iter().find(|territory| territory.stations.binary_search(&number).is_ok());
         let territory = territory.map(|territory| territory.number);
         let title = station.title.replace(&number.to_string(), "{number}");
         let kind = station.station_kind;
         let constituency = station.constituency;
-        groups.entry(Group { kind, constituency, territory, units, voting, title }).or_default().push(number);
+        groups.entry(StationGroup { kind, constituency, territory, units, voting, title }).or_default().push(number);
     }
-    for (Group { kind, constituency, territory, units, voting, title }, numbers) in groups {
+    for (StationGroup { kind, constituency, territory, units, voting, title }, numbers) in groups {
         let alone = !title.contains("{number}");
         for numbers in numbers.chunks(if alone { 1 } else { usize::MAX }) {
             let _ = writeln!(text, "[[stations]]\nnumbers = \"{}\"", ranges(numbers));
@@ -230,7 +230,7 @@ pub(super) fn stations(
     Ok(())
 }
 
-/// `1-30, 41`.
+/// Formats ascending numbers as ranges, such as `1-30, 41`.
 fn ranges(numbers: &[u32]) -> String {
     let mut runs: Vec<(u32, u32)> = Vec::new();
     for number in numbers {
