@@ -1,11 +1,12 @@
-//! Creates commitments for individual cells.
+//! Creates commitments for individual cells, and for all the hidden cells of a hand protocol.
 
 use super::batch::UnitSeed;
 use super::{CountingError, CountsByConstituency, Opening};
-use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
+use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::definition::Definition;
-
-use tamga_ledger::kinds::{Basis, Cell, ProtocolBasis};
+use tamga_ledger::hidden::CELL_BALLOTS_MAX;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::{Basis, Cell, Constituency, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 
 /// Commits a hand protocol's cells, one per constituency, and returns them with their openings.
@@ -23,20 +24,68 @@ pub fn commit_cells(
     counts: &CountsByConstituency,
     shown: Option<u32>,
 ) -> Result<(Vec<Cell>, Vec<Opening>), CountingError> {
-    if let Some(unknown) = counts.keys().find(|number| definition.constituency(**number).is_none()) {
-        return Err(CountingError::UnknownConstituency(*unknown));
-    }
+    let constituencies = hidden_constituencies(definition, counts, shown)?;
+    constituencies.map(|constituency| commit_hand_cell(seed, number, constituency, counts)).collect()
+}
+
+/// Commits a hand protocol's cells under rules version 4. Returns one cell for each constituency except `shown`, and
+/// the openings of the cells that have ballots.
+///
+/// An empty cell gets the identity as its commitment. The blinding of any other cell derives from the seed, the
+/// election, the unit and that cell's own counts. A correction therefore keeps the commitment, and with it the proof,
+/// of each cell that it does not change, while changed counts always get a new blinding.
+///
+/// # Errors
+/// [`CountingError`] if the counts name an unknown constituency, have the wrong number of positions or are too large.
+pub fn hide_cells(
+    seed: &UnitSeed,
+    election: &ElectionId,
+    unit: UnitId,
+    definition: &Definition,
+    counts: &CountsByConstituency,
+    shown: Option<u32>,
+) -> Result<(Vec<Cell>, Vec<Opening>), CountingError> {
+    let seed = seed.of_unit(election, unit);
     let mut cells = Vec::new();
     let mut openings = Vec::new();
-    for constituency in definition.constituencies().iter().filter(|one| Some(one.number) != shown) {
-        let purpose = (BlindingPurpose::Protocol, number);
-        let number = constituency.number;
-        let given = counts.get(&number);
-        let (cell, counts, blinding) = commit_cell(seed, purpose, number, constituency.positions(), given)?;
-        openings.push(Opening { basis: Basis::Hand, constituency: number, counts, blinding });
+    for constituency in hidden_constituencies(definition, counts, shown)? {
+        let own_counts = counts.get(&constituency.number).cloned().unwrap_or_default();
+        let own_counts = CountsByConstituency::from([(constituency.number, own_counts)]);
+        let number = protocol_number(unit, ProtocolBasis::Hand, &own_counts);
+        let (mut cell, opening) = commit_hand_cell(&seed, number, constituency, counts)?;
+        match cell.papers {
+            0 => cell.commitment = commitment::sum(&[]),
+            1..=CELL_BALLOTS_MAX => openings.push(opening),
+            _ => return Err(CountingError::Papers(constituency.number)),
+        }
         cells.push(cell);
     }
     Ok((cells, openings))
+}
+
+/// Returns the constituencies that get a cell, which is all except `shown`. Fails if `counts` names an unknown one.
+fn hidden_constituencies<'a>(
+    definition: &'a Definition,
+    counts: &CountsByConstituency,
+    shown: Option<u32>,
+) -> Result<impl Iterator<Item = &'a Constituency>, CountingError> {
+    if let Some(unknown) = counts.keys().find(|number| definition.constituency(**number).is_none()) {
+        return Err(CountingError::UnknownConstituency(*unknown));
+    }
+    Ok(definition.constituencies().iter().filter(move |constituency| Some(constituency.number) != shown))
+}
+
+/// Commits one constituency's cell of the hand protocol with this `number`.
+fn commit_hand_cell(
+    seed: &UnitSeed,
+    number: u64,
+    constituency: &Constituency,
+    counts: &CountsByConstituency,
+) -> Result<(Cell, Opening), CountingError> {
+    let purpose = (BlindingPurpose::Protocol, number);
+    let given = counts.get(&constituency.number);
+    let (cell, counts, blinding) = commit_cell(seed, purpose, constituency.number, constituency.positions(), given)?;
+    Ok((cell, Opening { basis: Basis::Hand, constituency: constituency.number, counts, blinding }))
 }
 
 /// Derives a hand protocol's number for [`commit_cells`] from its counts.
@@ -59,6 +108,8 @@ pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByCons
     u64::from_be_bytes(number)
 }
 
+/// Commits one cell's counts, or zeros if none are `given`. The blinding derives from the seed, the purpose, the number
+/// and the constituency.
 pub(super) fn commit_cell(
     seed: &UnitSeed,
     (purpose, number): (BlindingPurpose, u64),

@@ -31,13 +31,13 @@ mod sealed;
 pub use crate::compat::counting::*;
 pub use aggregate::Aggregator;
 pub use batch::{BatchBuilder, UnitSeed};
-pub use cells::{commit_cells, protocol_number};
+pub use cells::{commit_cells, hide_cells, protocol_number};
 pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
 #[doc(hidden)]
 pub use holders::encrypt_to;
 pub use holders::{ConfirmedHolders, DrillAnswer, HOLDERS, HolderCard, HolderError, HolderList, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};
-pub use recipients::{ShareRecipients, hide_cells};
+pub use recipients::ShareRecipients;
 pub use sealed::{Contribution, SEALED_BYTES_MAX, SealedPart};
 
 use std::collections::BTreeMap;
