@@ -38,7 +38,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_client::author::phase;
 use tamga_client::source::{DirectorySource, download};
-use tamga_client::verify::{Opened, audit};
+use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{PublicKey, Signature};
 use tamga_ledger::kinds::Phase;
@@ -65,7 +65,7 @@ fn main() {
         world.submit(report);
     }
     let folder = tempfile::tempdir().unwrap();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, folder.path(), |_, _| {}).unwrap();
     let tamga = Path::new(env!("CARGO_BIN_EXE_tamga"));
     if std::env::args().any(|argument| argument == "memory") {
@@ -101,7 +101,7 @@ fn main() {
         }));
         whole.push(measure(|| {
             let source = DirectorySource::new(Arc::new(OsDisk), folder.path());
-            let opened = Opened::open(&source, world.scribe.election()).unwrap();
+            let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
             assert!(audit(&opened, |_, _| {}).unwrap().report.ok);
         }));
     }
@@ -196,7 +196,7 @@ fn proof_microseconds() -> f64 {
     let roots = Roots { sha256: sha256_root, blake3: blake3_root };
     let head = TreeHead { size: TreeSize::new(1 << 23).unwrap(), roots };
     assert!(proof.verify(&entry, leaf, &head).is_ok());
-    assert!(proof.verify_leaf(LeafHashes::of(&entry), leaf, &head).is_ok());
+    assert!(proof.verify_leaf(LeafHashes::from_entry(&entry), leaf, &head).is_ok());
     const TIMES: u32 = 20_000;
     let mut rounds: Vec<Duration> = (0..ROUNDS)
         .map(|_| measure(|| (0..TIMES).for_each(|_| black_box(&proof).verify(black_box(&entry), leaf, &head).unwrap())))

@@ -7,7 +7,7 @@
 //! pages.
 
 use crate::mirror::{MirrorError, Put};
-use crate::verify::Opened;
+use crate::verify::VerifiedSource;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -22,11 +22,11 @@ use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_site::admitted::Buckets;
-use tamga_site::files::Files;
+use tamga_site::files::MirrorFiles;
 use tamga_site::moments::{KEPT_IN_MEMORY_MAX, Moments};
 use tamga_site::record_index::{Line, RecordIndex};
 use tamga_site::view::{Supplement, View, Views};
-use tamga_site::{Ledger, Published, SeenNode};
+use tamga_site::{Ledger, PublishedState, SeenNode};
 
 const HOUR_MS: u64 = 3_600_000;
 /// Maximum size of the saved state, which covers thousands of pages and 96 snapshots.
@@ -41,14 +41,14 @@ pub struct MirrorSite {
     file: PathBuf,
     address: String,
     /// `None` until the first update has loaded the saved state.
-    files: Option<Files>,
+    files: Option<MirrorFiles>,
     /// The root over admitted voters from the Voting seal.
     admitted_root: Option<Digest>,
     /// Whether the files of admitted voters have been written. They never change.
     has_admitted: bool,
     moments: Arc<Moments>,
     /// The state that the mirror currently shows.
-    shown: Option<Arc<Published>>,
+    shown: Option<Arc<PublishedState>>,
     /// Whether the state being published is the first after an act or seal, and so should be kept as a snapshot.
     follows_decision: bool,
     record_index: Arc<RecordIndex>,
@@ -62,7 +62,7 @@ pub struct MirrorSite {
 /// The state saved to disk between updates.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct SavedState {
-    written: Files,
+    written: MirrorFiles,
     #[serde(default)]
     has_admitted: bool,
     moments: Vec<SavedSnapshot>,
@@ -102,7 +102,7 @@ impl MirrorSite {
     }
 
     /// Loads the state saved by earlier updates, unless the mirror is new.
-    fn load(&mut self, opened: &Opened<'_>, before: Option<TreeSize>) {
+    fn load(&mut self, opened: &VerifiedSource<'_>, before: Option<TreeSize>) {
         if self.files.is_some() && before.is_some() {
             return;
         }
@@ -113,7 +113,7 @@ impl MirrorSite {
             let verified = opened.trust.verify_checkpoint(note.as_bytes()).ok()?;
             let view = Arc::new(view);
             supplements.attach(&view, Arc::new(supplement));
-            Some(Arc::new(Published::new(&verified, view)))
+            Some(Arc::new(PublishedState::new(&verified, view)))
         };
         self.moments = Arc::new(Moments::default().with_supplements(Arc::clone(&supplements)));
         saved.moments.into_iter().filter_map(published).for_each(|moment| self.moments.keep(&moment));
@@ -128,7 +128,7 @@ impl MirrorSite {
         if self.has_admitted || self.admitted_root.is_none_or(|root| root != state.admitted_root()) {
             return Ok(());
         }
-        let Some(buckets) = Buckets::of(state.admitted()) else { return Ok(()) };
+        let Some(buckets) = Buckets::from_rows(state.admitted()) else { return Ok(()) };
         for (address, bytes) in buckets.files() {
             put(&address, &bytes)?;
         }
@@ -138,13 +138,13 @@ impl MirrorSite {
         Ok(())
     }
 
-    fn save(&mut self, files: Files, site: &tamga_site::Site) -> Result<(), MirrorError> {
-        let whole = |moment: &Arc<Published>| SavedSnapshot {
+    fn save(&mut self, files: MirrorFiles, site: &tamga_site::Site) -> Result<(), MirrorError> {
+        let whole = |moment: &Arc<PublishedState>| SavedSnapshot {
             note: moment.note.clone(),
             view: (*moment.view).clone(),
             supplement: (*site.supplement(moment)).clone(),
         };
-        let slim = |moment: &Arc<Published>| {
+        let slim = |moment: &Arc<PublishedState>| {
             let SavedSnapshot { note, view, mut supplement } = whole(moment);
             // This snapshot's pages are already written. Later pages only compare its results and acts.
             supplement.units.clear();
@@ -165,7 +165,7 @@ impl MirrorSite {
 
     /// Indexes new entries. Returns the leaves at which a new hour starts or an act or seal is recorded, the latter
     /// marked `true`. The last state before each becomes a snapshot, and so does the first state after an act or seal.
-    fn read(&mut self, opened: &Opened<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
+    fn read(&mut self, opened: &VerifiedSource<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let size = opened.size();
         let mut next = self.record_index.now().size();
         let mut marks = Vec::new();
@@ -200,10 +200,10 @@ impl MirrorSite {
     }
 }
 
-impl crate::mirror::Site for MirrorSite {
+impl crate::mirror::SiteGenerator for MirrorSite {
     fn moments(
         &mut self,
-        opened: &Opened<'_>,
+        opened: &VerifiedSource<'_>,
         before: Option<TreeSize>,
         published: &[TreeSize],
     ) -> Result<Vec<TreeSize>, MirrorError> {
@@ -223,12 +223,12 @@ impl crate::mirror::Site for MirrorSite {
         Ok(sizes.split_at(sizes.len().saturating_sub(KEPT_IN_MEMORY_MAX)).1.to_vec())
     }
 
-    fn moment(&mut self, opened: &Opened<'_>, state: &State) {
-        self.moments.keep(&Arc::new(Published::new(&opened.checkpoint, self.views.compute(state))));
+    fn moment(&mut self, opened: &VerifiedSource<'_>, state: &State) {
+        self.moments.keep(&Arc::new(PublishedState::new(&opened.checkpoint, self.views.compute(state))));
     }
 
-    fn write(&mut self, opened: &Opened<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
-        let latest = Arc::new(Published::new(&opened.checkpoint, self.views.compute(state)));
+    fn write(&mut self, opened: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
+        let latest = Arc::new(PublishedState::new(&opened.checkpoint, self.views.compute(state)));
         self.moments.reach(&latest);
         if self.follows_decision {
             self.moments.keep(&latest);

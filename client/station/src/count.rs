@@ -134,7 +134,7 @@ impl Count {
     /// Returns the id of the record that members sign, or `None` if there is no draft yet.
     #[must_use]
     pub fn record(&self) -> Option<RecordId> {
-        (!self.draft.is_empty()).then(|| RecordId::of(&self.draft))
+        (!self.draft.is_empty()).then(|| RecordId::from_record_bytes(&self.draft))
     }
 
     /// Returns the signers, each with whether they have signed.

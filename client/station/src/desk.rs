@@ -24,12 +24,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tamga_author::author::RecordBuilder;
 use tamga_author::counting::OpeningKey;
-use tamga_device::{Device, DeviceClient, DeviceOptions, Waiting};
+use tamga_device::{Device, DeviceClient, DeviceOptions, PendingRecord};
 use tamga_ledger::codec;
 use tamga_ledger::definition::{Definition, Visitors};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, IdentificationSecret, Station};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
@@ -246,7 +246,7 @@ impl Desk {
 
     /// Returns the records that have no receipt yet.
     #[must_use]
-    pub fn waiting(&self) -> Vec<Waiting> {
+    pub fn waiting(&self) -> Vec<PendingRecord> {
         self.device.stages()
     }
 
@@ -314,7 +314,7 @@ impl Desk {
         self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn apply_verdict(&self, record: &RecordId, judged: &Judged) -> io::Result<()> {
+    fn apply_verdict(&self, record: &RecordId, judged: &Judgement) -> io::Result<()> {
         self.journal().update(|day| day.apply_verdict(record, judged))
     }
 }

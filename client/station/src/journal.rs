@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_ledger::ids::{ElectionId, KeyId, RecordId, RollLeaf};
 use tamga_ledger::kinds::{Counters, Phase, StationPhase};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
@@ -311,7 +311,7 @@ impl Day {
     }
 
     /// Applies the ledger's verdict on one of this station's records. This is idempotent.
-    pub(crate) fn apply_verdict(&mut self, record: &RecordId, judged: &Judged) {
+    pub(crate) fn apply_verdict(&mut self, record: &RecordId, judged: &Judgement) {
         let leaf = judged.leaf.get();
         let refusal = match &judged.verdict {
             Verdict::Refused(refusal) => refusal.number(),
@@ -363,7 +363,7 @@ impl Day {
 
     /// Like [`apply_verdict`](Self::apply_verdict), for a record that the device is about to discard. It can no longer
     /// be replaced by an offline identification, so a refusal is a conflict if the voter has a ballot.
-    pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judged) {
+    pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judgement) {
         self.forget_unanswered(record);
         self.apply_verdict(record, judged);
     }
@@ -504,7 +504,7 @@ mod tests {
             let visit = Visit { at_ms: 1, constituency: 1, remote: false, records, leaves, progress, listed: None };
             let mut day = Day { visits: BTreeMap::from([(voter, visit)]), ..Day::default() };
             let verdict = Verdict::Refused(refusal);
-            day.apply_verdict(&record, &Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict });
+            day.apply_verdict(&record, &Judgement { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict });
             let visit = &day.visits[&voter];
             (visit.progress(), visit.was_elsewhere())
         };
@@ -523,7 +523,7 @@ mod tests {
         let visits = BTreeMap::from([(RollLeaf([1; 16]), visit)]);
         let mut day = Day { visits, unanswered: Some(vec![record]), ..Day::default() };
         let refusal = Refusal::AttestationExpired;
-        let judged = Judged { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict: Verdict::Refused(refusal) };
+        let judged = Judgement { leaf: LeafIndex::new(7).unwrap(), time_ms: 2, verdict: Verdict::Refused(refusal) };
         day.apply_verdict(&record, &judged);
         assert_eq!(day.conflicts, [], "a fact follows");
         day.apply_final_verdict(&record, &judged);

@@ -75,7 +75,7 @@ impl<'a> Sheet<'a> {
     pub fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
         let terms = || remark.relation.left.iter().chain(&remark.relation.right);
         let lines = terms().filter_map(|term| self.line(term));
-        let votes = terms().any(|term| Operand::of(&term.line).is_some_and(Operand::is_votes));
+        let votes = terms().any(|term| Operand::parse(&term.line).is_some_and(Operand::is_votes));
         let own = self.own.filter(|_| votes);
         lines.chain(own.into_iter().flat_map(|own| fields_of(own.number, own.positions()))).collect()
     }
@@ -92,7 +92,7 @@ impl<'a> Sheet<'a> {
             let figures = fields_of(own.number, own.positions()).map(|field| figures.get(&field).copied());
             figures.map(|figure| figure.map(u64::from)).collect::<Option<Vec<u64>>>()
         });
-        let shown = votes.as_deref().map_or(Disclosure::Hidden, Disclosure::of);
+        let shown = votes.as_deref().map_or(Disclosure::Hidden, Disclosure::from_counts);
         let value = |operand: Operand<'_>| match operand {
             Operand::Line(code) => {
                 let place = self.form.lines.iter().position(|line| line.code == code)?;
@@ -177,7 +177,7 @@ impl Remark<'_> {
 }
 
 fn describe_term(term: &Term, language: Language) -> String {
-    let operand = match Operand::of(&term.line) {
+    let operand = match Operand::parse(&term.line) {
         Some(Operand::Valid) => language.say("all votes").to_owned(),
         Some(Operand::Invalid) => language.say("invalid papers").to_owned(),
         Some(Operand::Candidates) => language.say("votes for candidates").to_owned(),

@@ -127,7 +127,7 @@ impl Draft {
     /// Returns the id that the record will have once it is signed.
     #[must_use]
     pub fn id(&self) -> RecordId {
-        RecordId::of(&self.bytes)
+        RecordId::from_record_bytes(&self.bytes)
     }
 
     /// Signs the draft with one signer's key.

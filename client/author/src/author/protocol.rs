@@ -55,7 +55,7 @@ pub fn check_protocol(form: &Form, protocol: &Protocol) -> Result<Vec<BrokenRela
         });
     }
     check_lines(form, &protocol.lines)?;
-    let shown = Disclosure::of(&protocol.counts);
+    let shown = Disclosure::from_counts(&protocol.counts);
     let broken = broken_relations(form, &protocol.lines, &shown).into_iter().filter_map(|(number, hard)| {
         let relation = form.relations.get(usize::try_from(number).ok()?)?;
         describe(relation, number, hard, &protocol.lines, &shown)
@@ -67,7 +67,7 @@ pub fn check_protocol(form: &Form, protocol: &Protocol) -> Result<Vec<BrokenRela
 /// Returns the codes of two lines that would satisfy all relations if they were swapped. Neighbours are preferred.
 #[must_use]
 pub fn swapped_lines(form: &Form, protocol: &Protocol) -> Option<(String, String)> {
-    let shown = Disclosure::of(&protocol.counts);
+    let shown = Disclosure::from_counts(&protocol.counts);
     let mut lines = protocol.lines.clone();
     let count = lines.len();
     let mut pairs = (1..count).flat_map(|distance| (distance..count).map(move |other| (other - distance, other)));

@@ -1,11 +1,10 @@
 //! Parses and formats times for users. Local time is Bishkek time, which has been UTC+6 all year round since 2005.
 
 use std::str::FromStr;
-use tamga_platform::calendar::{instant, iso_utc};
+use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS, BishkekTime, instant};
 
 /// The offset of the election's local time from UTC, in minutes.
-pub const CLOCK_OFFSET_MINUTES: i64 = 6 * 60;
-const CLOCK_OFFSET_MS: u64 = CLOCK_OFFSET_MINUTES as u64 * 60_000;
+pub const CLOCK_OFFSET_MINUTES: i64 = BISHKEK_OFFSET_MINUTES;
 const DAY_MS: u64 = 86_400_000;
 /// 2000-01-01. A smaller timestamp is probably a duration, or in seconds rather than milliseconds.
 const PLAUSIBLE_FROM_MS: u64 = 946_684_800_000;
@@ -42,8 +41,8 @@ impl TypedTime {
         match self {
             Self::At(ms) => ms,
             Self::OfDay(since_midnight) => {
-                let local = day_ms.saturating_add(CLOCK_OFFSET_MS);
-                (local - local % DAY_MS + since_midnight).saturating_sub(CLOCK_OFFSET_MS)
+                let local = day_ms.saturating_add(BISHKEK_OFFSET_MS);
+                (local - local % DAY_MS + since_midnight).saturating_sub(BISHKEK_OFFSET_MS)
             }
         }
     }
@@ -107,7 +106,7 @@ fn parse_date_time(date: &str, time: &str) -> Option<u64> {
     let (time, offset_minutes) = match (time.strip_suffix('Z'), time.find(['+', '-'])) {
         (Some(time), _) => (time, 0),
         (None, Some(place)) => (time.get(..place)?, parse_offset(time.get(place..)?)?),
-        (None, None) => (time, CLOCK_OFFSET_MINUTES),
+        (None, None) => (time, BISHKEK_OFFSET_MINUTES),
     };
     let (hour, minute, second) = parse_time_of_day(time)?;
     instant((year, month, day, hour, minute, second), offset_minutes)
@@ -138,11 +137,11 @@ fn parse_digits(text: &str, count: usize) -> Option<u16> {
 /// Formats a timestamp in local time, for example `2026-12-18 20:45 (UTC+6)`.
 #[must_use]
 pub fn time_in_words(ms: u64) -> String {
-    let local = iso_utc(ms.saturating_add(CLOCK_OFFSET_MS));
-    // `local` looks like `2026-12-18T20:45:00.000Z`, or is a bare number after the year 9999.
-    match (local.split_once('T'), local.get(11..16)) {
-        (Some((date, _)), Some(time)) => format!("{date} {time} (UTC+6)"),
-        _ => local,
+    let local = BishkekTime::new(ms);
+    if local.is_in_range() {
+        format!("{} {} (UTC+6)", local.date(), local.hour_minute())
+    } else {
+        local.date().to_owned()
     }
 }
 

@@ -32,7 +32,7 @@ impl ShareRecipients {
     pub fn from_record(bytes: &[u8]) -> Option<Self> {
         let header: Record = codec::decode(bytes, RECORD_BYTES_MAX).ok()?;
         let body = Holders::from_bytes(&header.body).ok().filter(|_| header.kind == Kind::Holders as u16)?;
-        let record = RecordId::of(bytes);
+        let record = RecordId::from_record_bytes(bytes);
         let keys: Vec<EncryptionKey> = body.holders.iter().map(|holder| holder.encryption_key).collect();
         let set = HolderSet::new(header.election, record, body.threshold, &keys).ok()?;
         Some(Self { record, keys, set })

@@ -6,7 +6,7 @@ use crate::author::{GenesisDraft, RecordBuilder};
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::judge::Integrated;
+use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::{DefinitionPart, NodeKeys, Organisation};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
@@ -42,7 +42,7 @@ fn judge(state: &mut State, submission: &Submission) -> Result<(), String> {
     let authentic =
         authenticate(&submission.to_bytes(), &election, &*state).map_err(|rejection| rejection.to_string())?;
     match state.integrate(1, authentic) {
-        Integrated::Leaf(leaf) if matches!(leaf.verdict, Verdict::Refused(_)) => Err(leaf.verdict.to_string()),
+        IntegrationOutcome::Leaf(leaf) if matches!(leaf.verdict, Verdict::Refused(_)) => Err(leaf.verdict.to_string()),
         _ => Ok(()),
     }
 }

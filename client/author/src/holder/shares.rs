@@ -13,7 +13,7 @@ use tamga_ledger::remote::{RecordedProof, ReleaseSet, ReleasedCell};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::TILE_WIDTH;
-use tamga_verify::verify::{Opened, VerifyError};
+use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// A CellProof whose shares a holder needs and has not checked yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -164,7 +164,7 @@ fn relevant_proofs(state: &State) -> Vec<&RecordedProof> {
 /// # Errors
 /// [`VerifyError`] if a bundle cannot be read.
 pub fn read_proofs(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     wanted: &[WantedProof],
     mut visit: impl FnMut(&WantedProof, SignedRecord),
 ) -> Result<(), VerifyError> {

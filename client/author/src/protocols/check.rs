@@ -109,7 +109,7 @@ fn has_numbered_stations<R: Read>(table: &mut Table<R>, columns: &Columns) -> Re
     let Some(precinct) = columns.identity[3] else { return Ok(false) };
     let mut rows = 0;
     let mut numbered = 0;
-    table.look(|row| {
+    table.peek_rows(|row| {
         rows += usize::from(!row.is_empty());
         numbered += usize::from(has_station_number(&row.text(precinct)));
         rows < 200
@@ -121,15 +121,15 @@ fn has_numbered_stations<R: Read>(table: &mut Table<R>, columns: &Columns) -> Re
 /// question for the user if a figure is ambiguous.
 fn marks<R: Read>(table: &mut Table<R>, mapping: &Mapping, columns: &Columns) -> Result<Vec<Marks>, CheckError> {
     let thousands = mapping.thousands.iter().copied().find(|letter| matches!(letter, '.' | ','));
-    let mut marks = vec![Marks::said(thousands, mapping.decimal); columns.width];
+    let mut marks = vec![Marks::with_separators(thousands, mapping.decimal); columns.width];
     let places: Vec<usize> = columns.figures().flatten().collect();
-    table.look(|row| {
+    table.peek_rows(|row| {
         let texts = places.iter().filter(|place| row.kind(**place) == Kind::Text);
         texts.for_each(|place| marks[*place].learn(&row.text(*place)));
         true
     })?;
     let mut question = None;
-    table.look(|row| {
+    table.peek_rows(|row| {
         question = places.iter().find_map(|place| {
             let text = row.text(*place);
             let Err(NotWhole::Either { small, large }) = row.kind(*place).marks(marks[*place]).read(&text) else {
@@ -181,7 +181,7 @@ impl<'a> Checker<'a> {
         let mut testable = Vec::new();
         let mut relations = Vec::new();
         for (relation, named) in form.form.relations.iter().zip(&form.relations) {
-            let operands = relation.left.iter().chain(&relation.right).filter_map(|term| Operand::of(&term.line));
+            let operands = relation.left.iter().chain(&relation.right).filter_map(|term| Operand::parse(&term.line));
             let lacks = operands.filter_map(|operand| columns.lacks(&form.form, operand)).next();
             testable.push(lacks.is_none());
             relations.push(RelationReport {

@@ -73,7 +73,7 @@ pub(super) fn read<R: Read>(table: &mut Table<R>, mapping: &Mapping) -> Result<C
     // Neither `header_rows` nor `names_row` exceeds `HEADER_ROWS_MAX`.
     let header_rows = mapping.header_rows.map(|rows| rows as usize);
     let mut above = Vec::new();
-    table.look(|row| {
+    table.peek_rows(|row| {
         above.push(LeadingRow::from_row(&row, mapping.format.encoding));
         above.len() < header_rows.unwrap_or(1) + ROWS_MORE
     })?;

@@ -13,7 +13,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH};
 use tamga_verify::source::LeafPage;
-use tamga_verify::verify::{Opened, VerifyError, definition, prove_entry};
+use tamga_verify::verify::{VerifiedSource, VerifyError, definition, prove_entry};
 
 /// A key that a Key record registered, or that the definition carried over from the first round.
 #[derive(Debug, Clone, Copy)]
@@ -51,7 +51,7 @@ pub(crate) fn revoked_keys(record: &Record) -> Vec<KeyId> {
 }
 
 /// Returns the keys that the definition carries over from the first round, or `None` if it is not complete yet.
-pub(crate) fn carried_keys(opened: &Opened<'_>) -> Result<Option<Vec<RegisteredKey>>, VerifyError> {
+pub(crate) fn carried_keys(opened: &VerifiedSource<'_>) -> Result<Option<Vec<RegisteredKey>>, VerifyError> {
     if opened.trust.election().rules_version < 4 {
         return Ok(Some(Vec::new()));
     }
@@ -84,7 +84,12 @@ impl RevokedKeys {
     ///
     /// # Errors
     /// [`VerifyError`], if the source cannot be read or a proof fails.
-    pub fn update(&self, opened: &Opened<'_>, from: u64, progress: impl FnMut(u64, u64)) -> Result<u64, VerifyError> {
+    pub fn update(
+        &self,
+        opened: &VerifiedSource<'_>,
+        from: u64,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<u64, VerifyError> {
         let new_keys = |record: &Record| {
             let keys = revoked_keys(record);
             keys.iter().any(|key| !self.contains(key)).then_some(keys)
@@ -104,7 +109,7 @@ impl RevokedKeys {
 /// # Errors
 /// [`VerifyError`], if the source cannot be read or a proof fails.
 pub fn is_registry_key(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     key: &PublicKey,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<bool, VerifyError> {
@@ -135,7 +140,7 @@ pub fn is_registry_key(
 
 /// Calls `visit` for each accepted record of this kind for which `select` returns a value, after verifying its proof.
 fn visit_accepted<T>(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     kind: Kind,
     from: u64,
     select: impl Fn(&Record) -> Option<T>,
@@ -155,7 +160,7 @@ fn visit_accepted<T>(
 ///
 /// A node lists the records of a kind, so only their bundles are read. A copy or a mirror is read in full.
 pub(crate) fn scan_accepted(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     kinds: &[Kind],
     from: u64,
     mut visit: impl FnMut(LeafIndex, Vec<u8>, &Record) -> Result<ControlFlow<()>, VerifyError>,
@@ -200,7 +205,7 @@ pub(crate) fn scan_accepted(
 }
 
 /// Merges one page of the source's list for each kind. The result ends where the shortest page does.
-fn list_leaves(opened: &Opened<'_>, kinds: &[Kind], from: u64) -> Result<Option<LeafPage>, VerifyError> {
+fn list_leaves(opened: &VerifiedSource<'_>, kinds: &[Kind], from: u64) -> Result<Option<LeafPage>, VerifyError> {
     let mut merged = LeafPage { leaves: Vec::new(), end: u64::MAX };
     for kind in kinds {
         let Some(page) = opened.files.source().leaves_of_kind(*kind, from)? else { return Ok(None) };

@@ -19,7 +19,7 @@ use tamga_ledger::kinds::{Body as _, HolderClass, Kind, RollAmendment, RollChunk
 use tamga_ledger::record::Record;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::Clock;
-use tamga_verify::verify::{Opened, VerifyError, prove_entry};
+use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
 /// An imported roll, kept up to date from the ledger together with the keys of devices and of the registry. Clones
 /// share their state.
@@ -96,7 +96,12 @@ impl LedgerRegistry {
     ///
     /// # Errors
     /// [`VerifyError`] if the source cannot be read or a proof fails. Records that were already proven stay applied.
-    pub fn update(&self, opened: &Opened<'_>, from: u64, progress: impl FnMut(u64, u64)) -> Result<u64, VerifyError> {
+    pub fn update(
+        &self,
+        opened: &VerifiedSource<'_>,
+        from: u64,
+        progress: impl FnMut(u64, u64),
+    ) -> Result<u64, VerifyError> {
         let has_carried_keys = self.read().has_carried_keys;
         if !has_carried_keys && let Some(keys) = carried_keys(opened)? {
             let mut state = self.write();
@@ -132,7 +137,7 @@ impl LedgerRegistry {
     /// [`VerifyError`] if the source cannot be read.
     pub fn compare_roll(
         &self,
-        opened: &Opened<'_>,
+        opened: &VerifiedSource<'_>,
         progress: impl FnMut(u64, u64),
     ) -> Result<Option<RollDifference>, VerifyError> {
         let mut comparison = Comparison::default();

@@ -187,7 +187,7 @@ impl<R: Read> RollFile<R> {
             Err(error) => return table_error(error),
         };
         let mut first = Vec::new();
-        if let Err(error) = table.look(|row| {
+        if let Err(error) = table.peek_rows(|row| {
             first = (0..row.width()).map(|place| plain(&row.text(place))).collect();
             first.iter().all(String::is_empty)
         }) {

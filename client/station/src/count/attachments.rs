@@ -9,7 +9,7 @@ use tamga_author::author::{AuthorError, Draft, Share};
 use tamga_ledger::commitment::Commitment;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{Body as _, CellProof, Kind, ShareComplaint};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
@@ -214,7 +214,7 @@ impl Count {
     }
 
     /// Applies the ledger's verdict if it is about one of the attachments. This is idempotent.
-    pub(crate) fn apply_attachment_verdict(&mut self, id: &RecordId, judged: &Judged) {
+    pub(crate) fn apply_attachment_verdict(&mut self, id: &RecordId, judged: &Judgement) {
         let Some(attachment) = self.attachment_mut(id) else { return };
         match &judged.verdict {
             Verdict::Accepted(_) => attachment.is_accepted = true,

@@ -10,7 +10,7 @@ use crate::Desk;
 use crate::error::{DeskError, ReportOutcome};
 use tamga_author::author::Draft;
 use tamga_author::counting::{Opening, ShareRecipients};
-use tamga_device::Stage;
+use tamga_device::DeliveryStage;
 use tamga_ledger::commitment::commit;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::ProtocolNotice;
@@ -113,7 +113,7 @@ impl Desk {
     async fn send_attachment(&self, attachment: &Attachment) -> Result<Option<String>, DeskError> {
         let spooled = self.device().stages().into_iter().find(|waiting| waiting.record == attachment.id);
         match (spooled.map(|waiting| waiting.stage), attachment.submission()) {
-            (Some(Stage::Refused { text, .. }), _) => {
+            (Some(DeliveryStage::Refused { text, .. }), _) => {
                 self.device().withdraw(&attachment.id)?;
                 Ok(Some(text))
             }

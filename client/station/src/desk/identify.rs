@@ -18,7 +18,7 @@ use crate::journal::{Day, Visit, VisitState};
 use std::time::Duration;
 use tamga_author::author::{IdentificationFacts, Mode};
 use tamga_author::registry::{PersonalNumber, RegistryError};
-use tamga_device::{DeliveryError, DeviceError, Outcome};
+use tamga_device::{DeliveryError, DeviceError, SubmitOutcome};
 use tamga_ledger::ids::{RecordId, RollLeaf, Tag};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
@@ -235,7 +235,7 @@ impl Desk {
             Err(error) => return Err(error.into()),
         };
         match answered.outcome {
-            Outcome::Promised { promise, .. } => {
+            SubmitOutcome::Promised { promise, .. } => {
                 let Some(judged) = promise.judged else { return Ok(DeskAnswer::NoAnswer) };
                 self.apply_verdict(&record, &judged)?;
                 let visit = self.day().visits.into_values().find(|visit| visit.records.contains(&record));
@@ -248,7 +248,7 @@ impl Desk {
                     (Verdict::Accepted(_), None) => DeskAnswer::NoAnswer,
                 })
             }
-            Outcome::Refused { refusal, .. } => {
+            SubmitOutcome::Refused { refusal, .. } => {
                 // The record is not in the ledger, so discard it and tell the voter.
                 self.device.withdraw(&record)?;
                 Ok(DeskAnswer::NotTaken(refusal.text))

@@ -8,7 +8,7 @@ use crate::sequence_numbers::SequenceLane;
 use std::io;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
-use tamga_device::{DeliveryError, Outcome, Stage, Waiting};
+use tamga_device::{DeliveryError, DeliveryStage, PendingRecord, SubmitOutcome};
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{Phase, StationPhase, UnitSetup};
 use tamga_ledger::record::Scope;
@@ -127,7 +127,7 @@ impl Desk {
         };
         self.apply_pending_verdicts()?;
         match answered.outcome {
-            Outcome::Promised { promise, .. } => {
+            SubmitOutcome::Promised { promise, .. } => {
                 let Some(judged) = promise.judged else { return Ok(ReportOutcome::Kept) };
                 // The members have only just signed the record, so its ledger time is the current time.
                 self.clock_ahead_ms.store(self.now_ms().saturating_sub(judged.time_ms), Ordering::Relaxed);
@@ -137,7 +137,7 @@ impl Desk {
                     Verdict::Refused(refusal) => ReportOutcome::Refused(refusal),
                 })
             }
-            Outcome::Refused { refusal, .. } => {
+            SubmitOutcome::Refused { refusal, .. } => {
                 self.device.withdraw(&record)?;
                 if refusal.code == Refusal::Embargo.slug() {
                     // This machine's clock is fast, and by the nodes' the embargo has not ended. Keep the record for
@@ -154,8 +154,8 @@ impl Desk {
     pub(super) fn apply_pending_verdicts(&self) -> io::Result<()> {
         let stages = self.device.stages();
         self.journal().update(|day| {
-            for Waiting { record, stage } in &stages {
-                if let Stage::Judged(judged) = stage {
+            for PendingRecord { record, stage } in &stages {
+                if let DeliveryStage::Judged(judged) = stage {
                     day.apply_verdict(record, judged);
                 }
             }
@@ -177,7 +177,7 @@ impl Desk {
         // Do this before the device discards refused records.
         self.resend_unanswered().await?;
         let mut failed = None;
-        let on_delivered = |delivered: &tamga_device::Delivered| {
+        let on_delivered = |delivered: &tamga_device::DeliveredRecord| {
             self.observe_node_time(&delivered.receipt.receipt);
             let record = delivered.receipt.receipt.record_id();
             if let Err(error) = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged)) {

@@ -17,7 +17,7 @@ use maud::{Markup, html};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_author::author::time_in_words;
-use tamga_device::{Stage, Waiting};
+use tamga_device::{DeliveryStage, PendingRecord};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::Refusal;
@@ -108,9 +108,9 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
 
 /// Returns the reasons why nodes reject stored records at admission, such as an unregistered member key. Those records
 /// are not in the ledger and will be retried.
-fn refusals(waiting: Vec<Waiting>) -> BTreeSet<String> {
-    let refusal = |one: Waiting| match one.stage {
-        Stage::Refused { text, .. } => Some(text),
+fn refusals(waiting: Vec<PendingRecord>) -> BTreeSet<String> {
+    let refusal = |one: PendingRecord| match one.stage {
+        DeliveryStage::Refused { text, .. } => Some(text),
         _ => None,
     };
     waiting.into_iter().filter_map(refusal).collect()
@@ -278,9 +278,10 @@ mod tests {
 
     #[test]
     fn what_nodes_do_not_take_is_told_once_for_each_reason() {
-        let refused = |text: &str| Stage::Refused { code: "unknown-key".to_owned(), text: text.to_owned() };
-        let stages = [Stage::NotSent, refused("one"), Stage::Promised, refused("one"), refused("another")];
-        let waiting = stages.map(|stage| Waiting { record: RecordId([1; 32]), stage });
+        let refused = |text: &str| DeliveryStage::Refused { code: "unknown-key".to_owned(), text: text.to_owned() };
+        let stages =
+            [DeliveryStage::NotSent, refused("one"), DeliveryStage::Promised, refused("one"), refused("another")];
+        let waiting = stages.map(|stage| PendingRecord { record: RecordId([1; 32]), stage });
         assert!(refusals(waiting.to_vec()).iter().eq(["another", "one"]));
     }
 

@@ -4,7 +4,7 @@ use super::PageState;
 use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse as _, Response};
 use maud::{DOCTYPE, Markup, html};
-use tamga_device::{Stage, Waiting};
+use tamga_device::{DeliveryStage, PendingRecord};
 use tamga_words::{Language, say};
 
 /// Returns the path and title of each page in the navigation.
@@ -84,11 +84,11 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
 
 /// Renders whether it is safe to switch the machine off. A record promised by only one node is lost with that node,
 /// unless this machine resends it.
-fn render_delivery_status(not_sent: usize, waiting: &[Waiting], language: Language) -> Markup {
+fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: Language) -> Markup {
     html! {
         @if not_sent > 0 {
             p.waits { (say!(language, "{count} not sent yet", count = not_sent)) }
-        } @else if waiting.iter().any(|one| one.stage == Stage::Promised) {
+        } @else if waiting.iter().any(|one| one.stage == DeliveryStage::Promised) {
             p.waits { (language.say("Not everything is in the ledger yet: leave the program running.")) }
         } @else {
             p { (language.say("Everything is in the ledger.")) }
@@ -103,9 +103,9 @@ mod tests {
 
     #[test]
     fn a_promise_of_one_node_is_not_the_ledger() {
-        let promised = [Waiting { record: RecordId([1; 32]), stage: Stage::Promised }];
+        let promised = [PendingRecord { record: RecordId([1; 32]), stage: DeliveryStage::Promised }];
         let render =
-            |not_sent, waiting: &[Waiting]| render_delivery_status(not_sent, waiting, Language::En).into_string();
+            |not_sent, waiting: &[PendingRecord]| render_delivery_status(not_sent, waiting, Language::En).into_string();
         assert!(render(2, &promised).contains("2 not sent yet"));
         assert!(render(0, &promised).contains("leave the program running"));
         assert!(render(0, &[]).contains("Everything is in the ledger."));

@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use std::collections::HashMap;
 use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
 use tamga_keys::Key;
-use tamga_ledger::balance::{Discrepancy, Moment, Term, discrepancies};
+use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Counters, MemberRole, Phase, StationPhase, VoidedBallot};
 use tamga_ledger::sign::Signer;
@@ -486,7 +486,7 @@ fn find_discrepancies(counters: &Counters, day: &Day, leaving: usize) -> Vec<Dis
 
 fn describe_discrepancy(&Discrepancy { term, reported, due }: &Discrepancy, language: Language) -> String {
     match term {
-        Term::Ballots => {
+        BalanceCheck::Ballots => {
             say!(
                 language,
                 "Ballots printed without the spoiled ones: {reported}; voters admitted: {due}.",
@@ -494,8 +494,8 @@ fn describe_discrepancy(&Discrepancy { term, reported, due }: &Discrepancy, lang
                 due
             )
         }
-        Term::Slips => say!(language, "Slips kept: {reported}; voters admitted: {due}.", reported, due),
-        Term::Fell => language.say("A figure is smaller than in the last report.").to_owned(),
+        BalanceCheck::Slips => say!(language, "Slips kept: {reported}; voters admitted: {due}.", reported, due),
+        BalanceCheck::Fell => language.say("A figure is smaller than in the last report.").to_owned(),
         _ => say!(language, "Papers in the reading box: {reported}; voters admitted: {due}.", reported, due),
     }
 }

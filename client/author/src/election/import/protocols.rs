@@ -241,7 +241,7 @@ fn find_candidate_headings(
     let all: BTreeSet<String> = all.flat_map(spellings).collect();
     let mut called = BTreeMap::new();
     let mut rows = 0;
-    table.look(|row| {
+    table.peek_rows(|row| {
         for text in (0..row.width()).map(|index| row.text(index)) {
             let name = same_heading(&text);
             if all.contains(&name) {

@@ -298,7 +298,7 @@ fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError>
     let mut first = None;
     let mut rows = 0;
     let mut is_narrow = true;
-    table.look(|row| {
+    table.peek_rows(|row| {
         rows += 1;
         if (0..row.width()).any(|index| is_pin(&row.text(index))) {
             first = first.or(Some(row.line));
@@ -307,7 +307,7 @@ fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError>
         rows < ROWS
     })?;
     let mut has_pin_heading = false;
-    table.look(|row| {
+    table.peek_rows(|row| {
         has_pin_heading |=
             (0..row.width()).any(|index| matches_phrase(&row.text(index), &["пин", "pin", "жин"], &["избирателя"]));
         Some(row.line) < first

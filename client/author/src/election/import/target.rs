@@ -39,7 +39,7 @@ impl ImportTarget {
         }
         let mut has_column = false;
         let mut rows = 0;
-        table.look(|row| {
+        table.peek_rows(|row| {
             let cells: Vec<String> = (0..row.width()).map(|index| row.text(index).to_string()).collect();
             has_column = !places_of(&cells, CONSTITUENCY_NAMES).is_empty();
             rows += 1;

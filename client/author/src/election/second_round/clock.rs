@@ -4,11 +4,10 @@
 //! zone can be inferred from when it opened. The generated times always give the same instants, shifted by a whole
 //! number of days.
 
-use crate::author::CLOCK_OFFSET_MINUTES;
 use crate::election::instant::instant_ms;
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::Station;
-use tamga_platform::calendar::iso_utc;
+use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, iso_utc};
 use toml::value::{Date, Time};
 
 const DAY_MINUTES: i64 = 24 * 60;
@@ -39,13 +38,13 @@ impl Clock {
         let mut common: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         stations.values().for_each(|one| *common.entry((one.opens_ms, one.closes_ms)).or_default() += 1);
         let ((opens_ms, closes_ms), _) = common.into_iter().max_by_key(|(_, count)| *count)?;
-        let local = i64::try_from(opens_ms).ok()? + CLOCK_OFFSET_MINUTES * MINUTE_MS;
+        let local = i64::try_from(opens_ms).ok()? + BISHKEK_OFFSET_MINUTES * MINUTE_MS;
         let first_ms = local - local.rem_euclid(DAY_MINUTES * MINUTE_MS);
         let midnight = Time { hour: 0, minute: 0, second: None, nanosecond: None };
         let second_ms = i64::try_from(instant_ms(day, midnight, 0)?).ok()?;
-        let home = LocalHours { offset: CLOCK_OFFSET_MINUTES, opens: 0, closes: 0 };
+        let home = LocalHours { offset: BISHKEK_OFFSET_MINUTES, opens: 0, closes: 0 };
         let clock = Self { first_ms, second_ms, home };
-        Some(Self { home: clock.hours_at_offset(CLOCK_OFFSET_MINUTES, opens_ms, closes_ms)?, ..clock })
+        Some(Self { home: clock.hours_at_offset(BISHKEK_OFFSET_MINUTES, opens_ms, closes_ms)?, ..clock })
     }
 
     /// Returns a station's local hours, or `None` if they do not fall within one day.
@@ -54,7 +53,7 @@ impl Clock {
         let closes = station.closes_ms;
         let greenwich = (i64::try_from(opens).ok()? - self.first_ms).div_euclid(MINUTE_MS);
         let own = self.hours_at_offset(self.home.opens - greenwich, opens, closes);
-        let home = self.hours_at_offset(CLOCK_OFFSET_MINUTES, opens, closes);
+        let home = self.hours_at_offset(BISHKEK_OFFSET_MINUTES, opens, closes);
         if station.station_kind == 2 { own.or(home) } else { home.or(own) }
     }
 
@@ -72,16 +71,16 @@ impl Clock {
     /// Formats a time on the first round's day in the domestic time zone. Returns `None` unless it is a whole minute of
     /// that day.
     pub(super) fn time(&self, ms: u64) -> Option<String> {
-        self.hours_at_offset(CLOCK_OFFSET_MINUTES, ms, ms).map(|voting| time_of_day(voting.opens))
+        self.hours_at_offset(BISHKEK_OFFSET_MINUTES, ms, ms).map(|voting| time_of_day(voting.opens))
     }
 
     /// Shifts an instant to the second round and formats it for TOML in the domestic time zone, rounded up to a second.
     pub(super) fn format_shifted(&self, ms: u64) -> String {
         let later = i64::try_from(ms).unwrap_or(i64::MAX).saturating_add(self.second_ms - self.first_ms);
-        let local = later.saturating_add(CLOCK_OFFSET_MINUTES * MINUTE_MS + 999);
+        let local = later.saturating_add(BISHKEK_OFFSET_MINUTES * MINUTE_MS + 999);
         let text = iso_utc(u64::try_from(local).unwrap_or(0));
         let seconds = text.split_once('.').map_or(text.as_str(), |(seconds, _)| seconds);
-        format!("{seconds}{}", offset(CLOCK_OFFSET_MINUTES))
+        format!("{seconds}{}", offset(BISHKEK_OFFSET_MINUTES))
     }
 }
 
