@@ -5,9 +5,9 @@ use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
-use super::drawn::is_late;
 use super::frame::Page;
 use super::lang::Word;
+use super::stale_pages::is_late;
 use super::{Response, Scene, find, lists, tables, words};
 use crate::view::{About, ActView, CaseView, TableView};
 

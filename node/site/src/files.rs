@@ -22,8 +22,8 @@ use std::sync::Arc;
 use http::{StatusCode, header};
 use serde::{Deserialize, Serialize};
 
-use super::drawn::{Changed, Drawn};
 use super::moments::{DAY_MS, clock};
+use super::stale_pages::{Changed, Drawn};
 use super::view::{ProtocolView, Supplement};
 use super::{Lang, OPENAPI, Page, Published, Request, Scene, Site, assets, find, frame, json, pages};
 

@@ -10,7 +10,7 @@
 //! | [`moments`], `moment_files` | saved past states, and their files |
 //! | [`admitted`] | the admitted voters, in files that do not reveal which voter a reader looks up |
 //! | [`files`] | the site as static files for mirrors, and how it differs there |
-//! | `drawn` | tracks which of those files need not be regenerated |
+//! | `stale_pages` | tracks which of those files need not be regenerated |
 //! | `answer`, [`body`] | a page as a response or a file; a record's body as JSON |
 //! | `lang`, `words`, `codes` | number formats, phrases, and explanations of flags and refusals, in three languages |
 //! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
@@ -52,7 +52,6 @@ mod codes;
 mod constituency;
 mod decisions;
 pub mod download;
-mod drawn;
 mod embargo;
 mod equipment;
 pub mod files;
@@ -75,6 +74,7 @@ mod record;
 pub mod record_index;
 mod results;
 mod shares;
+mod stale_pages;
 mod station;
 mod tables;
 mod territories;

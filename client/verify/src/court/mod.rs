@@ -4,11 +4,11 @@
 //! |---|---|
 //! | `make` | [`make()`]: selects the entries, checkpoints and confidential bodies |
 //! | `figures` | labels counts with candidate names and form lines with their titles |
-//! | `words` | what a bundle does and does not prove, in Kyrgyz, Russian and English, as text or HTML |
+//! | `describe` | what a bundle does and does not prove, in Kyrgyz, Russian and English, as text or HTML |
 
+mod describe;
 mod figures;
 mod make;
-mod words;
 
+pub use describe::{court_page, kind_name, tell_court, verdict_in_words};
 pub use make::{MakeError, Wanted, make};
-pub use words::{court_page, kind_name, tell_court, verdict_in_words};

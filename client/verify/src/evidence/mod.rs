@@ -3,10 +3,10 @@
 //! | file | contents |
 //! |---|---|
 //! | `copy` | [`SourceCopy`]: entries for claims that refer to a whole ledger |
-//! | `words` | [`tell`]: who signed what, and what that does and does not prove, in Kyrgyz, Russian and English |
+//! | `describe` | [`tell`]: who signed what, and what that does and does not prove, in Kyrgyz, Russian and English |
 
 mod copy;
-mod words;
+mod describe;
 
 pub use copy::SourceCopy;
-pub use words::{Language, tell};
+pub use describe::{Language, tell};

@@ -9,7 +9,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `alarm` | alarms, events and their severity |
-//! | `saved` | persistent state: each source's last checkpoint, made durable before it is relied on |
+//! | `state` | persistent state: each source's last checkpoint, made durable before it is relied on |
 //! | `compare` | consistency checks between checkpoints; a contradiction becomes an evidence file |
 //! | `follow` | the incremental audit of every entry |
 //! | `promises` | checks whether the promises in a folder are kept, pending or broken |
@@ -26,15 +26,15 @@ mod condition;
 mod follow;
 mod promises;
 mod round;
-mod saved;
+mod state;
 
 pub use alarm::{Alarm, AlarmKind, Event};
 pub use promises::{PromiseStatus, check_promise};
 pub use round::{Round, SourceView};
-pub use saved::MonitorError;
+pub use state::MonitorError;
 
 use follow::Follower;
-use saved::Saved;
+use state::Saved;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -129,9 +129,9 @@ impl Monitor {
         options: MonitorOptions,
         now_ms: u64,
     ) -> Result<Self, MonitorError> {
-        let (entry, trust) = saved::genesis(&*disk, folder, pinned, sources)?;
+        let (entry, trust) = state::genesis(&*disk, folder, pinned, sources)?;
         let genesis = genesis_of_entry(&entry).unwrap_or_default();
-        let (history, trust) = saved::history(&*disk, folder, &trust)?;
+        let (history, trust) = state::history(&*disk, folder, &trust)?;
         let saved = Saved::read(&*disk, folder, &trust)?;
         let follower = options.follow.then(|| Follower::new(trust.clone()));
         Ok(Self {
@@ -196,7 +196,7 @@ impl Monitor {
         }
         // Save the history first, because checkpoints saved later need it to verify. After an earlier crash it is
         // simply fetched again.
-        if let Err(error) = saved::write_history(&*self.disk, &self.folder, &history) {
+        if let Err(error) = state::write_history(&*self.disk, &self.folder, &history) {
             let text = format!("the organisations' decisions cannot be kept: {error}");
             self.set(AlarmKind::Unreachable, &self.folder.display().to_string(), Some(text), now_ms, events);
             return false;

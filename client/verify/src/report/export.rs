@@ -3,7 +3,7 @@
 
 mod certain;
 
-use super::words::{about_word, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
+use super::labels::{about_word, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
 use tamga_ledger::definition::Definition;

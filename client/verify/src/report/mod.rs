@@ -14,13 +14,14 @@
 //! | `receipt` | a verified receipt as a page |
 //! | `sheet` | the layout that all pages share |
 //! | `unit` | one unit in full, with every version of its protocols; checks of summary tables |
-//! | `words` | the labels used in results |
+//! | `labels` | the labels used in results |
 
 mod act_copies;
 mod anomalies;
 pub mod audit;
 mod custody;
 mod export;
+mod labels;
 mod majority;
 mod nist;
 mod outcome;
@@ -28,12 +29,12 @@ mod programs;
 mod receipt;
 pub(crate) mod sheet;
 mod unit;
-mod words;
 
 pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
 pub use anomalies::{Anomalies, AnomalyKind, Finding, Group, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub use export::{Stamp, Table, WORKBOOK_FILE, all_result_tables, result_tables, tables};
+pub use labels::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub(crate) use nist::instant;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
@@ -45,4 +46,3 @@ pub use tamga_tables::write::no_formula;
 pub use unit::{
     Change, Figure, PhaseLine, TableReport, UnitReport, Version, Word, changes, table_reports, unit_report,
 };
-pub use words::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};

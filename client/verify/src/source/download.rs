@@ -1,11 +1,11 @@
 //! Downloads a copy of a ledger: a checkpoint and everything it covers, including partial tiles.
 //!
 //! Several files are fetched concurrently. Each is synced, and the checkpoint is written last, so a copy that has a
-//! checkpoint is complete. An interrupted download resumes where it stopped (`kept`). The files are not audited here. A
+//! checkpoint is complete. An interrupted download resumes where it stopped (`intact`). The files are not audited here. A
 //! mirror ([`crate::mirror`]) downloads new files into a separate folder and audits them before publishing them.
 
 use super::files::bundle_count;
-use super::kept::{archive_there, bodies_fit, entries_fit, joined};
+use super::intact::{archive_there, bodies_fit, entries_fit, joined};
 use super::narrow::drop_narrower;
 use super::{Archive, Fetched, Files, Resource, Source, SourceError, Tree, archive};
 use std::collections::BTreeSet;

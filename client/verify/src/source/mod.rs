@@ -22,7 +22,7 @@
 //! | `page` | detects web pages that servers return in place of missing files |
 //! | `archive` | [`Archive`]: every published checkpoint, page by page |
 //! | `download` | [`download`]: makes a local copy |
-//! | `kept` | checks which files of an earlier download are still valid |
+//! | `intact` | checks which files of an earlier download are still valid |
 //! | `narrow` | derives the partial tiles of earlier published sizes from the newest ones |
 //!
 //! Nothing read here is trusted, and every read has a size limit.
@@ -33,7 +33,7 @@ mod download;
 mod drafts;
 mod files;
 mod http;
-mod kept;
+mod intact;
 mod narrow;
 mod page;
 mod tls;
@@ -46,7 +46,7 @@ pub use download::{DownloadError, Downloaded, download};
 pub use drafts::{DraftAnswer, DraftQuestion, Objection};
 pub use files::{Bundle, Files, bundle_count, leaf_hashes};
 pub use http::HttpSource;
-pub(crate) use kept::{bodies_are_erased, bodies_belong, joined};
+pub(crate) use intact::{bodies_are_erased, bodies_belong, joined};
 pub(crate) use narrow::{drop_narrower, place_narrower};
 pub use page::is_page;
 pub use tls::strict_agent;

@@ -131,7 +131,7 @@ impl VerifyError {
     /// Returns what this error implies about the ledger.
     #[must_use]
     pub const fn weight(&self) -> Weight {
-        super::weight::of(self)
+        super::classify::of(self)
     }
 
     /// Returns the audit check (docs/reference/audit.md) that this error corresponds to, for checks that fail before any entry is

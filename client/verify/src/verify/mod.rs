@@ -8,7 +8,7 @@
 //! | `bundle` | [`ProofBundle`]: a receipt and the genesis entry in one file, for offline verification |
 //! | `file` | [`read_proof`]: identifies a proof file, or explains why it is not one |
 //! | `cited` | the checkpoint that results cite after the Archive seal |
-//! | `weight` | whether an error proves that data is false or only that it could not be checked |
+//! | `classify` | whether an error proves that data is false or only that it could not be checked |
 //! | `tiles` | checks that a copy's tiles hash to the published roots |
 //! | `audit` | audits the ledger from a source |
 //! | `entries` | streams all entries, verifying them against the checkpoint's roots |
@@ -21,6 +21,7 @@ mod audit;
 mod bundle;
 mod certain;
 mod cited;
+mod classify;
 mod definition;
 mod entries;
 mod error;
@@ -31,7 +32,6 @@ mod prove;
 mod results;
 mod rolls;
 mod tiles;
-mod weight;
 
 pub use audit::{Audited, Memory, Scratch, audit, audit_as_of, audit_keeping, audit_remembering};
 pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};

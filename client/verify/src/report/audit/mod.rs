@@ -2,12 +2,12 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `words` | the sentence for each check, class and limitation (docs/reference/audit.md explains them in full) |
+//! | `describe` | the sentence for each check, class and limitation (docs/reference/audit.md explains them in full) |
 //! | `page` | the HTML page |
 
+mod describe;
 mod page;
-mod words;
 
 pub use super::sheet::STYLE;
+pub use describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
 pub use page::{Page, page, page_with, page_with_result, page_with_steps, program_word};
-pub use words::{check_name, class_name, not_proven, sentence, step_back_sentence};

@@ -1,6 +1,6 @@
 //! Renders the audit report as one HTML file in three languages, without scripts, images or external links.
 
-use super::words::{check_name, class_name, not_proven, sentence, step_back_sentence};
+use super::describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
 use crate::evidence::Language;
 use crate::report::programs::{Program, programs};
 use crate::report::sheet::{again, details, facts, head, sheet};

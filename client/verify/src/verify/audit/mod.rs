@@ -3,22 +3,22 @@
 //! | module | purpose |
 //! |---|---|
 //! | `mod` | the main pass over the policy history, the archive, the entries and the tiles |
-//! | `reading` | fetches the next bundles, a limited number of bytes at a time |
-//! | `memory` | the audit cache, which lets a run resume after an interruption and read only new entries |
+//! | `reader` | fetches the next bundles, a limited number of bytes at a time |
+//! | `cache` | the audit cache, which lets a run resume after an interruption and read only new entries |
 //! | `earlier` | computes the state at an earlier size, using the cache |
-//! | `unused` | messages that explain why the cache was not used |
+//! | `cache_error` | messages that explain why the cache was not used |
 //! | `seen` | the newest checkpoint that any run has seen; each later one is checked against it first |
 //! | `scratch` | a temporary file for data that would take too much memory |
 
+mod cache;
+mod cache_error;
 mod earlier;
-mod memory;
-mod reading;
+mod reader;
 mod scratch;
 mod seen;
-mod unused;
 
+pub use cache::Memory;
 pub use earlier::audit_as_of;
-pub use memory::Memory;
 pub use scratch::Scratch;
 
 use super::error::VerifyError;
@@ -26,13 +26,13 @@ use super::extends_head;
 use super::open::Opened;
 use super::tiles::TileSide;
 use crate::source::{Archive, SourceError, Tree};
-use reading::Reading;
+use cache_error::Unused;
+use reader::Reading;
 use seen::Met;
 use tamga_ledger::audit::{Auditor, Check, Finding, Progress, Report};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TreeSize};
-use unused::Unused;
 
 /// The result of an audit.
 #[derive(Debug)]

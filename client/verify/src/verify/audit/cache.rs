@@ -15,7 +15,7 @@
 //! of `audit` is then a keyed digest of its content. That content includes the head's digest, and the head includes the
 //! journal's hash chain, so none of the three files can be changed undetected without the key.
 
-use super::unused::Unused;
+use super::cache_error::Unused;
 use super::{Reading, Scratch};
 use crate::verify::open::Opened;
 use serde::{Deserialize, Serialize};
