@@ -194,7 +194,7 @@ fn every_broken_rule_of_the_vectors_stands_in_its_group() {
 }
 
 /// Of a ledger that the small election's own builders wrote.
-fn of(world: &World, listed: usize) -> Anomalies {
+fn build_report(world: &World, listed: usize) -> Anomalies {
     let all = (0..).zip(world.entries.iter().map(|(entry, _)| entry.as_slice()));
     anomalies(&world.state, all, listed)
 }
@@ -209,11 +209,11 @@ fn who_votes_after_hours_and_whose_protocol_is_late_is_named() {
     world.time_ms = CLOSES_MS - 101;
     let last = world.identify(1, "10000000000002");
     world.accept(last);
-    assert!(!by_group(&of(&world, 9)).contains_key("after-hours"));
+    assert!(!by_group(&build_report(&world, 9)).contains_key("after-hours"));
     let late = world.identify(1, "10000000000003");
     assert!(matches!(world.submit(late), Verdict::Accepted(flags) if flags.len() == 1));
     let leaf = world.entries.len() - 1;
-    let report = by_group(&of(&world, 9));
+    let report = by_group(&build_report(&world, 9));
     let finding = &report["after-hours"]["findings"][0];
     assert_eq!(report["after-hours"]["count"], 1);
     assert_eq!((&finding["leaf"], &finding["station"], &finding["unit"]), (&leaf.into(), &1.into(), &1.into()));
@@ -226,11 +226,11 @@ fn who_votes_after_hours_and_whose_protocol_is_late_is_named() {
         let [chair, secretary] = World::members(station);
         let signed = world.scribe.protocol(&[&chair, &secretary], unit(station), &form(), &body, None).unwrap();
         assert!(matches!(world.submit(signed), Verdict::Accepted(_)));
-        let report = of(&world, 9);
+        let report = build_report(&world, 9);
         assert_eq!(by_group(&report).get("late-protocol").map_or(0, |group| group["count"].as_u64().unwrap()), late);
         assert!(!report.without_hand_protocol.contains(&unit(station).to_string()));
     }
-    let report = of(&world, 9);
+    let report = build_report(&world, 9);
     let group = &by_group(&report)["late-protocol"];
     assert_eq!(group["findings"][0]["station"], 2);
     // Nobody has closed; two have no protocol.
@@ -267,7 +267,7 @@ fn only_a_count_by_hand_is_late_and_by_the_hour_at_which_voting_ended() {
         let signed = world.scribe.protocol(&[&chair, &secretary], unit(station), &form(), &body, None).unwrap();
         assert!(world.submit(signed).is_accepted());
     }
-    let late = &by_group(&of(&world, 9))["late-protocol"];
+    let late = &by_group(&build_report(&world, 9))["late-protocol"];
     assert_eq!((&late["count"], &late["findings"][0]["leaf"]), (&1.into(), &(world.entries.len() - 1).into()));
 }
 
@@ -291,7 +291,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
     let close = world.report(4, &close_phase(4, counters, None));
     assert!(matches!(world.submit(close), Verdict::Accepted(flags) if flags.len() == 1));
 
-    let group = &by_group(&of(&world, 9))["balance-broken"];
+    let group = &by_group(&build_report(&world, 9))["balance-broken"];
     assert_eq!((&group["count"], &group["findings"][0]["explained_by"]), (&1.into(), &serde_json::json!([leaf])));
     let report = |station| {
         let entries = (0..).zip(world.entries.iter().map(|(entry, _)| entry.as_slice()));
@@ -310,7 +310,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
 fn who_is_silent_is_named_and_long_lists_are_counted() {
     let mut world = World::prepared();
     world.seal_roll();
-    assert_eq!(of(&world, 9).never_opened.len(), 4);
+    assert_eq!(build_report(&world, 9).never_opened.len(), 4);
     world.open_all();
     let offline = world.report(4, &phase(Phase::OfflineStart));
     world.accept(offline);
@@ -320,9 +320,9 @@ fn who_is_silent_is_named_and_long_lists_are_counted() {
             world.accept(report);
         }
     }
-    let report = of(&world, 2);
+    let report = build_report(&world, 2);
     assert_eq!((report.never_opened.len(), report.still_offline), (0, vec![unit(4).to_string()]));
-    let group = &by_group(&of(&world, 2))["suspension"];
+    let group = &by_group(&build_report(&world, 2))["suspension"];
     assert_eq!((&group["count"], group["findings"].as_array().unwrap().len()), (&3.into(), 2));
 }
 
@@ -340,7 +340,7 @@ fn every_step_back_in_time_is_named() {
         }
         steps.push((world.entries.len() as u64 - 1, 3_600_000));
     }
-    let report = by_group(&of(&world, 9));
+    let report = by_group(&build_report(&world, 9));
     let findings = report["time-set-back"]["findings"].as_array().unwrap().iter();
     let found: Vec<_> = findings.map(|one| (one["leaf"].as_u64().unwrap(), one["detail"].as_u64().unwrap())).collect();
     assert_eq!(found, steps);

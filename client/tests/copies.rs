@@ -12,7 +12,7 @@ use tamga_tables::read::{Format, Table};
 use tamga_test_election::title;
 
 /// A station in each of two constituencies. One name stands on both ballots, at another place.
-fn known() -> Definition {
+fn known_definition() -> Definition {
     let candidate = |(position, name): (u32, &str)| Candidate {
         position,
         name_ky: name.to_owned(),
@@ -44,12 +44,12 @@ fn known() -> Definition {
     plan.into_parts().unwrap().1
 }
 
-fn typed(table: &str) -> Result<TypedProtocols, ImportError> {
-    protocols(Table::open(table.as_bytes(), &Format::default())?, &known(), &form())
+fn read_protocols(table: &str) -> Result<TypedProtocols, ImportError> {
+    protocols(Table::open(table.as_bytes(), &Format::default())?, &known_definition(), &form())
 }
 
-fn copied(table: &str) -> Result<TypedProtocols, ImportError> {
-    copies(Table::open(table.as_bytes(), &Format::default())?, &known(), &form())
+fn read_copies(table: &str) -> Result<TypedProtocols, ImportError> {
+    copies(Table::open(table.as_bytes(), &Format::default())?, &known_definition(), &form())
 }
 
 fn counts(typed: &TypedProtocols) -> Vec<Vec<u64>> {
@@ -61,22 +61,22 @@ fn counts(typed: &TypedProtocols) -> Vec<Vec<u64>> {
 fn a_name_counts_on_the_ballot_of_each_station() {
     let table = "УИК;Асанов Алмаз;БЕКОВА АЙНУРА;Сыдыков Улан;Против всех;Недействительные;Заметки\n\
                  1;10;5;0;1;0;\n2;–;7;9;2;1;\n";
-    let read = typed(table).unwrap();
+    let read = read_protocols(table).unwrap();
     assert_eq!(counts(&read), [[10, 5, 1, 0], [7, 9, 2, 1]]);
     assert_eq!(read.unused, ["Заметки"]);
     // As they are numbered on paper; each constituency has columns of its own.
     let table = "УИК;1. Асанов Алмаз;2. Бекова Айнура;1. Бекова Айнура;2. Сыдыков Улан;Против всех;Недействительные\n\
                  1;10;5;;;1;0\n2;;;7;9;2;1\n";
-    assert_eq!(counts(&typed(table).unwrap()), [[10, 5, 1, 0], [7, 9, 2, 1]]);
+    assert_eq!(counts(&read_protocols(table).unwrap()), [[10, 5, 1, 0], [7, 9, 2, 1]]);
     // Votes that have slipped into another ballot's column are none of this one's.
-    let error = typed(&table.replace("1;10;5;;;", "1;10;5;;3;")).unwrap_err().to_string();
+    let error = read_protocols(&table.replace("1;10;5;;;", "1;10;5;;3;")).unwrap_err().to_string();
     assert!(error.contains("row 2: 2. Сыдыков Улан: there is a figure"), "{error}");
 }
 
 #[test]
 fn a_column_that_is_missing_is_named_once() {
     let table = "УИК;Асанов Алмаз;Бекава;Против всех;Недействительные\n1;10;5;1;0\n";
-    let error = typed(table).unwrap_err().to_string();
+    let error = read_protocols(table).unwrap_err().to_string();
     assert!(error.contains("(Бекова Айнура); its columns are") && error.contains("\"Бекава\""), "{error}");
     assert_eq!(error.lines().count(), 1, "{error}");
 }
@@ -85,13 +85,13 @@ fn a_column_that_is_missing_is_named_once() {
 #[test]
 fn of_one_station_there_may_be_several_copies() {
     let table = "УИК;Бирдик;К1;К2;Против всех;Недействительные\n1-участок;;10;5;1;0\nУИК № 1/1;;10;4;1;0\n";
-    let both = copied(table).unwrap();
+    let both = read_copies(table).unwrap();
     assert!(both.protocols.iter().all(|one| one.unit.to_string() == "1/1"));
     assert_eq!(counts(&both), [[10, 5, 1, 0], [10, 4, 1, 0]]);
     // A commission enters each paper once.
-    assert!(typed(table).unwrap_err().to_string().contains("row 3: station 1 is there twice"));
+    assert!(read_protocols(table).unwrap_err().to_string().contains("row 3: station 1 is there twice"));
     // The station has a number: it is the unit that has none.
-    let error = copied(&table.replace("1-участок;;", "1-участок;моб.;")).unwrap_err().to_string();
+    let error = read_copies(&table.replace("1-участок;;", "1-участок;моб.;")).unwrap_err().to_string();
     assert!(error.contains("row 2: the election has no unit 1/моб."), "{error}");
 }
 
@@ -99,13 +99,13 @@ fn of_one_station_there_may_be_several_copies() {
 #[test]
 fn a_vote_that_cannot_be_read_is_left_out_and_told() {
     let table = "УИК;К1;К2;Против всех;Недействительные\n1;10;?;1;\n2;7;9;2;1\n";
-    let read = copied(table).unwrap();
+    let read = read_copies(table).unwrap();
     assert_eq!(read.protocols[0].counts, [Some(10), None, Some(1), None]);
     assert_eq!(counts(&read)[1], [7, 9, 2, 1]);
     let told: Vec<String> = read.illegible.iter().map(|(row, fault)| format!("{row}: {fault}")).collect();
     assert_eq!(told, ["2: К2: not a whole number", "2: Недействительные: a figure is missing"]);
     // A date can be typed anew, and a commission has the paper.
-    let dated = copied(&table.replace('?', "01.апр")).unwrap_err().to_string();
+    let dated = read_copies(&table.replace('?', "01.апр")).unwrap_err().to_string();
     assert!(dated.contains("row 2: К2: a spreadsheet has made a date of it"), "{dated}");
-    assert!(typed(table).unwrap_err().to_string().contains("row 2: К2: not a whole number"));
+    assert!(read_protocols(table).unwrap_err().to_string().contains("row 2: К2: not a whole number"));
 }

@@ -92,7 +92,7 @@ fn what_was_committed_is_not_committed_again_with_other_counts() {
 }
 
 /// A command about holders that ends with this code.
-fn ended(desk: &Desk, code: i32, command: &[&str]) -> Ran {
+fn run_expecting(desk: &Desk, code: i32, command: &[&str]) -> Ran {
     let ran = desk.tamga(&[&["holders"], command].concat());
     assert_eq!(ran.code, code, "{ran:?}");
     ran
@@ -103,9 +103,9 @@ fn with_holders() -> (Desk, [String; 3], Holders) {
     let desk = Desk::new();
     let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
     for (name, key) in cards::ORGANISATIONS.iter().zip(&keys) {
-        ended(&desk, 0, &["card", "--name", name, "--key", key, "--out", &format!("{name}.holder")]);
+        run_expecting(&desk, 0, &["card", "--name", name, "--key", key, "--out", &format!("{name}.holder")]);
     }
-    ended(&desk, 0, &["drill", "cec.holder", "university.holder", "observers.holder", "--out", "holders.json"]);
+    run_expecting(&desk, 0, &["drill", "cec.holder", "university.holder", "observers.holder", "--out", "holders.json"]);
     let holders = serde_json::from_slice(&std::fs::read(desk.path("holders.json")).unwrap()).unwrap();
     (desk, keys, holders)
 }
@@ -114,18 +114,18 @@ fn with_holders() -> (Desk, [String; 3], Holders) {
 #[test]
 fn a_damaged_part_keeps_no_other_shut() {
     let (desk, keys, holders) = with_holders();
-    let ended = |code: i32, command: &[&str]| ended(&desk, code, command).out;
+    let run = |code: i32, command: &[&str]| run_expecting(&desk, code, command).out;
     let (part, _) = next(None, "1,1,2,0,0,0,0\n", 1, true).unwrap();
     let sealed = serde_json::to_string(&SealedPart::seal(&part, &holders, &OsEntropy).unwrap()).unwrap();
     desk.write("damaged.sealed", &sealed[..sealed.len() / 2]);
     desk.write("whole.sealed", &sealed);
     let sealed = ["damaged.sealed", "whole.sealed"];
-    let told = ended(1, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
+    let told = run(1, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
     assert!(told.contains("! damaged.sealed: ") && told.contains("1 of 2 open"), "{told}");
-    let told = ended(1, &[&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1]]].concat());
+    let told = run(1, &[&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1]]].concat());
     assert!(told.contains("! damaged.sealed: ") && told.contains("1 of 2 open"), "{told}");
     // Where nothing opens, nothing is written.
-    ended(2, &["unlock", "damaged.sealed", "--key", &keys[0], "--out", "none.unlock"]);
+    run(2, &["unlock", "damaged.sealed", "--key", &keys[0], "--out", "none.unlock"]);
     assert!(!desk.path("none.unlock").exists());
 }
 
@@ -141,10 +141,10 @@ fn two_parts_of_one_unit_are_both_kept() {
         desk.write(name, &serde_json::to_string(&sealed).unwrap());
     }
     let sealed = ["first.sealed", "second.sealed"];
-    ended(&desk, 0, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
+    run_expecting(&desk, 0, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
     let open = [&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1], "--out", "parts"]].concat();
     for _ in 0..2 {
-        let told = ended(&desk, 0, &open).err;
+        let told = run_expecting(&desk, 0, &open).err;
         assert!(told.contains("1-1.2.part: this folder has another part of unit 1/1"), "{told}");
         assert_eq!(std::fs::read_dir(desk.path("parts")).unwrap().count(), 2);
     }

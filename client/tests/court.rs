@@ -5,14 +5,14 @@
 use crate::common::{self, copy};
 
 use common::{ORGANISATIONS, World, key, phase_filler};
-use copy::{Copy, Published, large, publish, small};
+use copy::{CheckpointArchive, MemoryCopy, large, publish, small};
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 use tamga_client::author::{Grant, archive_seal};
-use tamga_client::court::{MakeError, Wanted, court_page, make, tell_court};
+use tamga_client::court::{BundleRequest, MakeError, court_page, describe_court_bundle, make};
 use tamga_client::evidence::Language;
 use tamga_client::source::Tree;
-use tamga_client::verify::{Opened, VerifyError, audit, cited, find_record, last_sequence};
+use tamga_client::verify::{VerifiedSource, VerifyError, audit, cited_checkpoint, find_record, last_sequence};
 use tamga_ledger::court::{CourtBundle, CourtError, Subject, TEXT_BYTES_MAX};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{ElectionId, KeyId, Maybe, RecordId};
@@ -24,18 +24,18 @@ use tamga_ledger::sign::public_key;
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, SeveralProof, Sha256Tree, TileHashReader, TilePath};
 use tamga_ledger::verdict::Refusal;
 
-fn election() -> &'static Copy {
-    static COPY: OnceLock<Copy> = OnceLock::new();
+fn election() -> &'static MemoryCopy {
+    static COPY: OnceLock<MemoryCopy> = OnceLock::new();
     COPY.get_or_init(large)
 }
 
-fn bundle(copy: &Copy, subject: Subject, order: &str) -> CourtBundle {
-    let opened = Opened::open(copy, &copy.election).unwrap();
-    let wanted = Wanted { subject, order: order.to_owned(), body: &|_| None, tool: "test 1".to_owned() };
+fn bundle(copy: &MemoryCopy, subject: Subject, order: &str) -> CourtBundle {
+    let opened = VerifiedSource::open(copy, &copy.election).unwrap();
+    let wanted = BundleRequest { subject, order: order.to_owned(), body: &|_| None, tool: "test 1".to_owned() };
     make(&opened, &wanted, |_, _| {}).unwrap()
 }
 
-fn records(copy: &Copy) -> Vec<(u64, Entry, Option<Record>)> {
+fn records(copy: &MemoryCopy) -> Vec<(u64, Entry, Option<Record>)> {
     let read = |(leaf, bytes): (u64, Vec<u8>)| {
         let entry = Entry::from_bytes(&bytes).unwrap();
         let record = match &entry.payload {
@@ -184,7 +184,7 @@ fn an_entry_that_nothing_needs_is_refused() {
     let copy = election();
     let good = bundle(copy, Subject::Station(1), "order 7");
     let there: BTreeSet<u64> = good.items.iter().map(|item| item.leaf.get()).collect();
-    let opened = Opened::open(copy, &copy.election).unwrap();
+    let opened = VerifiedSource::open(copy, &copy.election).unwrap();
     let bodies = copy.items("confidential");
     // One of each kind, of another station or of none.
     let mut tried = BTreeSet::new();
@@ -218,7 +218,7 @@ fn an_entry_that_nothing_needs_is_refused() {
     assert!(bad.verify(&copy.election).is_err());
 }
 
-fn prove_again(opened: &Opened<'_>, bundle: &mut CourtBundle) {
+fn prove_again(opened: &VerifiedSource<'_>, bundle: &mut CourtBundle) {
     let leaves: Vec<LeafIndex> = bundle.items.iter().map(|item| item.leaf).collect();
     let read = |tree| move |path: &TilePath| opened.files.tile(tree, path);
     let size = opened.size();
@@ -233,7 +233,7 @@ fn prove_again(opened: &Opened<'_>, bundle: &mut CourtBundle) {
 #[test]
 fn the_life_of_a_stations_equipment_goes_along() {
     let mut world = World::prepared();
-    let published = Published::new();
+    let published = CheckpointArchive::new();
     let custodian =
         |name: &str| Grant::new(HolderClass::Custodian, Scope::Election).possess(world.scribe.election(), &key(name));
     let grants = [custodian("keeper"), custodian("guard")];
@@ -269,7 +269,7 @@ fn the_life_of_a_stations_equipment_goes_along() {
     world.accept(voted);
     happens(&mut world, "D-1", CustodyEvent::TakeBack, Scope::Election, None);
     happens(&mut world, "D-1", CustodyEvent::Lose, Scope::Election, None);
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
 
     let bundle = bundle(&copy, Subject::Station(1), "");
     let verified = bundle.verify(&copy.election).unwrap();
@@ -283,7 +283,7 @@ fn the_life_of_a_stations_equipment_goes_along() {
     assert_eq!(beside, due.len() - 1, "all but its days in the unit happened elsewhere");
     for (language, words) in [(Language::En, "lost"), (Language::Ru, "утрачено"), (Language::Ky, "жоголду")]
     {
-        let text = tell_court(&bundle, &verified, language);
+        let text = describe_court_bundle(&bundle, &verified, language);
         assert!(text.contains("D-1") && !text.contains("D-2") && text.contains(words), "{text}");
         assert!(court_page(&bundle, &verified).contains(words));
     }
@@ -295,11 +295,11 @@ fn the_life_of_a_stations_equipment_goes_along() {
 #[test]
 fn a_bundle_without_a_checkpoint_by_the_quorum_proves_nothing() {
     let mut world = World::prepared();
-    let mut published = Published::new();
+    let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
     world.seal_roll();
     world.open_all();
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
     let mut bundle = bundle(&copy, Subject::Station(1), "");
     let last = bundle.checkpoints.last_mut().unwrap();
     last.note = world.checkpoint(&ORGANISATIONS[..2]);
@@ -343,8 +343,8 @@ fn bodies_are_there_by_a_courts_order_only_and_nothing_speaks_of_a_ballot() {
     *item.body.last_mut().unwrap() ^= 1;
     assert!(matches!(bad.verify(&copy.election), Err(CourtError::Record { .. })));
     // Handed over by somebody: what does not fit is never given out.
-    let opened = Opened::open(copy, &copy.election).unwrap();
-    let wanted = Wanted {
+    let opened = VerifiedSource::open(copy, &copy.election).unwrap();
+    let wanted = BundleRequest {
         subject: Subject::Station(1),
         order: "order".to_owned(),
         body: &|_| Some(vec![1; 40]),
@@ -366,7 +366,7 @@ fn it_is_told_in_three_languages_what_is_proven_and_what_is_not() {
             (Language::Ru, "Что доказано", "Что не доказано"),
             (Language::En, "What is proven", "What is not proven"),
         ] {
-            let text = tell_court(&bundle, &verified, language);
+            let text = describe_court_bundle(&bundle, &verified, language);
             for words in [proven, not, &copy.election.to_string(), "3/3"] {
                 assert!(text.contains(words) && page.contains(words), "{words}: {text}");
             }
@@ -384,8 +384,8 @@ fn an_order_that_no_reader_takes_is_refused_before_the_file_is_made() {
     let copy = election();
     let longest = bundle(copy, Subject::Station(1), &"o".repeat(TEXT_BYTES_MAX));
     assert!(check(&longest.to_bytes(), &copy.election).is_some());
-    let opened = Opened::open(copy, &copy.election).unwrap();
-    let wanted = Wanted {
+    let opened = VerifiedSource::open(copy, &copy.election).unwrap();
+    let wanted = BundleRequest {
         subject: Subject::Station(1),
         order: "o".repeat(TEXT_BYTES_MAX + 1),
         body: &|_| None,
@@ -410,7 +410,7 @@ fn the_page_says_whose_count_a_figure_is() {
 #[test]
 fn figures_have_names_only_where_it_is_sure_whose_they_are() {
     let mut world = World::prepared();
-    let published = Published::new();
+    let published = CheckpointArchive::new();
     world.seal_roll();
     world.open_all();
     world.vote();
@@ -422,7 +422,7 @@ fn figures_have_names_only_where_it_is_sure_whose_they_are() {
     let [chair, secretary] = World::members(1);
     let short = world.scribe.write(Scope::Unit(common::unit(1)), &[&chair, &secretary], &short).unwrap();
     world.refuse(short, Refusal::ContentInvalid);
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
     let bundle = bundle(&copy, Subject::Station(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
     assert!(page.contains("К1: 2") && page.contains("position 3: 9") && !page.contains("К3: 9"), "{page}");
@@ -432,7 +432,7 @@ fn figures_have_names_only_where_it_is_sure_whose_they_are() {
 #[test]
 fn of_a_record_without_its_content_no_signature_is_claimed() {
     let mut world = World::prepared();
-    let published = Published::new();
+    let published = CheckpointArchive::new();
     world.seal_roll();
     world.open_all();
     world.vote();
@@ -444,11 +444,11 @@ fn of_a_record_without_its_content_no_signature_is_claimed() {
     world.refuse(early, Refusal::Embargo);
     let hidden = world.ids[world.ids.len() - 1];
     let shown = world.ids[world.ids.len() - 2];
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
     for (id, signed) in [(hidden, "Each record whose content is here was"), (shown, "Each record was")] {
         let bundle = bundle(&copy, Subject::Records(vec![id]), "");
         let verified = bundle.verify(&copy.election).unwrap();
-        let text = tell_court(&bundle, &verified, Language::En);
+        let text = describe_court_bundle(&bundle, &verified, Language::En);
         let page = court_page(&bundle, &verified);
         let signed = format!("{signed} signed by those whom it names");
         assert!(text.contains(&signed) && page.contains(&signed), "{text}");
@@ -461,7 +461,7 @@ fn of_a_record_without_its_content_no_signature_is_claimed() {
 #[test]
 fn signers_are_called_what_accepted_records_call_them() {
     let mut world = World::prepared();
-    let published = Published::new();
+    let published = CheckpointArchive::new();
     let mistaken = Grant::new(HolderClass::Observer, Scope::Station(4));
     let mistaken = mistaken.possess(world.scribe.election(), &key("chair 1"));
     for registration in world.scribe.register_keys(&key("cec/record"), &[mistaken]).unwrap() {
@@ -469,7 +469,7 @@ fn signers_are_called_what_accepted_records_call_them() {
     }
     world.seal_roll();
     world.open_all();
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
     let bundle = bundle(&copy, Subject::Station(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
     assert!(page.contains("member, station 1 (2)") && !page.contains("observer, station 4"), "{page}");
@@ -479,7 +479,7 @@ fn signers_are_called_what_accepted_records_call_them() {
 #[test]
 fn a_court_is_told_whose_keys_were_revoked_and_why() {
     let mut world = World::prepared();
-    let published = Published::new();
+    let published = CheckpointArchive::new();
     world.seal_roll();
     world.open_all();
     for (name, reason) in [("chair 1", RotationReason::Compromised), ("chair 2", RotationReason::Routine)] {
@@ -487,13 +487,13 @@ fn a_court_is_told_whose_keys_were_revoked_and_why() {
         let revocation = world.scribe.write(Scope::Election, &[&key("cec/record")], &revocation).unwrap();
         world.accept(revocation);
     }
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
     let why = "a key may be in other hands";
     let doubt = "the holder of a revoked key signed with it";
     for (station, said) in [(1, [true, true, true]), (2, [true, false, false]), (3, [false; 3])] {
         let bundle = bundle(&copy, Subject::Station(station), "");
         let verified = bundle.verify(&copy.election).unwrap();
-        for text in [tell_court(&bundle, &verified, Language::En), court_page(&bundle, &verified)] {
+        for text in [describe_court_bundle(&bundle, &verified, Language::En), court_page(&bundle, &verified)] {
             let words = ["Keys of those who signed that were revoked", why, doubt];
             assert_eq!(words.map(|words| text.contains(words)), said, "station {station}: {text}");
         }
@@ -509,8 +509,12 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
     let (leaf, entry, record) = asked.unwrap();
     let id = entry.record_id();
     let author = record.unwrap().author_key().unwrap();
-    let wanted =
-        Wanted { subject: Subject::Station(1), order: String::new(), body: &|_| None, tool: "test 1".to_owned() };
+    let wanted = BundleRequest {
+        subject: Subject::Station(1),
+        order: String::new(),
+        body: &|_| None,
+        tool: "test 1".to_owned(),
+    };
     let mut items = honest.items("entries");
     items[leaf as usize] = vec![0];
     let mut hidden = honest.clone();
@@ -518,7 +522,7 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
     hidden.set_items("entries", &items);
     lost.set_items("entries", &items[..leaf as usize]);
     for (copy, is_false) in [(&hidden, true), (&lost, false)] {
-        let opened = Opened::open(copy, &copy.election).unwrap();
+        let opened = VerifiedSource::open(copy, &copy.election).unwrap();
         let Err(MakeError::Verify(made)) = make(&opened, &wanted, |_, _| {}) else { panic!("an entry is missing") };
         let found = find_record(&opened, &id, |_, _| {}).unwrap_err();
         let last = last_sequence(&opened, &author, |_, _| {}).unwrap_err();
@@ -527,7 +531,7 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
             assert_eq!(matches!(error, VerifyError::Source(_)), !is_false, "{error}");
         }
     }
-    let opened = Opened::open(&honest, &honest.election).unwrap();
+    let opened = VerifiedSource::open(&honest, &honest.election).unwrap();
     let absent = find_record(&opened, &RecordId([7; 32]), |_, _| {});
     assert!(matches!(absent, Err(VerifyError::NoSuchRecord { .. })), "{absent:?}");
 }
@@ -537,14 +541,14 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
 #[test]
 fn a_refused_record_keeps_no_court_from_its_bundle() {
     let mut world = World::prepared();
-    let published = Published::new();
+    let published = CheckpointArchive::new();
     let head = world.cut_head();
     let seal = world.scribe.seal(&key("chair 4"), &archive_seal(&head)).unwrap();
     world.refuse(seal, Refusal::KeyNotAuthorised);
     let refused = world.entries.len() as u64 - 1;
     world.seal_roll();
     world.open_all();
-    let copy = Copy::of(&world, &published);
+    let copy = MemoryCopy::new(&world, &published);
     for subject in [Subject::Station(1), Subject::Station(4), Subject::Constituency(2)] {
         let bundle = bundle(&copy, subject, "");
         assert!(bundle.items.iter().all(|item| item.leaf.get() != refused));
@@ -555,7 +559,7 @@ fn a_refused_record_keeps_no_court_from_its_bundle() {
 #[test]
 fn results_and_bundles_are_cited_by_the_checkpoint_of_the_archive_seal() {
     let mut world = World::finished();
-    let mut published = Published::new();
+    let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
     let head = world.cut_head();
     let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
@@ -564,9 +568,9 @@ fn results_and_bundles_are_cited_by_the_checkpoint_of_the_archive_seal() {
     let sealed = world.state.head().size;
     let again = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
     world.refuse(again, Refusal::StageClosed);
-    let copy = Copy::of(&world, &published);
-    let opened = Opened::open(&copy, &copy.election).unwrap();
+    let copy = MemoryCopy::new(&world, &published);
+    let opened = VerifiedSource::open(&copy, &copy.election).unwrap();
     assert!(opened.size() > sealed, "the ledger has grown");
     let audited = audit(&opened, |_, _| {}).unwrap();
-    assert_eq!(cited(&opened, &audited.state).unwrap().checkpoint().size, sealed);
+    assert_eq!(cited_checkpoint(&opened, &audited.state).unwrap().checkpoint().size, sealed);
 }

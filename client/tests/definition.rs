@@ -97,7 +97,7 @@ fn place(text: &str, part: &str) -> String {
 
 /// Replaces something and says what has to be told: where, and in which words.
 #[track_caller]
-fn told(from: &str, to: &str, at: &str, words: &str) {
+fn assert_problem(from: &str, to: &str, at: &str, words: &str) {
     let text = small().replacen(from, to, 1);
     assert_ne!(text, small(), "{from}");
     let problems = ElectionFile::read(&Single(text.clone()), "e").unwrap_err();
@@ -111,52 +111,57 @@ fn told(from: &str, to: &str, at: &str, words: &str) {
 
 #[test]
 fn a_rehearsal_cannot_be_taken_for_the_real_election() {
-    told("rehearsal = true", "rehearsal = false", "\"rehearsal.small.example\"", "origin of a rehearsal");
-    told("rehearsal = true", "rehearsal = false", "title =", "a real election is not called");
-    told("\"rehearsal.small", "\"small", "\"small.example\"", "origin of a rehearsal");
-    told("Учения: малый", "Малый", "title =", "begins with \"Учения:\"");
-    told("rehearsal = true\n", "", "# The", "rehearsal is missing");
+    assert_problem("rehearsal = true", "rehearsal = false", "\"rehearsal.small.example\"", "origin of a rehearsal");
+    assert_problem("rehearsal = true", "rehearsal = false", "title =", "a real election is not called");
+    assert_problem("\"rehearsal.small", "\"small", "\"small.example\"", "origin of a rehearsal");
+    assert_problem("Учения: малый", "Малый", "title =", "begins with \"Учения:\"");
+    assert_problem("rehearsal = true\n", "", "# The", "rehearsal is missing");
 }
 
 #[test]
 fn faults_are_told_where_they_stand() {
-    told("seats = 2", "seats = 9", "9", "9 seats for 3 candidates");
-    told("seats = 2", "seats = \"2\"", "\"2\"", "whole number");
-    told("position = 2", "position = 3", "3, name", "where 2 is due");
-    told("sex = \"man\"", "sex = \"m\"", "\"m\"", "it can be \"man\", \"woman\"");
-    told("number = 2\nseats", "number = 3\nseats", "[[constituency]]\nnumber = 3", "constituency 2 is missing");
-    told("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3", "station 3 is there twice");
-    told(
+    assert_problem("seats = 2", "seats = 9", "9", "9 seats for 3 candidates");
+    assert_problem("seats = 2", "seats = \"2\"", "\"2\"", "whole number");
+    assert_problem("position = 2", "position = 3", "3, name", "where 2 is due");
+    assert_problem("sex = \"man\"", "sex = \"m\"", "\"m\"", "it can be \"man\", \"woman\"");
+    assert_problem(
+        "number = 2\nseats",
+        "number = 3\nseats",
+        "[[constituency]]\nnumber = 3",
+        "constituency 2 is missing",
+    );
+    assert_problem("numbers = \"1-2\"", "numbers = \"1-3\"", "[[stations]]\nnumber = 3", "station 3 is there twice");
+    assert_problem(
         "constituency = 1\n",
         "constituency = 7\n",
         "[[stations]]\nnumber = 3",
         "constituency 7 of station 3 does not exist",
     );
-    told("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"", "backwards");
-    told(
+    assert_problem("constituencies = \"1-2\"", "constituencies = \"2-1\"", "\"2-1\"", "backwards");
+    assert_problem(
         "kind = \"abroad\"",
         "kind = \"abroad\"\nconstituency = 1",
         "1\ntitle = \"Бер",
         "no constituency of their own",
     );
-    told(
+    assert_problem(
         "embargo = 2026-05-18T00:00:00+06:00",
         "embargo = 2026-05-17T23:00:00+06:00",
         "[[stations]]\nnumber = 4",
         "after the embargo",
     );
-    told("day = 2026-05-17", "day = \"2026-05-17\"", "\"2026-05-17\"", "a date like");
-    told("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"", "does not come after");
-    told("member_quorum = 2", "member_quorum = 0", "0\nsame", "it can be 1 to 32");
-    told("same_sex_max = 1", "same_sex_max = 3", "3\nballot", "no constituency has more than 2 seats");
-    told("retention_months", "retention_month", "retention_month", "unknown here");
-    told("\"kg-2025-rehearsal\"", "\"form.toml\"", "\"form.toml\"", "form.toml is not here");
-    told("title = \"УИК № {number}\"", "title = \"УИК\"", "\"УИК\"", "need {number}");
-    told("opens = \"08:00\"", "opens = \"8 o'clock\"", "\"8 o'clock\"", "time of day");
-    told("status = \"withdrawn\"", "status = \"withdrawn\", position = 4", "4 }", "only who is registered");
-    told("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte", "unknown here");
-    told("mobile_units = 1", "mobile_units = 1.5", "1.5", "whole number");
-    told("[decree]", "[decree", "\nnumber = \"ex", "");
+    assert_problem("day = 2026-05-17", "day = \"2026-05-17\"", "\"2026-05-17\"", "a date like");
+    assert_problem("\"12:00\", \"20:00\"", "\"20:00\", \"12:00\"", "\"12:00\"", "does not come after");
+    assert_problem("member_quorum = 2", "member_quorum = 0", "0\nsame", "it can be 1 to 32");
+    assert_problem("same_sex_max = 1", "same_sex_max = 3", "3\nballot", "no constituency has more than 2 seats");
+    assert_problem("retention_months", "retention_month", "retention_month", "unknown here");
+    assert_problem("\"kg-2025-rehearsal\"", "\"form.toml\"", "\"form.toml\"", "form.toml is not here");
+    assert_problem("title = \"УИК № {number}\"", "title = \"УИК\"", "\"УИК\"", "need {number}");
+    assert_problem("opens = \"08:00\"", "opens = \"8 o'clock\"", "\"8 o'clock\"", "time of day");
+    assert_problem("status = \"withdrawn\"", "status = \"withdrawn\", position = 4", "4 }", "only who is registered");
+    assert_problem("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte", "unknown here");
+    assert_problem("mobile_units = 1", "mobile_units = 1.5", "1.5", "whole number");
+    assert_problem("[decree]", "[decree", "\nnumber = \"ex", "");
     // Of a file that is no TOML nothing else is told.
     let quoted = small().replacen("opens = \"08:00\"", "opens = “08:00”", 1);
     let problems = ElectionFile::read(&Single(quoted.clone()), "e").unwrap_err();

@@ -31,7 +31,7 @@ const DAY: &str = "/en/day";
 const PROTOCOL: &str = "/en/protocol";
 
 /// The pages of station 1, and a browser that has opened them.
-struct Evening {
+struct StationBrowser {
     clock: Arc<ManualClock>,
     host: String,
     headers: String,
@@ -41,7 +41,7 @@ struct Evening {
     _keys: TempDir,
 }
 
-impl Evening {
+impl StationBrowser {
     async fn start() -> Self {
         let world = World::founded(0, Setting { rules: 2, ..Setting::default() });
         let silent = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -99,7 +99,7 @@ const FIGURES: &str = "&also=2&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&
 
 #[tokio::test]
 async fn what_was_typed_stays_when_it_could_not_be_signed() {
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     let page = evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     assert!(page.contains("Opening: signed and kept"), "{page}");
     // The chair is away, and one figure is no number.
@@ -130,7 +130,7 @@ async fn what_was_typed_stays_when_it_could_not_be_signed() {
 
 #[tokio::test]
 async fn a_member_who_has_gone_home_costs_no_typed_protocol() {
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     for member in ["chair", "secretary"] {
         evening.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
     }
@@ -153,7 +153,7 @@ async fn a_member_who_has_gone_home_costs_no_typed_protocol() {
 
 #[tokio::test]
 async fn members_sign_the_figures_that_they_see() {
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     let draft = async |figures: &str| {
         for member in ["chair", "secretary"] {
             evening.post(PROTOCOL, &format!("step=type&by={member}{figures}")).await;
@@ -175,7 +175,7 @@ async fn members_sign_the_figures_that_they_see() {
 #[tokio::test]
 async fn a_unit_that_was_closed_too_early_goes_on_only_with_a_line() {
     const ZEROS: &str = "printed_own=0&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0";
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.get(DAY).await;
     assert!(page.contains("After the hour a closed unit cannot go on."), "voters may wait in line: {page}");
@@ -195,7 +195,7 @@ async fn a_unit_that_was_closed_too_early_goes_on_only_with_a_line() {
 #[tokio::test]
 async fn the_line_is_back_only_where_the_ledger_takes_it() {
     const BUTTON: &str = "<button>The line is back</button>";
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.post(DAY, &format!("phase=4{SIGNED}")).await;
     assert!(page.contains(BUTTON), "{page}");
@@ -210,7 +210,7 @@ async fn the_line_is_back_only_where_the_ledger_takes_it() {
 
 #[tokio::test]
 async fn members_say_that_a_voter_had_the_ballot_before_the_power_went() {
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
     let page = evening.post("/en", "number=10000000000001").await;
@@ -229,7 +229,7 @@ async fn members_say_that_a_voter_had_the_ballot_before_the_power_went() {
 
 #[tokio::test]
 async fn a_page_from_before_a_restart_says_in_each_language_what_to_open() {
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     let (head, page) = http(&evening.host, "GET /ru/day", &format!("Host: {}\r\n", evening.host), "").await;
     assert!(head.starts_with("HTTP/1.1 403"), "{head}");
     assert!(page.contains("после каждого запуска") && page.contains("after each start"), "{page}");
@@ -237,7 +237,7 @@ async fn a_page_from_before_a_restart_says_in_each_language_what_to_open() {
 
 #[tokio::test]
 async fn a_button_that_is_pressed_twice_counts_once() {
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     let opening = format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}");
     evening.post(DAY, &opening).await;
     let page = evening.post(DAY, &opening).await;
@@ -254,7 +254,7 @@ async fn a_button_that_is_pressed_twice_counts_once() {
 #[tokio::test]
 async fn a_key_pressed_once_too_often_and_a_jammed_printer_cost_no_voter_the_ballot() {
     const BUTTON: &str = "The ballot was not handed out";
-    let evening = Evening::start().await;
+    let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
     let [first, second] = ["number=10000000000001", "number=10000000000002"];

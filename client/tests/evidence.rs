@@ -2,13 +2,13 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use crate::common::copy::{Copy, Published};
+use crate::common::copy::{CheckpointArchive, MemoryCopy};
 use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, World, key};
 use crate::monitor::decide;
 use tamga_client::author::node_rotate_keys;
-use tamga_client::evidence::{Language, SourceCopy, tell};
-use tamga_client::source::Files;
+use tamga_client::evidence::{Language, SourceCopy, describe_evidence};
+use tamga_client::source::LedgerFiles;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, Evidence, EvidenceKind};
 use tamga_ledger::ids::RecordId;
@@ -28,13 +28,13 @@ fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
     let record = RecordId([7; 32]);
     let deadline_ms = world.time_ms;
     let promise = Promise { election, record, node: 2, deadline_ms, judged: Some(judged) };
-    let receipt = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
+    let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
     let promise = promise.sign(&key("university/promise"));
     let claim = Claim::PromisedLeaf { promise, receipt: receipt.to_bytes() };
     let file = Evidence::new(election, world.genesis.signed.to_bytes(), claim);
     let verified = file.verify(&file.trust(&election).unwrap()).unwrap();
     assert_eq!(verified.kind(), EvidenceKind::FalsePromise);
-    let text = tell(&verified, Language::En);
+    let text = describe_evidence(&verified, Language::En);
     assert!(text.contains("has signed what contradicts the published ledger: organisation university"), "{text}");
     assert!(text.contains("a recovery") && !text.contains("no honest holder"), "{text}");
     let signed = |line: &&str| line.contains("cosigner key") && line.contains(", 1970-01-01T00:00:0");
@@ -56,8 +56,8 @@ fn a_copy_that_is_newer_than_the_evidence_serves_as_well() {
         if is_newer {
             world.seal_roll();
         }
-        let copy = Copy::of(&world, &Published::new());
-        let verified = file.verify_with(&trust, &mut SourceCopy::new(Files::new(&copy), size)).unwrap();
+        let copy = MemoryCopy::new(&world, &CheckpointArchive::new());
+        let verified = file.verify_with(&trust, &mut SourceCopy::new(LedgerFiles::new(&copy), size)).unwrap();
         assert_eq!(verified.kind(), EvidenceKind::BrokenPromise);
     }
 }
@@ -70,7 +70,7 @@ fn evidence_against_a_replaced_key_says_that_and_why() {
     let registered = world.trust.node(2).unwrap().keys.clone();
     let keys = NodeKeys { promise_key: public_key(&key("university/another promise")), ..registered };
     let decided = decide(&mut world, 1, &node_rotate_keys(keys, RotationReason::Compromised));
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     for (by, is_replaced) in [("university/promise", true), ("university/another promise", false)] {
         let promise = Promise { election, record: RecordId([7; 32]), node: 2, deadline_ms: 0, judged: None };
         let entries = Entries::Here(world.entries.iter().map(|(entry, _)| entry.clone()).collect());
@@ -87,7 +87,7 @@ fn evidence_against_a_replaced_key_says_that_and_why() {
             (Language::Ru, "заменён решением организаций"),
             (Language::Ky, "уюмдардын чечими менен алмаштырылган"),
         ] {
-            let text = tell(&verified, language);
+            let text = describe_evidence(&verified, language);
             assert_eq!(text.contains(words), is_replaced, "{text}");
         }
     }

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 use tamga_client::report::{Stamp, nist_report, no_formula, result_tables, tables};
 use tamga_client::source::download;
-use tamga_client::verify::{About, ActView, ResultsView, results};
+use tamga_client::verify::{ActSubject, ActView, ResultsView, results};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
@@ -131,7 +131,7 @@ fn no_cell_of_a_table_is_a_formula() {
         issuer: None,
         issuer_number: 0,
         effect: "extend",
-        about: About::Place(Scope::Election),
+        about: ActSubject::Place(Scope::Election),
         effective_ms: 0,
         final_act: false,
         in_force: false,
@@ -217,7 +217,7 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     assert_eq!(told(&world), due("", "projected-winner", "in-process"));
 
     let folder = tempfile::tempdir().unwrap();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, folder.path(), |_, _| {}).unwrap();
     let copy = folder.path().to_str().unwrap();
     let genesis = world.scribe.election().to_string();

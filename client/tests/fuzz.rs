@@ -14,9 +14,9 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use tamga_client::counting::{Opening, Part};
-use tamga_client::court::{Wanted, make};
+use tamga_client::court::{BundleRequest, make};
 use tamga_client::registry::{CommissionKey, ImportedRoll, RegistryKey, TagKeys};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::court::Subject;
 use tamga_ledger::entry::{Entry, Payload};
@@ -52,7 +52,7 @@ fn texts_of(file: &Value, section: &str, field: &str, most: usize) -> Vec<Vec<u8
 }
 
 /// Seeds out of the vectors: something of each shape, true and false.
-fn made() -> Seeds {
+fn generate_seeds() -> Seeds {
     let [codec, ledger, checkpoints, messages] = ["codec", "ledger", "checkpoints", "messages"].map(vectors);
     let mut seeds = Seeds::new();
     let mut canonical = bytes_of(&codec, "canonical", "hex", 8);
@@ -170,9 +170,9 @@ fn part() -> Part {
 
 fn files() -> (Vec<u8>, Vec<Vec<u8>>) {
     let copy = copy::small();
-    let opened = Opened::open(&copy, &copy.election).unwrap();
+    let opened = VerifiedSource::open(&copy, &copy.election).unwrap();
     let wanted =
-        Wanted { subject: Subject::Station(3), order: String::new(), body: &|_| None, tool: "seed".to_owned() };
+        BundleRequest { subject: Subject::Station(3), order: String::new(), body: &|_| None, tool: "seed".to_owned() };
     let court = make(&opened, &wanted, |_, _| {}).unwrap().to_bytes();
     let mut world = World::prepared();
     let genesis = world.genesis.signed.to_bytes();
@@ -209,7 +209,7 @@ fn committed() -> BTreeMap<String, Vec<Vec<u8>>> {
 #[test]
 fn each_target_has_seeds_and_each_seed_passes() {
     if std::env::var("TAMGA_SEEDS").is_ok_and(|value| value == "write") {
-        for (name, seeds) in made() {
+        for (name, seeds) in generate_seeds() {
             let folder = folder().join(name);
             std::fs::create_dir_all(&folder).unwrap();
             for (number, seed) in seeds.iter().enumerate() {
@@ -234,9 +234,9 @@ fn each_target_has_seeds_and_each_seed_passes() {
 }
 
 /// splitmix64: the same everywhere.
-struct Chance(u64);
+struct SplitMix64(u64);
 
-impl Chance {
+impl SplitMix64 {
     fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -251,26 +251,26 @@ impl Chance {
 }
 
 /// What a fuzzer does: bits, bytes, runs doubled or taken out, heads that say another length, another seed's middle.
-fn mutated(seed: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
+fn mutate(seed: &[u8], other: &[u8], rng: &mut SplitMix64) -> Vec<u8> {
     let mut bytes = seed.to_vec();
-    for _ in 0..=chance.below(3) {
-        let at = chance.below(bytes.len());
-        let until = (at + 1 + chance.below(40)).min(bytes.len());
-        match chance.below(8) {
-            0 | 1 if !bytes.is_empty() => bytes[at] ^= 1 << chance.below(8),
+    for _ in 0..=rng.below(3) {
+        let at = rng.below(bytes.len());
+        let until = (at + 1 + rng.below(40)).min(bytes.len());
+        match rng.below(8) {
+            0 | 1 if !bytes.is_empty() => bytes[at] ^= 1 << rng.below(8),
             2 if !bytes.is_empty() => {
-                bytes[at] = [0, 1, 0x17, 0x18, 0x1b, 0x40, 0x5f, 0x80, 0x9f, 0xa0, 0xf6, 0xff][chance.below(12)]
+                bytes[at] = [0, 1, 0x17, 0x18, 0x1b, 0x40, 0x5f, 0x80, 0x9f, 0xa0, 0xf6, 0xff][rng.below(12)]
             }
             3 => bytes.truncate(at),
-            4 => bytes.insert(at, chance.next() as u8),
+            4 => bytes.insert(at, rng.next() as u8),
             5 if at < until => drop(bytes.drain(at..until)),
             6 if at < until => {
                 let run = bytes[at..until].to_vec();
                 bytes.splice(at..at, run);
             }
             _ => {
-                let from = chance.below(other.len());
-                let part = other[from..(from + chance.below(200)).min(other.len())].to_vec();
+                let from = rng.below(other.len());
+                let part = other[from..(from + rng.below(200)).min(other.len())].to_vec();
                 bytes.splice(at.min(bytes.len()).., part);
             }
         }
@@ -287,10 +287,10 @@ fn mutations_of_seeds_break_no_promise() {
     let committed = committed();
     for (place, (name, seeds)) in (0_u64..).zip(&committed) {
         for round in 0..rounds {
-            let mut chance = Chance(seed ^ (place << 48) ^ round);
-            let one = &seeds[chance.below(seeds.len())];
-            let other = &seeds[chance.below(seeds.len())];
-            let bytes = mutated(one, other, &mut chance);
+            let mut rng = SplitMix64(seed ^ (place << 48) ^ round);
+            let one = &seeds[rng.below(seeds.len())];
+            let other = &seeds[rng.below(seeds.len())];
+            let bytes = mutate(one, other, &mut rng);
             let broken = std::panic::catch_unwind(|| run(name, &bytes)).is_err();
             assert!(
                 !broken,

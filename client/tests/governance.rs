@@ -12,16 +12,16 @@ use tamga_client::source::download;
 use tamga_platform::disk::OsDisk;
 
 /// A desk with a copy of a finished election in the folder `copy`.
-struct Room {
+struct GovernanceDesk {
     desk: Desk,
     id: String,
 }
 
-impl Room {
-    fn of(rules: u32) -> Self {
+impl GovernanceDesk {
+    fn new(rules: u32) -> Self {
         let world = World::finished_in(Setting { rules, ..Setting::default() });
         let desk = Desk::new();
-        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &desk.path("copy"), |_, _| {}).unwrap();
         Self { desk, id: world.scribe.election().to_string() }
     }
@@ -35,51 +35,51 @@ impl Room {
 
 #[test]
 fn a_decision_that_the_rules_refuse_is_not_drafted() {
-    let room = Room::of(1);
+    let workstation = GovernanceDesk::new(1);
     for (change, code) in [
         (&["role", "--node", "1", "--role", "voter"][..], "node-role-unchanged"),
         (&["role", "--node", "9", "--role", "voter"], "node-unknown"),
         (&["remove", "--node", "9", "--reason", "lost"], "node-unknown"),
     ] {
-        let refused = room.draft(change);
+        let refused = workstation.draft(change);
         assert!(refused.code == 2 && refused.err.contains(code), "{change:?}: {refused:?}");
-        assert!(!room.desk.path("decision.cbor").exists(), "nothing is there to be signed");
+        assert!(!workstation.desk.path("decision.cbor").exists(), "nothing is there to be signed");
     }
-    let drafted = room.draft(&["role", "--node", "1", "--role", "learner"]);
-    assert!(drafted.code == 0 && room.desk.path("decision.cbor").exists(), "{drafted:?}");
+    let drafted = workstation.draft(&["role", "--node", "1", "--role", "learner"]);
+    assert!(drafted.code == 0 && workstation.desk.path("decision.cbor").exists(), "{drafted:?}");
 }
 
 #[test]
 fn organisations_name_the_programs_that_nodes_should_run() {
-    let room = Room::of(2);
-    room.desk.write("tamga-node", "a program");
+    let workstation = GovernanceDesk::new(2);
+    workstation.desk.write("tamga-node", "a program");
     let known = "ab".repeat(32);
-    let drafted = room.draft(&["release", "2.0.0", "--program", "tamga-node", "--digest", &known]);
+    let drafted = workstation.draft(&["release", "2.0.0", "--program", "tamga-node", "--digest", &known]);
     // printf 'a program' | sha256sum
     let own = "d69ea8cda2433733c1ce02de65da8f48e6a3dbba6bb18876a2062908e54ef7cb";
     assert!(drafted.code == 0 && drafted.out.contains("release 2.0.0"), "{drafted:?}");
     assert!(drafted.out.contains(own) && drafted.out.contains(&known), "{drafted:?}");
-    let refused = room.draft(&["release", "two words", "--digest", &known]);
+    let refused = workstation.draft(&["release", "two words", "--digest", &known]);
     assert!(refused.code == 2 && refused.err.contains("content-invalid"), "{refused:?}");
     assert!(refused.err.contains("Check this field: version."), "{refused:?}");
-    let refused = Room::of(1).draft(&["release", "2.0.0", "--digest", &known]);
+    let refused = GovernanceDesk::new(1).draft(&["release", "2.0.0", "--digest", &known]);
     assert!(refused.code == 2 && refused.err.contains("version 1 of the rules"), "{refused:?}");
 }
 
 /// The day has many drafts of one unit, and each is signed by the same people.
 #[test]
 fn each_draft_has_signatures_and_a_record_of_its_own() {
-    let room = Room::of(1);
+    let workstation = GovernanceDesk::new(1);
     let fine = |command: &[&str]| {
-        let ran = room.desk.tamga(&[&["record"], command].concat());
+        let ran = workstation.desk.tamga(&[&["record"], command].concat());
         assert_eq!(ran.code, 0, "{ran:?}");
     };
-    let keys = ORGANISATIONS.map(|name| room.desk.keys(name));
+    let keys = ORGANISATIONS.map(|name| workstation.desk.keys(name));
     let drafts = [("1.open", "1"), ("1.close", "2"), ("plain.cbor", "3")];
     for (draft, node) in drafts {
-        let drafted = room.draft(&["role", "--node", node, "--role", "learner"]);
+        let drafted = workstation.draft(&["role", "--node", node, "--role", "learner"]);
         assert_eq!(drafted.code, 0, "{drafted:?}");
-        std::fs::rename(room.desk.path("decision.cbor"), room.desk.path(draft)).unwrap();
+        std::fs::rename(workstation.desk.path("decision.cbor"), workstation.desk.path(draft)).unwrap();
         keys.iter().for_each(|key| fine(&["sign", draft, "--key", key]));
     }
     for (draft, _) in drafts {

@@ -23,7 +23,7 @@ fn tamga(arguments: &[&str]) -> Output {
 }
 
 /// What it says, and its exit code.
-fn said(arguments: &[&str]) -> (String, Option<i32>) {
+fn run_for_text(arguments: &[&str]) -> (String, Option<i32>) {
     let output = tamga(arguments);
     (String::from_utf8([output.stdout, output.stderr].concat()).unwrap(), output.status.code())
 }
@@ -57,19 +57,19 @@ fn a_definition_is_told_in_the_language() {
     for (lang, first, seats) in [("ky", "МАШЫГУУ", "мандат"), ("ru", "РЕПЕТИЦИЯ", "мандатов")]
     {
         for step in ["check", "show"] {
-            let (text, code) = said(&["election", step, "example-small", "--lang", lang]);
+            let (text, code) = run_for_text(&["election", step, "example-small", "--lang", lang]);
             assert!(text.starts_with(first) && text.contains(seats) && code == Some(0), "{text}");
             no_english(&text, &words);
         }
     }
-    let (text, _) = said(&["election", "check", "example-small"]);
+    let (text, _) = run_for_text(&["election", "check", "example-small"]);
     assert!(text.starts_with("REHEARSAL") && text.contains("2 constituencies"), "{text}");
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("election.toml");
     std::fs::write(&file, "rehearsal = 3\n").unwrap();
     for (lang, faults) in [("ky", "Ката: "), ("ru", "Ошибок: "), ("en", "Faults: ")] {
-        let (text, code) = said(&["election", "check", file.to_str().unwrap(), "--lang", lang]);
+        let (text, code) = run_for_text(&["election", "check", file.to_str().unwrap(), "--lang", lang]);
         assert!(text.contains(faults) && code == Some(1), "{text}");
     }
 }
@@ -92,11 +92,11 @@ fn a_table_of_protocols_is_told_in_the_language() {
         "line ",
         "against",
     ];
-    let (english, code) = said(&check);
+    let (english, code) = run_for_text(&check);
     assert!(words.iter().filter(|word| english.contains(**word)).count() > 7, "{english}");
     for (lang, sample) in [("ky", "катуу катыш бузулган"), ("ru", "нарушено жёсткое соотношение")]
     {
-        let (text, same) = said(&[&check[..], &["--lang", lang]].concat());
+        let (text, same) = run_for_text(&[&check[..], &["--lang", lang]].concat());
         assert_eq!(same, code);
         assert!(text.contains(sample), "{text}");
         no_english(&text, &words);
@@ -110,7 +110,7 @@ fn the_monitor_speaks_the_language() {
     let mut world = World::prepared();
     world.seal_roll();
     world.open_all();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
     download(&source, &world.trust, &OsDisk, Path::new(&path("copy")), |_, _| {}).unwrap();
@@ -122,9 +122,9 @@ fn the_monitor_speaks_the_language() {
     ] {
         let state = path(&format!("state-{lang}"));
         let look = ["watch", "--once", "--plain", "--genesis", &genesis, "--state", &state, "--lang", lang];
-        let (text, code) = said(&[&look[..], &[&path("copy")]].concat());
+        let (text, code) = run_for_text(&[&look[..], &[&path("copy")]].concat());
         assert!(text.contains(published) && code == Some(0), "{text}");
-        let (text, code) = said(&[&look[..], &[&path("copy"), &path("nothing")]].concat());
+        let (text, code) = run_for_text(&[&look[..], &[&path("copy"), &path("nothing")]].concat());
         assert!(text.contains(silent) && code == Some(2), "{text}");
         if lang != "en" {
             no_english(&text, &["published", "alarm", "over  "]);
@@ -160,16 +160,16 @@ fn what_cannot_be_used_is_said_in_the_language_and_to_programs_always_in_english
     ];
     for (command, ky, ru, en) in commands {
         for (lang, words) in [("ky", ky), ("ru", ru), ("en", en)] {
-            let (text, code) = said(&[command, &["--lang", lang]].concat());
+            let (text, code) = run_for_text(&[command, &["--lang", lang]].concat());
             assert!(text.contains(words) && code == Some(2), "{lang} {command:?}: {text} {code:?}");
             if lang != "en" {
                 no_english(&text, &ENGLISH);
             }
-            let (json, code) = said(&[command, &["--json", "--lang", lang]].concat());
+            let (json, code) = run_for_text(&[command, &["--json", "--lang", lang]].concat());
             let fault: serde_json::Value = serde_json::from_str(&json).unwrap();
             assert_eq!((&fault["outcome"], code), (&"unchecked".into(), Some(2)), "{json}");
             let _ = text;
-            let english = said(&[command, &["--json"]].concat()).0;
+            let english = run_for_text(&[command, &["--json"]].concat()).0;
             assert_eq!(json, english, "{command:?}");
         }
     }
@@ -216,12 +216,12 @@ fn each_fault_of_a_table_is_told_in_the_language() {
             ["строка 3: тот же избиратель", "строка 4: нужны", "строка 5: в персон", "строка 6: участок", "Ошибок: 6"],
         ),
     ] {
-        let (text, code) = said(&[&import[..], &["--lang", lang]].concat());
+        let (text, code) = run_for_text(&[&import[..], &["--lang", lang]].concat());
         assert!(words.iter().all(|word| text.contains(word)) && code == Some(1), "{code:?} {text}");
         assert!(!text.contains(&number), "{text}");
         no_english(&text, &english);
     }
-    let (text, _) = said(&import);
+    let (text, _) = run_for_text(&import);
     assert!(["line 3: the same voter as in line 2", "Faults: 6"].iter().all(|word| text.contains(word)), "{text}");
     assert!(!Path::new(&out).exists(), "nothing is half-imported");
 }

@@ -16,8 +16,8 @@ use store::StoreSource;
 use tamga_client::author::{archive_seal, results_seal};
 use tamga_client::mirror::{Mirror, MirrorError, Update};
 use tamga_client::site::MirrorSite;
-use tamga_client::source::{DirectorySource, Fetched, Resource, Source, SourceError, Tree, download};
-use tamga_client::verify::{Opened, Weight, audit};
+use tamga_client::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, Tree, download};
+use tamga_client::verify::{FailureKind, VerifiedSource, audit};
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::{Digest, ElectionId, RecordId};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
@@ -25,12 +25,12 @@ use tamga_platform::disk::{Disk, DiskFile, MemDisk, Open, OsDisk};
 use tempfile::TempDir;
 
 /// The same election at three moments: within a bundle, further within the same one, sealed and some bundles later.
-struct Days {
+struct LedgerSnapshots {
     election: ElectionId,
     moments: Vec<StoreSource>,
 }
 
-fn days() -> Days {
+fn days() -> LedgerSnapshots {
     let mut world = World::prepared();
     world.seal_roll();
     world.open_all();
@@ -40,7 +40,7 @@ fn days() -> Days {
     let mut moments = Vec::new();
     let mut shown = |world: &World, public: bool| {
         archive.insert(TreeSize::new(world.entries.len() as u64).unwrap(), world.checkpoint(&ORGANISATIONS));
-        let mut source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+        let mut source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         source.confidential_public = public;
         source.archive = Some(archive.clone());
         moments.push(source);
@@ -54,15 +54,15 @@ fn days() -> Days {
     world.publish_counts(&builders);
     world.seal_results();
     shown(&world, true);
-    Days { election: *world.scribe.election(), moments }
+    LedgerSnapshots { election: *world.scribe.election(), moments }
 }
 
-struct Place {
+struct TestMirror {
     root: TempDir,
     election: ElectionId,
 }
 
-impl Place {
+impl TestMirror {
     fn new(election: ElectionId) -> Self {
         Self { root: tempfile::tempdir().unwrap(), election }
     }
@@ -86,7 +86,7 @@ impl Place {
     /// Judged by the audit alone, without a memory.
     fn audited(&self) -> u64 {
         let source = DirectorySource::new(Arc::new(OsDisk), &self.folder());
-        let opened = Opened::open(&source, &self.election).unwrap();
+        let opened = VerifiedSource::open(&source, &self.election).unwrap();
         let report = audit(&opened, |_, _| {}).unwrap().report;
         assert!(report.ok, "{:?}", report.findings);
         assert!(report.checkpoints_archived > 0);
@@ -97,7 +97,7 @@ impl Place {
 #[test]
 fn a_mirror_is_made_grows_and_is_audited_by_anybody() {
     let days = days();
-    let place = Place::new(days.election);
+    let place = TestMirror::new(days.election);
     let mut before = None;
     for source in &days.moments {
         let update = place.update(source).unwrap();
@@ -127,10 +127,10 @@ fn a_mirror_is_made_grows_and_is_audited_by_anybody() {
     assert_eq!(place.files(), files);
     // Whoever lags is no reason to go back.
     let behind = place.update(&days.moments[0]).unwrap_err();
-    assert!(matches!(behind, MirrorError::Behind { .. }) && behind.weight() == Weight::Unchecked);
+    assert!(matches!(behind, MirrorError::Behind { .. }) && behind.weight() == FailureKind::Unchecked);
     assert_eq!(place.files(), files);
     // A mirror is a source like any other, of another mirror too.
-    let second = Place::new(days.election);
+    let second = TestMirror::new(days.election);
     second.update(&DirectorySource::new(Arc::new(OsDisk), &place.folder())).unwrap();
     assert_eq!(second.audited(), before.unwrap());
 }
@@ -138,7 +138,7 @@ fn a_mirror_is_made_grows_and_is_audited_by_anybody() {
 #[test]
 fn the_site_is_written_whole_and_only_what_says_something_new_again() {
     let days = days();
-    let place = Place::new(days.election);
+    let place = TestMirror::new(days.election);
     let update = |site: &mut MirrorSite, source: &StoreSource| {
         let mirror = place.mirror(Arc::new(OsDisk));
         assert!(mirror.update_with(source, site, |_, _, _| {}).unwrap().changed);
@@ -203,7 +203,7 @@ fn read(disk: &dyn Disk, folder: &Path, address: &str, files: &mut BTreeMap<Stri
 #[test]
 fn pages_that_were_not_drawn_again_say_what_new_ones_say() {
     let days = days();
-    let place = Place::new(days.election);
+    let place = TestMirror::new(days.election);
     // In memory: a disk would be asked thousands of times whether it has written.
     let begin = || -> (Arc<dyn Disk>, MirrorSite) {
         let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
@@ -245,15 +245,15 @@ fn pages_that_were_not_drawn_again_say_what_new_ones_say() {
 type Change = fn(&Resource, &mut Vec<u8>);
 
 /// A source in which one file is another.
-struct Lying<'a, F> {
+struct TamperedSource<'a, F> {
     honest: &'a StoreSource,
     change: F,
 }
 
-impl<F: Fn(&Resource, &mut Vec<u8>) + Send + Sync> Source for Lying<'_, F> {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+impl<F: Fn(&Resource, &mut Vec<u8>) + Send + Sync> Source for TamperedSource<'_, F> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let mut fetched = self.honest.fetch(resource)?;
-        if let Fetched::Found(bytes) = &mut fetched {
+        if let FetchOutcome::Found(bytes) = &mut fetched {
             (self.change)(resource, bytes);
         }
         Ok(fetched)
@@ -272,7 +272,7 @@ impl<F: Fn(&Resource, &mut Vec<u8>) + Send + Sync> Source for Lying<'_, F> {
 fn a_lie_is_refused_and_the_mirror_stays() {
     let days = days();
     for known in [0, 1] {
-        let place = Place::new(days.election);
+        let place = TestMirror::new(days.election);
         place.update(&days.moments[known]).unwrap();
         let files = place.files();
         let last = days.moments.last().unwrap();
@@ -318,8 +318,8 @@ fn a_lie_is_refused_and_the_mirror_stays() {
             }),
         ];
         for (name, change) in lies {
-            let refused = place.update(&Lying { honest: last, change }).expect_err(name);
-            assert_eq!(refused.weight(), Weight::Refuted, "{name}: {refused}");
+            let refused = place.update(&TamperedSource { honest: last, change }).expect_err(name);
+            assert_eq!(refused.weight(), FailureKind::Refuted, "{name}: {refused}");
             assert_eq!(place.files(), files, "{name}");
         }
         place.update(last).unwrap();
@@ -331,7 +331,7 @@ fn a_lie_is_refused_and_the_mirror_stays() {
 #[test]
 fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
     let mut world = World::finished();
-    let place = Place::new(*world.scribe.election());
+    let place = TestMirror::new(*world.scribe.election());
     let head = world.cut_head();
     let mut archive = BTreeMap::new();
     let mut seen = 0;
@@ -339,7 +339,7 @@ fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
         let seal = world.scribe.seal(&key("cec/record"), &archive_seal(&head)).unwrap();
         world.submit(seal);
         publish(&world, &mut archive);
-        let mut source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let mut source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         source.archive = Some(archive.clone());
         if erased {
             source.erase();
@@ -353,7 +353,7 @@ fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
             }
         };
         if seen > 0 && !erased {
-            let forged = place.update(&Lying { honest: &source, change: forge });
+            let forged = place.update(&TamperedSource { honest: &source, change: forge });
             assert!(matches!(forged, Err(MirrorError::Rewritten(_))), "{forged:?}");
         }
         assert!(place.update(&source).unwrap().changed);
@@ -366,14 +366,14 @@ fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
 fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
     let mut world = World::finished();
     let mut archive = BTreeMap::new();
-    let place = Place::new(*world.scribe.election());
+    let place = TestMirror::new(*world.scribe.election());
     let head = world.cut_head();
     for erased in [false, true] {
         // Refused, and an entry all the same.
         let again = world.scribe.seal(&key("cec/record"), &results_seal(&head, Digest([0; 32]))).unwrap();
         world.submit(again);
         publish(&world, &mut archive);
-        let mut source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let mut source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         source.archive = Some(archive.clone());
         if erased {
             source.erase();
@@ -388,18 +388,18 @@ fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
 
 /// A disk on which everything fails from one change on, as if the process had died there.
 #[derive(Debug)]
-struct Dying(Arc<AtomicI64>);
+struct CrashingDisk(Arc<AtomicI64>);
 
-impl Dying {
+impl CrashingDisk {
     fn step(&self) -> io::Result<()> {
         if self.0.fetch_sub(1, Ordering::Relaxed) > 0 { Ok(()) } else { Err(io::Error::other("the process has died")) }
     }
 }
 
 #[derive(Debug)]
-struct DyingFile(Box<dyn DiskFile>, Dying);
+struct CrashingFile(Box<dyn DiskFile>, CrashingDisk);
 
-impl DiskFile for DyingFile {
+impl DiskFile for CrashingFile {
     fn len(&self) -> io::Result<u64> {
         self.0.len()
     }
@@ -427,9 +427,9 @@ impl DiskFile for DyingFile {
     }
 }
 
-impl Disk for Dying {
+impl Disk for CrashingDisk {
     fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
-        Ok(Box::new(DyingFile(OsDisk.open(path, how)?, Self(Arc::clone(&self.0)))))
+        Ok(Box::new(CrashingFile(OsDisk.open(path, how)?, Self(Arc::clone(&self.0)))))
     }
 
     fn list(&self, folder: &Path) -> io::Result<Vec<String>> {
@@ -464,7 +464,7 @@ impl Disk for Dying {
 fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
     let days = days();
     let [first, _, last] = &days.moments[..] else { panic!("three moments") };
-    let reference = Place::new(days.election);
+    let reference = TestMirror::new(days.election);
     reference.update(first).unwrap();
     let old = reference.files();
     reference.update(last).unwrap();
@@ -472,18 +472,18 @@ fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
     // Pages, tables and indexes are replaced; what a checkpoint needs is never touched.
     let needed = |name: &str| name.starts_with("tile/") || name.starts_with("blake3/") || name == "genesis";
     let count = {
-        let place = Place::new(days.election);
+        let place = TestMirror::new(days.election);
         let left = Arc::new(AtomicI64::new(i64::MAX));
         place.update(first).unwrap();
-        place.mirror(Arc::new(Dying(Arc::clone(&left)))).update(last, |_, _, _| {}).unwrap();
+        place.mirror(Arc::new(CrashingDisk(Arc::clone(&left)))).update(last, |_, _, _| {}).unwrap();
         i64::MAX - left.load(Ordering::Relaxed)
     };
     // It dies after so many changes: each seventh one of the whole run, and each of the last ones.
     let steps: BTreeSet<i64> = (0..count).step_by(7).chain(count - 4..=count).collect();
     let died = |(number, step): (usize, i64)| {
-        let place = Place::new(days.election);
+        let place = TestMirror::new(days.election);
         place.update(first).unwrap();
-        let died = place.mirror(Arc::new(Dying(Arc::new(AtomicI64::new(step))))).update(last, |_, _, _| {});
+        let died = place.mirror(Arc::new(CrashingDisk(Arc::new(AtomicI64::new(step))))).update(last, |_, _, _| {});
         assert_eq!(died.is_ok(), step >= count, "{step} of {count} changes");
         let files = place.files();
         let is_new = files["checkpoint"] != old["checkpoint"];
@@ -513,10 +513,10 @@ fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
 #[test]
 fn mirrors_have_the_tiles_of_every_checkpoint_that_they_show() {
     let days = days();
-    let place = Place::new(days.election);
+    let place = TestMirror::new(days.election);
     for source in &days.moments {
         place.update(source).unwrap();
-        let opened = Opened::open(source, &days.election).unwrap();
+        let opened = VerifiedSource::open(source, &days.election).unwrap();
         let folder = place.folder();
         let index = std::fs::read_to_string(folder.join("checkpoints/index")).unwrap();
         let sizes: Vec<TreeSize> = index.lines().map(|line| TreeSize::new(line.parse().unwrap()).unwrap()).collect();
@@ -526,7 +526,7 @@ fn mirrors_have_the_tiles_of_every_checkpoint_that_they_show() {
             let [partial, full] = [path, path.to_full()].map(|path| std::fs::read(folder.join(path.to_string())));
             let bytes = partial.or(full).unwrap_or_else(|_| panic!("{path} is not there"));
             let due = source.fetch(&resource_of(path)).unwrap();
-            assert!(matches!(due, Fetched::Found(due) if bytes.starts_with(&due)), "{path}");
+            assert!(matches!(due, FetchOutcome::Found(due) if bytes.starts_with(&due)), "{path}");
         }
     }
 }
@@ -554,7 +554,7 @@ fn without(line: &'static str) -> impl Fn(&Resource, &mut Vec<u8>) + Send + Sync
 #[test]
 fn signature_lines_that_come_late_join_those_that_are_there() {
     let days = days();
-    let place = Place::new(days.election);
+    let place = TestMirror::new(days.election);
     // A stranger's line is what a witness or another node's log key adds later; without it the checkpoint holds as well.
     let stranger = "\u{2014} witness.example ";
     let with = |resource: &Resource, bytes: &mut Vec<u8>| {
@@ -568,18 +568,20 @@ fn signature_lines_that_come_late_join_those_that_are_there() {
     let last = &days.moments[1];
     place.update(first).unwrap();
     assert!(!place.files().values().any(|file| String::from_utf8_lossy(file).contains(stranger)));
-    assert!(place.update(&Lying { honest: first, change: with }).unwrap().changed);
-    let size = Opened::open(first, &days.election).unwrap().size();
-    let shown = |place: &Place, name: &str| String::from_utf8(place.files()[name].clone()).unwrap();
+    assert!(place.update(&TamperedSource { honest: first, change: with }).unwrap().changed);
+    let size = VerifiedSource::open(first, &days.election).unwrap().size();
+    let shown = |place: &TestMirror, name: &str| String::from_utf8(place.files()[name].clone()).unwrap();
     for name in ["checkpoint".to_owned(), format!("checkpoints/{size}")] {
         assert!(shown(&place, &name).contains(stranger), "{name}");
     }
     // A node that lacks the line takes nothing away, and is no news.
-    assert!(!place.update(&Lying { honest: first, change: without("\u{2014} witness.example ") }).unwrap().changed);
+    assert!(
+        !place.update(&TamperedSource { honest: first, change: without("\u{2014} witness.example ") }).unwrap().changed
+    );
     // Archived notes are read again when the ledger grows.
-    let other = Place::new(days.election);
+    let other = TestMirror::new(days.election);
     other.update(first).unwrap();
-    other.update(&Lying { honest: last, change: with }).unwrap();
+    other.update(&TamperedSource { honest: last, change: with }).unwrap();
     assert!(shown(&other, &format!("checkpoints/{size}")).contains(stranger));
     other.audited();
 }
@@ -597,7 +599,7 @@ fn archived_checkpoints_that_were_cut_off_are_missing_until_the_next_download() 
         phase_filler(&mut world, 1);
         publish(&world, &mut published);
     }
-    let mut source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let mut source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     source.archive = Some(published.clone());
     let copy = tempfile::tempdir().unwrap();
     let place = |number: usize| copy.path().join(format!("checkpoints/{}", published.keys().nth(number).unwrap()));
@@ -626,17 +628,17 @@ fn archived_checkpoints_that_were_cut_off_are_missing_until_the_next_download() 
 
 fn audited(copy: &Path, election: &ElectionId) -> Report {
     let source = DirectorySource::new(Arc::new(OsDisk), copy);
-    audit(&Opened::open(&source, election).unwrap(), |_, _| {}).unwrap().report
+    audit(&VerifiedSource::open(&source, election).unwrap(), |_, _| {}).unwrap().report
 }
 
 #[test]
 fn a_download_that_broke_off_goes_on_and_mends_what_was_damaged() {
     let days = days();
     let last = days.moments.last().unwrap();
-    let opened = Opened::open(last, &days.election).unwrap();
+    let opened = VerifiedSource::open(last, &days.election).unwrap();
     let copy = tempfile::tempdir().unwrap();
     let left = Arc::new(AtomicI64::new(60));
-    assert!(download(last, &opened.trust, &Dying(left), copy.path(), |_, _| {}).is_err());
+    assert!(download(last, &opened.trust, &CrashingDisk(left), copy.path(), |_, _| {}).is_err());
     let done = download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
     assert!(done.kept >= 3, "{done:?}");
     // Everything full is kept; a bundle that was damaged is fetched again.

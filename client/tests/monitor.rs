@@ -9,9 +9,9 @@ use mirror::StoreSource;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use tamga_client::author::{Scribe, node_rotate_keys, phase};
-use tamga_client::device::{Outcome, PromiseBook};
+use tamga_client::device::{PromiseBook, SubmitOutcome};
 use tamga_client::monitor::{Alarm, AlarmKind, Event, Monitor, MonitorError, MonitorOptions, Round};
-use tamga_client::source::{Fetched, Resource, Source, SourceError, Tree};
+use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree};
 use tamga_ledger::evidence::{Evidence, EvidenceKind, VerifiedEvidence};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{Nonce, RecordId};
@@ -29,7 +29,7 @@ use tempfile::TempDir;
 
 /// How a server serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Manner {
+enum ServerBehaviour {
     Honest,
     Down,
     ForgesTiles,
@@ -43,48 +43,50 @@ enum Manner {
 #[derive(Clone)]
 struct Server {
     name: &'static str,
-    shows: Arc<Mutex<(Arc<StoreSource>, Manner)>>,
+    shows: Arc<Mutex<(Arc<StoreSource>, ServerBehaviour)>>,
 }
 
 impl Server {
-    fn of(name: &'static str, world: &World) -> Self {
-        Self { name, shows: Arc::new(Mutex::new((store(world), Manner::Honest))) }
+    fn new(name: &'static str, world: &World) -> Self {
+        Self { name, shows: Arc::new(Mutex::new((store(world), ServerBehaviour::Honest))) }
     }
 
     fn show(&self, world: &World) {
         self.shows.lock().unwrap().0 = store(world);
     }
 
-    fn behave(&self, manner: Manner) {
+    fn behave(&self, manner: ServerBehaviour) {
         self.shows.lock().unwrap().1 = manner;
     }
 }
 
 fn store(world: &World) -> Arc<StoreSource> {
-    Arc::new(StoreSource::of(world, world.checkpoint(&ORGANISATIONS)))
+    Arc::new(StoreSource::new(world, world.checkpoint(&ORGANISATIONS)))
 }
 
 impl Source for Server {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let (store, manner) = self.shows.lock().unwrap().clone();
-        if manner == Manner::Down {
+        if manner == ServerBehaviour::Down {
             return Err(SourceError::Unreadable { place: self.name.to_owned(), what: "connection refused".to_owned() });
         }
         let found = store.fetch(resource)?;
-        let Fetched::Found(mut bytes) = found else { return Ok(found) };
+        let FetchOutcome::Found(mut bytes) = found else { return Ok(found) };
         match (manner, resource) {
-            (Manner::ForgesTiles, Resource::Tile(Tree::Sha256, _)) => bytes[3] ^= 1,
-            (Manner::BreaksOff, Resource::Entries(path)) if path.index() > 0 => bytes.truncate(bytes.len() / 2),
-            (Manner::AltersEntries | Manner::BreaksOff, Resource::Entries(_)) => {
+            (ServerBehaviour::ForgesTiles, Resource::Tile(Tree::Sha256, _)) => bytes[3] ^= 1,
+            (ServerBehaviour::BreaksOff, Resource::Entries(path)) if path.index() > 0 => {
+                bytes.truncate(bytes.len() / 2)
+            }
+            (ServerBehaviour::AltersEntries | ServerBehaviour::BreaksOff, Resource::Entries(_)) => {
                 let last = bytes.len() - 1;
                 bytes[last] ^= 1;
             }
-            (Manner::ForgesSignatures, Resource::Checkpoint) => {
+            (ServerBehaviour::ForgesSignatures, Resource::Checkpoint) => {
                 bytes = String::from_utf8(bytes).unwrap().replace("cec-1 ", "cec-2 ").into_bytes();
             }
             _ => {}
         }
-        Ok(Fetched::Found(bytes))
+        Ok(FetchOutcome::Found(bytes))
     }
 
     fn find(&self, _: &RecordId) -> Result<Option<LeafIndex>, SourceError> {
@@ -170,8 +172,8 @@ fn forked(reports: u32) -> World {
 #[test]
 fn while_everybody_is_honest_it_says_what_is_published_and_nothing_else() {
     let mut world = world();
-    let one = Server::of("one", &world);
-    let other = Server::of("other", &world);
+    let one = Server::new("one", &world);
+    let other = Server::new("other", &world);
     let watch = Watch::new(&[&one, &other]);
     let mut monitor = watch.open(&world);
     for _ in 0..4 {
@@ -220,8 +222,8 @@ pub(crate) fn decide(world: &mut World, number: u64, change: &Governance) -> u64
 #[test]
 fn a_change_of_keys_alarms_nobody() {
     let mut world = world();
-    let mirror = Server::of("mirror", &world);
-    let server = Server::of("one", &world);
+    let mirror = Server::new("mirror", &world);
+    let server = Server::new("one", &world);
     let watch = Watch::new(&[&mirror, &server]);
     let mut monitor = watch.open(&world);
     assert!(kinds(&watch.round(&mut monitor, world.time_ms)).is_empty());
@@ -245,12 +247,12 @@ fn a_change_of_keys_alarms_nobody() {
     let policy = policy.replace(&old.verifier_key().to_string(), "KEY").replace("university-2", "university-new");
     let policy = policy.replace("KEY", &new.verifier_key().to_string());
     let changed = decide(&mut world, 2, &Governance::PolicyEpoch { number: 1, policy });
-    let joint = StoreSource::of(&world, cosigned(&world, &[&cec, &old, &new, &observers]));
+    let joint = StoreSource::new(&world, cosigned(&world, &[&cec, &old, &new, &observers]));
     let history = History { steps: vec![joint.receipt(rotated), joint.receipt(changed)] };
     for _ in 0..3 {
         phase_filler(&mut world, 5);
         for (server, history) in [(&mirror, None), (&server, Some(&history))] {
-            let mut source = StoreSource::of(&world, cosigned(&world, &[&cec, &new, &observers]));
+            let mut source = StoreSource::new(&world, cosigned(&world, &[&cec, &new, &observers]));
             source.history = history.cloned();
             server.shows.lock().unwrap().0 = Arc::new(source);
         }
@@ -266,8 +268,8 @@ fn two_views_of_one_size_become_a_file_against_all_who_signed_both() {
     let lie = forked(20);
     phase_filler(&mut honest, 20);
     assert_eq!(honest.entries.len(), lie.entries.len());
-    let one = Server::of("one", &honest);
-    let other = Server::of("other", &lie);
+    let one = Server::new("one", &honest);
+    let other = Server::new("other", &lie);
     let watch = Watch::new(&[&one, &other]);
     let mut monitor = watch.open(&honest);
     let round = watch.round(&mut monitor, honest.time_ms);
@@ -285,7 +287,7 @@ fn two_views_of_one_size_become_a_file_against_all_who_signed_both() {
 #[test]
 fn a_history_rewritten_while_the_monitor_was_down_is_found_by_its_durable_checkpoint() {
     let before = world();
-    let server = Server::of("one", &before);
+    let server = Server::new("one", &before);
     let watch = Watch::new(&[&server]);
     let size = watch.round(&mut watch.open(&before), before.time_ms).size;
     // Restored from a backup and continued otherwise: entries in front of the seen size are others.
@@ -309,8 +311,8 @@ fn a_smaller_fork_shown_by_another_server_is_found_with_the_tiles_of_the_first()
     let mut honest = world();
     let lie = forked(5);
     phase_filler(&mut honest, 60);
-    let one = Server::of("one", &honest);
-    let other = Server::of("other", &lie);
+    let one = Server::new("one", &honest);
+    let other = Server::new("other", &lie);
     let watch = Watch::new(&[&one, &other]);
     let mut monitor = watch.open(&honest);
     let round = watch.round(&mut monitor, honest.time_ms);
@@ -323,7 +325,7 @@ fn a_replayed_checkpoint_is_a_regress() {
     let old = world();
     let mut new = world();
     phase_filler(&mut new, 30);
-    let server = Server::of("one", &new);
+    let server = Server::new("one", &new);
     let watch = Watch::new(&[&server]);
     watch.round(&mut watch.open(&new), new.time_ms);
     server.show(&old);
@@ -341,7 +343,7 @@ fn two_drafts_with_one_number_accuse_nobody() {
     let [chair, secretary] = World::members(1);
     let draft = other.phase(&[&chair, &secretary], common::unit(1), &phase(Phase::Balance)).unwrap();
     world.refuse(draft, Refusal::SequenceUsed);
-    let server = Server::of("one", &world);
+    let server = Server::new("one", &world);
     let watch = Watch::new(&[&server]);
     let round = watch.round(&mut watch.open(&world), world.time_ms);
     assert_eq!((kinds(&round), round.followed), (vec![], world.entries.len() as u64), "{round:?}");
@@ -351,7 +353,7 @@ fn two_drafts_with_one_number_accuse_nobody() {
 #[test]
 fn false_tiles_entries_and_signatures_are_told_and_accuse_nobody() {
     let mut world = world();
-    let server = Server::of("one", &world);
+    let server = Server::new("one", &world);
     let watch = Watch::new(&[&server]);
     let mut monitor = watch.open(&world);
     watch.round(&mut monitor, world.time_ms);
@@ -359,26 +361,26 @@ fn false_tiles_entries_and_signatures_are_told_and_accuse_nobody() {
     phase_filler(&mut world, 30);
     server.show(&world);
     for (manner, kind, size) in [
-        (Manner::Down, AlarmKind::Unreachable, before),
-        (Manner::ForgesSignatures, AlarmKind::Invalid, before),
-        (Manner::ForgesTiles, AlarmKind::FalseFiles, before),
+        (ServerBehaviour::Down, AlarmKind::Unreachable, before),
+        (ServerBehaviour::ForgesSignatures, AlarmKind::Invalid, before),
+        (ServerBehaviour::ForgesTiles, AlarmKind::FalseFiles, before),
         // The checkpoint holds; what it covers is not what is served.
-        (Manner::AltersEntries, AlarmKind::FalseFiles, before + 30),
+        (ServerBehaviour::AltersEntries, AlarmKind::FalseFiles, before + 30),
     ] {
         server.behave(manner);
         let round = watch.round(&mut monitor, world.time_ms);
         assert_eq!((kinds(&round), round.size), (vec![kind], size), "{manner:?} {round:?}");
         assert!(kinds(&watch.round(&mut monitor, world.time_ms)).is_empty(), "told once");
-        if manner != Manner::AltersEntries {
-            server.behave(Manner::Honest);
+        if manner != ServerBehaviour::AltersEntries {
+            server.behave(ServerBehaviour::Honest);
             let mut fresh = watch.servers[0].clone();
-            fresh.shows = Arc::new(Mutex::new((store(&common_before(&world)), Manner::Honest)));
+            fresh.shows = Arc::new(Mutex::new((store(&common_before(&world)), ServerBehaviour::Honest)));
             let sources: Vec<Box<dyn Source>> = vec![Box::new(fresh)];
             let over = monitor.round(&sources, world.time_ms).unwrap();
             assert!(over.events.iter().any(|event| matches!(event, Event::Over { .. })), "{over:?}");
         }
     }
-    server.behave(Manner::Honest);
+    server.behave(ServerBehaviour::Honest);
     let round = watch.round(&mut monitor, world.time_ms);
     assert_eq!((round.followed, kinds(&round)), (before + 30, vec![]));
     assert!(watch.evidence(&world).is_empty());
@@ -388,9 +390,9 @@ fn false_tiles_entries_and_signatures_are_told_and_accuse_nobody() {
 #[test]
 fn a_copy_that_broke_off_accuses_nobody_and_another_server_is_judged() {
     let world = world();
-    let half = Server::of("half", &world);
-    let whole = Server::of("whole", &world);
-    half.behave(Manner::BreaksOff);
+    let half = Server::new("half", &world);
+    let whole = Server::new("whole", &world);
+    half.behave(ServerBehaviour::BreaksOff);
     let watch = Watch::new(&[&half, &whole]);
     let mut monitor = watch.open(&world);
     let rounds: Vec<Round> = (0..4).map(|_| watch.round(&mut monitor, world.time_ms)).collect();
@@ -402,7 +404,7 @@ fn a_copy_that_broke_off_accuses_nobody_and_another_server_is_judged() {
 #[test]
 fn entries_that_cannot_be_read_while_a_promise_is_looked_for_are_not_called_false() {
     let world = world();
-    let server = Server::of("one", &world);
+    let server = Server::new("one", &world);
     let mut watch = Watch::new(&[&server]);
     let folder = watch.folder.path().join("promises");
     std::fs::create_dir_all(&folder).unwrap();
@@ -412,10 +414,10 @@ fn entries_that_cannot_be_read_while_a_promise_is_looked_for_are_not_called_fals
     std::fs::write(folder.join("broken"), promise.sign(&key("university/promise"))).unwrap();
     (watch.options.promises, watch.options.follow) = (Some(folder), false);
     let mut monitor = watch.open(&world);
-    server.behave(Manner::BreaksOff);
+    server.behave(ServerBehaviour::BreaksOff);
     let round = watch.round(&mut monitor, world.time_ms);
     assert_eq!((kinds(&round), round.has_lie()), (vec![AlarmKind::Unreachable], false), "{round:?}");
-    server.behave(Manner::Honest);
+    server.behave(ServerBehaviour::Honest);
     assert_eq!(kinds(&watch.round(&mut monitor, world.time_ms)), [AlarmKind::BrokenPromise]);
 }
 
@@ -427,8 +429,8 @@ fn common_before(_: &World) -> World {
 #[test]
 fn standing_still_lagging_and_clocks_are_told_when_they_last() {
     let mut world = world();
-    let one = Server::of("one", &world);
-    let other = Server::of("other", &world);
+    let one = Server::new("one", &world);
+    let other = Server::new("other", &world);
     let mut watch = Watch::new(&[&one, &other]);
     let outsider = CosignerKey::new(KeyName::new("outside").unwrap(), key("outside")).unwrap();
     let policy = format!("witness outside {}\nquorum outside\n", outsider.verifier_key());
@@ -450,7 +452,7 @@ fn standing_still_lagging_and_clocks_are_told_when_they_last() {
 #[test]
 fn broken_promises_are_found_in_a_folder_and_kept_ones_are_not() {
     let mut world = world();
-    let server = Server::of("one", &world);
+    let server = Server::new("one", &world);
     let mut watch = Watch::new(&[&server]);
     let folder = watch.folder.path().join("promises");
     std::fs::create_dir_all(&folder).unwrap();
@@ -483,14 +485,14 @@ fn broken_promises_are_found_in_a_folder_and_kept_ones_are_not() {
 #[test]
 fn a_device_forgets_kept_promises_and_has_a_file_for_broken_ones() {
     let world = world();
-    let server = Server::of("one", &world);
+    let server = Server::new("one", &world);
     let folder = tempfile::tempdir().unwrap();
     let book = PromiseBook::open(Arc::new(OsDisk), folder.path()).unwrap();
     let election = *world.scribe.election();
     let keep = |record, deadline_ms| {
         let promise = Promise { election, record, node: 3, deadline_ms, judged: None };
         let bytes = promise.sign(&key("observers/promise"));
-        book.keep(&Outcome::Promised { promise, bytes });
+        book.keep(&SubmitOutcome::Promised { promise, bytes });
     };
     keep(world.ids[12], world.time_ms - 60_000);
     keep(RecordId([1; 32]), world.time_ms + 60_000);
@@ -503,12 +505,12 @@ fn a_device_forgets_kept_promises_and_has_a_file_for_broken_ones() {
         names
     };
     // A server that cannot show the entries of its checkpoint makes nobody a liar, and nothing is forgotten.
-    server.behave(Manner::AltersEntries);
+    server.behave(ServerBehaviour::AltersEntries);
     assert!(book.check(&server, &election).is_err());
     let left = names();
     assert!(left.iter().any(|name| name.starts_with(&RecordId([2; 32]).to_string())), "{left:?}");
     assert!(left.iter().all(|name| name.ends_with(".promise")), "{left:?}");
-    server.behave(Manner::Honest);
+    server.behave(ServerBehaviour::Honest);
     let broken = PromiseBook::open(Arc::new(OsDisk), folder.path()).unwrap().check(&server, &election).unwrap();
     assert_eq!((broken.len(), broken[0].record, broken[0].node), (1, RecordId([2; 32]), 3));
     assert_eq!(verified(&broken[0].file, &world).convicted()[0].organisation.as_deref(), Some("observers"));
@@ -521,7 +523,7 @@ fn a_device_forgets_kept_promises_and_has_a_file_for_broken_ones() {
 #[test]
 fn a_damaged_memory_is_never_replaced_by_a_new_beginning() {
     let world = world();
-    let server = Server::of("one", &world);
+    let server = Server::new("one", &world);
     let watch = Watch::new(&[&server]);
     watch.round(&mut watch.open(&world), world.time_ms);
     let path = watch.folder.path().join("state/state.json");

@@ -184,7 +184,7 @@ fn clean(rows: u32) -> String {
     table
 }
 
-fn checked(mapping: &str, table: &[u8]) -> Result<(Report, Vec<Finding>), CheckError> {
+fn check_table(mapping: &str, table: &[u8]) -> Result<(Report, Vec<Finding>), CheckError> {
     let form = form();
     let mapping = Mapping::parse("m", mapping, &form.form).unwrap();
     let mut found = Vec::new();
@@ -198,11 +198,11 @@ fn checked(mapping: &str, table: &[u8]) -> Result<(Report, Vec<Finding>), CheckE
 
 /// Checks bytes in memory.
 fn findings(table: &[u8]) -> (Report, Vec<Finding>) {
-    checked(MAPPING, table).unwrap()
+    check_table(MAPPING, table).unwrap()
 }
 
 /// What is told of each line: kinds of faults and relations.
-fn told(found: &[Finding]) -> Vec<(u64, &str)> {
+fn summarise(found: &[Finding]) -> Vec<(u64, &str)> {
     let one = |finding: &'_ Finding| match finding {
         Finding::Fault(fault) => (fault.place.line, fault.kind.code()),
         Finding::Broken(broken) => (broken.place.line, ["R1", "R2", "R3", "R4", "S1"][broken.relation]),
@@ -228,7 +228,7 @@ fn a_mapping_need_not_say_how_the_file_was_saved() {
         utf16,
     ];
     for table in tables {
-        let (report, found) = checked(&mapping, &table).unwrap_or_else(|error| panic!("{error}"));
+        let (report, found) = check_table(&mapping, &table).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!((report.rows, &report.relations, &found), (3, &due.0.relations, &due.1), "{report:?}");
     }
 }
@@ -239,7 +239,7 @@ fn relations_are_tested_as_far_as_a_row_has_figures() {
                  3;500;400;0;600;0;-4;0;300;10;290;0;0;200;90\n";
     let (report, found) = findings((HEADING.to_owned() + table).as_bytes());
     assert_eq!((report.accepted, report.malformed), (1, 2));
-    assert_eq!(told(&found), [(3, "empty"), (3, "R4"), (4, "negative"), (4, "R1")]);
+    assert_eq!(summarise(&found), [(3, "empty"), (3, "R4"), (4, "negative"), (4, "R1")]);
     let tested: Vec<u64> = report.relations.iter().map(|one| one.tested).collect();
     assert_eq!(tested, [3, 2, 2, 3, 3]);
 }
@@ -262,13 +262,13 @@ fn sums_blank_forms_and_other_spellings_are_told() {
     let blank = format!("7;{}\n8;{}\n", ["0"; 14].join(";"), [""; 14].join(";"));
     let spellings = clean(1).lines().nth(1).unwrap().replacen("1;", "0011А;", 1);
     let table = format!("{HEADING}{rows}{blank}{spellings}\n{}\n", spellings.replace("0011А", "11a"));
-    assert_eq!(told(&findings(table.as_bytes()).1), [(5, "blank"), (6, "blank"), (8, "duplicate-precinct")]);
+    assert_eq!(summarise(&findings(table.as_bytes()).1), [(5, "blank"), (6, "blank"), (8, "duplicate-precinct")]);
 }
 
 #[test]
 fn what_cannot_be_meant_is_one_sentence() {
     let refused = |mapping: &str, table: &str, due: &str| {
-        let error = checked(mapping, table.as_bytes()).unwrap_err().to_string();
+        let error = check_table(mapping, table.as_bytes()).unwrap_err().to_string();
         assert!(error.contains(due) && error.lines().count() == 1, "{due}\n{error}");
     };
     refused(MAPPING, &clean(3).replace(';', ","), "with \",\" they have 15: write separator = \",\"");
@@ -287,7 +287,7 @@ fn what_cannot_be_meant_is_one_sentence() {
     refused(MAPPING, &clean(3).replace(";1000;", ";1,000;"), "1,000 may be 1 or 1000: write decimal");
     // Without a heading all rows are protocols; two figures in one cell are none.
     assert_eq!(findings(rows.as_bytes()).0.rows, 3);
-    assert_eq!(told(&findings(clean(1).replace(";900;", ";90 0;").as_bytes()).1), [(2, "not-a-number")]);
+    assert_eq!(summarise(&findings(clean(1).replace(";900;", ";90 0;").as_bytes()).1), [(2, "not-a-number")]);
 }
 
 #[test]
@@ -316,9 +316,9 @@ fn votes_are_like_those_of_the_own_constituency() {
     let mut table = String::from("uik;1;2;3;4;5;6;7;8;9;10;11;12;a;b;c;okrug\n");
     table.extend((1..=12).map(|station| row(station, "300;180;15", 1)));
     table.extend((21..=32).map(|station| row(station, "15;300;180", 2)));
-    let (report, found) = checked(&mapping, table.as_bytes()).unwrap();
+    let (report, found) = check_table(&mapping, table.as_bytes()).unwrap();
     assert_eq!((report.accepted, &report.notices[..], found.len()), (24, &[][..], 0));
-    let (report, _) = checked(&mapping, (table + &row(33, "300;180;15", 2)).as_bytes()).unwrap();
+    let (report, _) = check_table(&mapping, (table + &row(33, "300;180;15", 2)).as_bytes()).unwrap();
     let [notice] = &report.notices[..] else { panic!("{:?}", report.notices) };
     assert_eq!((&notice.what, notice.places[0].precinct.as_deref()), (&Unlikely::Neighbour, Some("33")));
 }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
 use tamga_client::source::download;
-use tamga_client::verify::{Change, NoReceipt, ProofBundle, ProofFile, read_proof};
+use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, TransitChange, read_proof};
 use tamga_platform::disk::OsDisk;
 use tempfile::TempDir;
 
@@ -29,7 +29,7 @@ fn proofs() -> &'static Proofs {
     PROOFS.get_or_init(|| {
         let world = World::finished();
         let folder = tempfile::tempdir().unwrap();
-        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
         let proofs =
             Proofs { folder, election: world.scribe.election().to_string(), record: world.ids[20].to_string() };
@@ -136,7 +136,8 @@ fn a_genesis_record_and_a_checkpoint_are_told_by_their_content() {
     let proofs = proofs();
     let (code, said) = verify(Path::new(&proofs.path("copy/genesis")));
     assert_eq!((code, &said["election"]), (0, &proofs.election.as_str().into()), "{said}");
-    let (copy, note) = (proofs.path("copy"), proofs.path("copy/checkpoint"));
+    let copy = proofs.path("copy");
+    let note = proofs.path("copy/checkpoint");
     let (code, said) = tamga(&["verify", &note, "--source", &copy], &proofs.election);
     assert_eq!((code, said["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{said}");
 }
@@ -190,8 +191,8 @@ fn a_receipt_becomes_a_page_in_three_languages() {
 fn reading_says_what_it_has_put_right_and_never_panics() {
     let clean = proofs().bytes("bundle");
     assert_eq!(read_proof(&clean).unwrap().1, []);
-    assert_eq!(read_proof(&with_returns(&clean)).unwrap().1, [Change::LineEnds]);
-    assert_eq!(read_proof(&[b"\xef\xbb\xbf", &clean[..]].concat()).unwrap().1, [Change::Mark]);
+    assert_eq!(read_proof(&with_returns(&clean)).unwrap().1, [TransitChange::LineEnds]);
+    assert_eq!(read_proof(&[b"\xef\xbb\xbf", &clean[..]].concat()).unwrap().1, [TransitChange::Mark]);
     assert_eq!(read_proof(b""), Err(NoReceipt::Empty));
     for end in 0..clean.len() {
         assert!(read_proof(&clean[..end]).is_err());

@@ -22,13 +22,13 @@ const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;
 fn first_round() -> (Desk, World, String) {
     let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, rules: 2 });
     let desk = Desk::new();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &desk.path("first"), |_, _| {}).unwrap();
     let id = world.scribe.election().to_string();
     (desk, world, id)
 }
 
-fn of_json(ran: &Ran) -> Value {
+fn parse_json(ran: &Ran) -> Value {
     serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{ran:?}"))
 }
 
@@ -45,7 +45,7 @@ fn results_name_who_goes_on_and_why() {
         assert!(said.code == 0 && said.out.contains(words), "{said:?}");
         assert!(!said.out.contains("* "), "nobody is elected: {said:?}");
     }
-    let view = &of_json(&results(&["--json"]))["results"];
+    let view = &parse_json(&results(&["--json"]))["results"];
     let row = &view["tally"]["constituencies"][0];
     let going_on = json!([{ "position": 1, "votes": 3 }, { "position": 2, "votes": 2 }]);
     assert_eq!(row["standing"]["second_round"], json!({ "going_on": going_on, "tied": [], "took_part": 6 }));
@@ -72,7 +72,7 @@ fn the_share_that_decides_a_majority_is_shown_with_its_base() {
     assert!(text.contains("shares are of all ballots counted by hand, including invalid ones: 3"), "{text}");
     assert_eq!((text.matches("33.33").count(), text.matches("50.00").count()), (2, 0), "{text}");
 
-    let document = of_json(&desk.tamga(&[&results[..], &["--json"]].concat()));
+    let document = parse_json(&desk.tamga(&[&results[..], &["--json"]].concat()));
     let deciding = &document["deciding_shares"][0];
     assert_eq!((&deciding["took_part"], &deciding["shares"]["hundredths"][0]), (&json!(3), &json!(3_333)));
     assert_eq!(document["results"]["constituencies"][0]["shares"]["hundredths"][0], 5_000);
@@ -94,7 +94,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     assert!(made.code == 0 && made.out.contains("К1, К2"), "{made:?}");
     assert_eq!(make("second").code, 2, "nothing there is replaced");
     let checked = desk.tamga(&["--json", "election", "check", "second"]);
-    assert_eq!((checked.code, &of_json(&checked)["follows"]["election"]), (0, &json!(id)), "{checked:?}");
+    assert_eq!((checked.code, &parse_json(&checked)["follows"]["election"]), (0, &json!(id)), "{checked:?}");
 
     // Two candidates, one seat, no majority; everything else as it was, a fortnight later.
     let (folder, name) = Folder::of(&OsDisk, &desk.path("second/election.toml"));
@@ -118,7 +118,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     // It is founded as any election, and the roll is made from the same table with the same two keys.
     let drafted = desk.ceremony("draft", &["--election", "second", "--json"]);
     assert_eq!(drafted.code, 0, "{drafted:?}");
-    let new = of_json(&drafted)["election_id"].as_str().unwrap().to_owned();
+    let new = parse_json(&drafted)["election_id"].as_str().unwrap().to_owned();
     desk.write("voters.csv", ROLL);
     desk.write("registry.hex", &"03".repeat(32));
     desk.write("commission.hex", &"04".repeat(32));
@@ -138,7 +138,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
 fn no_second_round_where_somebody_is_elected() {
     let world = World::finished_in(Setting { base_ms: BASE_MS, ..Setting::default() });
     let desk = Desk::new();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &desk.path("first"), |_, _| {}).unwrap();
     let id = world.scribe.election().to_string();
     let refused =

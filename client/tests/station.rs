@@ -19,12 +19,12 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use tempfile::TempDir;
 
 /// A program that serves until the test ends.
-struct Serving {
+struct ServerProcess {
     child: Child,
     said: Value,
 }
 
-impl Drop for Serving {
+impl Drop for ServerProcess {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -38,7 +38,7 @@ fn tamga(folder: &Path, arguments: &str) -> Command {
 }
 
 /// A command of docs/guides/station.md without its first word, with these values in place of the page's.
-fn of_page(begins: &str, values: &[(&str, &str)]) -> String {
+fn documented_command(begins: &str, values: &[(&str, &str)]) -> String {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/guides/station.md");
     let page = String::from_utf8(OsDisk.read(Path::new(page), 1 << 20).unwrap()).unwrap().replace("\\\n", " ");
     let mut blocks = page.split("```sh\n").skip(1).flat_map(|block| block.split("```").next().unwrap().lines());
@@ -55,13 +55,13 @@ fn run(folder: &Path, arguments: &str) {
     assert!(output.status.success(), "{arguments}: {output:?}");
 }
 
-fn serve(folder: &Path, arguments: &str) -> Serving {
+fn serve(folder: &Path, arguments: &str) -> ServerProcess {
     let mut child = tamga(folder, arguments).stdout(Stdio::piped()).spawn().unwrap();
     let mut text = String::new();
     for line in BufReader::new(child.stdout.take().unwrap()).lines() {
         text += &line.unwrap();
         if let Ok(said) = serde_json::from_str(&text) {
-            return Serving { child, said };
+            return ServerProcess { child, said };
         }
     }
     panic!("{arguments}: {text}, {:?}", child.wait())
@@ -78,7 +78,7 @@ fn get(address: &str, cookie: &str) -> String {
 
 /// Publishes the world's ledger as the folder `copy`.
 fn publish_copy(world: &World, path: &Path) {
-    let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &path.join("copy"), |_, _| {}).unwrap();
 }
 
@@ -100,8 +100,8 @@ fn prepare_station() -> (World, TempDir, String) {
     let genesis = world.scribe.election().to_string();
     let keys = format!("--genesis {genesis} --registry-key registry.hex --commission-key commission.hex");
     run(path, &format!("roll import voters.csv {keys} --out roll.tamga"));
-    run(path, &of_page("tamga station card", &[]));
-    run(path, &of_page("tamga registry pack", &[("DIGEST", &genesis)]));
+    run(path, &documented_command("tamga station card", &[]));
+    run(path, &documented_command("tamga registry pack", &[("DIGEST", &genesis)]));
     (world, folder, keys)
 }
 
@@ -216,14 +216,15 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     let columns = "--pin-column ПИН --station-column Участок";
     run(path, &format!("registry pack register.csv {columns} --card device.card {keys} --out own.pack"));
     let copy = ("kg-2025", "copy");
-    let registry = serve(path, &of_page("tamga registry serve", &[copy, digest, ("127.0.0.1:7443", "127.0.0.1:0")]));
+    let registry =
+        serve(path, &documented_command("tamga registry serve", &[copy, digest, ("127.0.0.1:7443", "127.0.0.1:0")]));
     assert_eq!(registry.said["devices"], 1);
 
     // A node that does not answer: the station starts all the same.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let place = format!("copy --genesis {genesis} --node 1={}", silent.local_addr().unwrap());
     let known = ("HOST:PORT#SHA256", registry.said["registry"].as_str().unwrap());
-    let starts = of_page("tamga station run", &[("kg-2025", &place), known]);
+    let starts = documented_command("tamga station run", &[("kg-2025", &place), known]);
     let station = serve(path, &starts);
     let address = station.said["address"].as_str().unwrap();
     let (place, token) = address.split_once("?start=").unwrap();

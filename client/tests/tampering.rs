@@ -7,19 +7,19 @@
 
 use crate::common::copy;
 
-use copy::{Copy, governed, large, small};
+use copy::{MemoryCopy, governed, large, small};
 use std::collections::BTreeSet;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 
 /// The audit names `leaf` first.
-fn named(what: &str, copy: &Copy, leaf: u64) {
+fn assert_names_leaf(what: &str, copy: &MemoryCopy, leaf: u64) {
     let report = copy.audit().unwrap_or_else(|| panic!("{what}: nothing could be audited"));
     let first = report.findings.iter().find_map(|finding| finding.leaf);
     assert!(!report.ok && first == Some(leaf), "{what}: leaf {leaf} was due: {:#?}", report.findings);
 }
 
 /// A finding about tiles and about no entry's own leaf, beginning at `leaf`.
-fn tile_named(what: &str, copy: &Copy, leaf: u64) {
+fn assert_names_tile(what: &str, copy: &MemoryCopy, leaf: u64) {
     let report = copy.audit().unwrap_or_else(|| panic!("{what}: nothing could be audited"));
     let found = report.findings.iter().any(|finding| finding.check.number() == 301 && finding.leaf == Some(leaf));
     assert!(!report.ok && found, "{what}: tiles from leaf {leaf} were due: {:#?}", report.findings);
@@ -41,7 +41,7 @@ fn no_byte_of_checkpoint_or_genesis_can_be_changed() {
             let flipped = copy.flipped(file, at, at as u8);
             // The time in front of the genesis record is no part of what is pinned: entry 0 says which it is.
             let named = || flipped.audit().is_some_and(|report| report.findings.iter().any(|one| one.leaf == Some(0)));
-            let refused = Opened::open(&flipped, &copy.election).is_err();
+            let refused = VerifiedSource::open(&flipped, &copy.election).is_err();
             assert!(refused || (file == "genesis" && named()), "{file}, byte {at}");
         }
     }
@@ -55,17 +55,21 @@ fn each_entry_of_a_small_ledger_is_named_whatever_is_done_to_it() {
         let at = leaf as usize;
         let (file, offset, length) = copy.offset("entries", leaf);
         for (bit, inside) in [0, length / 2, length - 1].into_iter().enumerate() {
-            named("a bit", &copy.flipped(&file, offset + inside, bit as u8), leaf);
+            assert_names_leaf("a bit", &copy.flipped(&file, offset + inside, bit as u8), leaf);
         }
-        named("dropped", &copy.rearranged(|items| drop(items.remove(at))), leaf);
-        named("inserted", &copy.rearranged(|items| items.insert(at, items[(at + 5) % items.len()].clone())), leaf);
+        assert_names_leaf("dropped", &copy.rearranged(|items| drop(items.remove(at))), leaf);
+        assert_names_leaf(
+            "inserted",
+            &copy.rearranged(|items| items.insert(at, items[(at + 5) % items.len()].clone())),
+            leaf,
+        );
         if leaf + 1 < copy.size {
-            named("twice", &copy.rearranged(|items| items.insert(at, items[at].clone())), leaf + 1);
-            named("exchanged with the next", &copy.rearranged(|items| items.swap(at, at + 1)), leaf);
-            named("replaced", &copy.rearranged(|items| items[at] = items[at + 1].clone()), leaf);
+            assert_names_leaf("twice", &copy.rearranged(|items| items.insert(at, items[at].clone())), leaf + 1);
+            assert_names_leaf("exchanged with the next", &copy.rearranged(|items| items.swap(at, at + 1)), leaf);
+            assert_names_leaf("replaced", &copy.rearranged(|items| items[at] = items[at + 1].clone()), leaf);
         }
         if leaf > 0 {
-            named("the tail cut", &copy.rearranged(|items| items.truncate(at)), leaf);
+            assert_names_leaf("the tail cut", &copy.rearranged(|items| items.truncate(at)), leaf);
         }
     }
 }
@@ -78,11 +82,11 @@ fn each_hash_of_each_tile_of_a_small_ledger_is_guarded() {
     for tile in tiles {
         for at in (0..copy.files[&tile].len()).step_by(32) {
             // One partial tile: the right edge as a whole is not the published one.
-            tile_named(&tile, &copy.flipped(&tile, at + 7, 3), copy.size - 1);
+            assert_names_tile(&tile, &copy.flipped(&tile, at + 7, 3), copy.size - 1);
         }
         let mut other = copy.clone();
         other.files.insert(tile.clone(), vec![7; copy.files[&tile].len()]);
-        tile_named("replaced", &other, copy.size - 1);
+        assert_names_tile("replaced", &other, copy.size - 1);
     }
 }
 
@@ -135,7 +139,7 @@ fn one_cosignature_replaced_by_another_of_the_same_key_is_named() {
         let note = String::from_utf8(copy.files[&pair[0]].clone()).unwrap();
         other.files.insert(pair[0].clone(), note.replace(&line(&pair[0]), &line(&pair[1])).into_bytes());
         let size: u64 = pair[0].strip_prefix("checkpoints/").unwrap().parse().unwrap();
-        named("a cosignature of another checkpoint", &other, size - 1);
+        assert_names_leaf("a cosignature of another checkpoint", &other, size - 1);
     }
     // In the latest one: nothing of the copy is believed.
     let mut other = copy.clone();
@@ -294,22 +298,26 @@ fn each_class_of_tampering_with_a_larger_ledger_is_named_by_seed() {
         let at = leaf as usize;
         let (file, offset, length) = copy.offset("entries", leaf);
         let inside = seed.below(length as u64) as usize;
-        named(&what("a bit of an entry"), &copy.flipped(&file, offset + inside, seed.below(8) as u8), leaf);
-        named(&what("dropped"), &copy.rearranged(|items| drop(items.remove(at))), leaf);
-        named(&what("twice"), &copy.rearranged(|items| items.insert(at, items[at].clone())), leaf + 1);
-        named(&what("exchanged"), &copy.rearranged(|items| items.swap(at, at + 1)), leaf);
-        named(&what("replaced"), &copy.rearranged(|items| items[at] = items[at + 1].clone()), leaf);
-        named(&what("the tail cut"), &copy.rearranged(|items| items.truncate(at)), leaf);
+        assert_names_leaf(&what("a bit of an entry"), &copy.flipped(&file, offset + inside, seed.below(8) as u8), leaf);
+        assert_names_leaf(&what("dropped"), &copy.rearranged(|items| drop(items.remove(at))), leaf);
+        assert_names_leaf(&what("twice"), &copy.rearranged(|items| items.insert(at, items[at].clone())), leaf + 1);
+        assert_names_leaf(&what("exchanged"), &copy.rearranged(|items| items.swap(at, at + 1)), leaf);
+        assert_names_leaf(&what("replaced"), &copy.rearranged(|items| items[at] = items[at + 1].clone()), leaf);
+        assert_names_leaf(&what("the tail cut"), &copy.rearranged(|items| items.truncate(at)), leaf);
 
         let leaf = bodies[seed.below(bodies.len() as u64) as usize];
         let (file, offset, length) = copy.offset("confidential", leaf);
         let inside = seed.below(length as u64) as usize;
-        named(&what("a bit of a body"), &copy.flipped(&file, offset + inside, seed.below(8) as u8), leaf);
+        assert_names_leaf(&what("a bit of a body"), &copy.flipped(&file, offset + inside, seed.below(8) as u8), leaf);
 
         let archived = &archived[seed.below(archived.len() as u64) as usize];
         let size: u64 = archived.strip_prefix("checkpoints/").unwrap().parse().unwrap();
         let inside = seed.below(copy.files[archived].len() as u64) as usize;
-        named(&what("a bit of an archived checkpoint"), &copy.flipped(archived, inside, seed.below(8) as u8), size - 1);
+        assert_names_leaf(
+            &what("a bit of an archived checkpoint"),
+            &copy.flipped(archived, inside, seed.below(8) as u8),
+            size - 1,
+        );
 
         let tile = &tiles[seed.below(tiles.len() as u64) as usize];
         let inside = seed.below(copy.files[tile].len() as u64) as usize;

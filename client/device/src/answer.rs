@@ -12,7 +12,7 @@ use tamga_ledger::verdict::Verdict;
 
 /// A node's answer to a submission, with its signature verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Outcome {
+pub enum SubmitOutcome {
     /// The node promised that the record is, or will be, in the ledger with a verdict.
     Promised {
         /// The decoded promise.
@@ -29,7 +29,7 @@ pub enum Outcome {
     },
 }
 
-impl Outcome {
+impl SubmitOutcome {
     /// Returns the record's position and verdict, if it has been judged.
     #[must_use]
     pub const fn judged(&self) -> Option<&Judged> {
@@ -59,9 +59,9 @@ impl Outcome {
 
 /// An outcome, with the node that returned it and the number of attempts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Answered {
+pub struct NodeAnswer {
     /// The node's answer.
-    pub outcome: Outcome,
+    pub outcome: SubmitOutcome,
     /// The id of the node that answered.
     pub node: u32,
     /// How many times the submission was sent, across all nodes.
@@ -70,17 +70,17 @@ pub struct Answered {
 
 /// An encoded submission, with the record id that a promise must match.
 #[derive(Debug, Clone)]
-pub(super) struct Outgoing {
+pub(super) struct EncodedSubmission {
     pub(super) bytes: bytes::Bytes,
     pub(super) id: RecordId,
 }
 
 /// The classification of an answer, which decides the next step.
-pub(super) enum Reading {
+pub(super) enum AnswerClass {
     /// The answer is verified and can be used.
-    Final(Outcome),
+    Final(SubmitOutcome),
     /// The node may be lagging (for example, it does not know a signing key), so another may answer differently.
-    Lagging(Outcome),
+    Lagging(SubmitOutcome),
     /// The signature does not verify. The node may have rotated its key.
     Unsigned { what: String },
     /// Retry, on this node or another.
@@ -94,50 +94,55 @@ const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 
 /// The node that was asked, and its promise key as known when the client was created.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Answering {
+pub(super) struct Responder {
     pub(super) node: u32,
     pub(super) key: PublicKey,
     /// The same key, precomputed for verifying many promises.
     prepared: VerificationKey,
 }
 
-impl Answering {
+impl Responder {
     pub(super) fn new(node: u32, key: PublicKey) -> Self {
         Self { node, key, prepared: VerificationKey::new(&key).for_many() }
     }
 }
 
-pub(super) fn read(answer: Option<Answer>, sent: &Outgoing, asked: &Answering, trust: &Trust) -> Reading {
+pub(super) fn classify(
+    answer: Option<Answer>,
+    sent: &EncodedSubmission,
+    asked: &Responder,
+    trust: &Trust,
+) -> AnswerClass {
     let node = asked.node;
     // Allow no keys for any other node: only the node that was asked may answer.
     let keys = |id: u32| if id == node { usize::MAX } else { 0 };
     // Keys that the organisations have registered since the client was created.
     let later = |id: u32| trust.registry().promise_keys(id);
-    let bad = |what: String| Reading::Retry { what, after: Duration::ZERO };
+    let bad = |what: String| AnswerClass::Retry { what, after: Duration::ZERO };
     match answer {
         None => bad("an empty answer".to_owned()),
         Some(Answer::Unavailable(busy)) if busy.retry_after_ms == 0 => {
-            Reading::Elsewhere { what: shortened(&busy.text) }
+            AnswerClass::Elsewhere { what: sanitise_text(&busy.text) }
         }
         Some(Answer::Unavailable(busy)) => {
             let after = Duration::from_millis(u64::from(busy.retry_after_ms).min(60_000));
-            Reading::Retry { what: shortened(&busy.text), after }
+            AnswerClass::Retry { what: sanitise_text(&busy.text), after }
         }
         Some(Answer::Promise(bytes)) => match Promise::verify_prepared(&bytes, |id| {
             let later = later(id).map(|key| VerificationKey::new(&key));
             once(asked.prepared).chain(later).take(keys(id))
         }) {
-            Err(error @ PromiseError::Signature(_)) => Reading::Unsigned { what: error.to_string() },
+            Err(error @ PromiseError::Signature(_)) => AnswerClass::Unsigned { what: error.to_string() },
             Err(error) => bad(format!("a promise that cannot be relied on: {error}")),
             Ok(promise) if promise.node != node || promise.election != *trust.election_id() => {
                 bad("a promise of another node or for another election".to_owned())
             }
             Ok(promise) if promise.record != sent.id => bad("a promise for another record".to_owned()),
-            Ok(promise) => Reading::Final(Outcome::Promised { promise, bytes: bytes.to_vec() }),
+            Ok(promise) => AnswerClass::Final(SubmitOutcome::Promised { promise, bytes: bytes.to_vec() }),
         },
         Some(Answer::Refusal(bytes)) => {
             match NodeRefusal::verify(&bytes, |id| once(asked.key).chain(later(id)).take(keys(id))) {
-                Err(error @ PromiseError::Signature(_)) => Reading::Unsigned { what: error.to_string() },
+                Err(error @ PromiseError::Signature(_)) => AnswerClass::Unsigned { what: error.to_string() },
                 Err(error) => bad(format!("a refusal that cannot be relied on: {error}")),
                 Ok(refusal) if refusal.node != node || refusal.election != *trust.election_id() => {
                     bad("a refusal of another node or for another election".to_owned())
@@ -147,8 +152,8 @@ pub(super) fn read(answer: Option<Answer>, sent: &Outgoing, asked: &Answering, t
                 }
                 Ok(refusal) => {
                     let lagging = LAGGING.contains(&refusal.code.as_str());
-                    let outcome = Outcome::Refused { refusal, bytes: bytes.to_vec() };
-                    if lagging { Reading::Lagging(outcome) } else { Reading::Final(outcome) }
+                    let outcome = SubmitOutcome::Refused { refusal, bytes: bytes.to_vec() };
+                    if lagging { AnswerClass::Lagging(outcome) } else { AnswerClass::Final(outcome) }
                 }
             }
         }
@@ -156,6 +161,6 @@ pub(super) fn read(answer: Option<Answer>, sent: &Outgoing, asked: &Answering, t
 }
 
 /// Truncates a node's text and strips control characters, because it is shown to users and stored in errors.
-pub(super) fn shortened(text: &str) -> String {
+pub(super) fn sanitise_text(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(300).collect()
 }

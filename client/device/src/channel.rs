@@ -1,6 +1,6 @@
 //! The gRPC channel to one node.
 
-use super::answer::Answering;
+use super::answer::Responder;
 use super::dial::{Connection, Dial};
 use super::error::DeviceError;
 use crate::pin;
@@ -49,7 +49,7 @@ pub struct NodeEndpoint {
 pub(super) struct NodeChannel {
     pub(super) node: u32,
     /// The key that must have signed the node's replies.
-    pub(super) answering: Answering,
+    pub(super) responder: Responder,
     pub(super) submission: SubmissionClient<Channel>,
     pub(super) reading: ReadingClient<Channel>,
     pub(super) receipts: ReceiptsClient<Channel>,
@@ -93,7 +93,7 @@ impl NodeChannel {
             .connect_with_connector_lazy(connector);
         Ok(Self {
             node,
-            answering: Answering::new(node, keys.promise_key),
+            responder: Responder::new(node, keys.promise_key),
             submission: SubmissionClient::new(channel.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             receipts: ReceiptsClient::new(channel.clone()),
             shares: SharesClient::new(channel.clone()),
@@ -110,7 +110,7 @@ fn tls_connector(spki_sha256: tamga_ledger::ids::Digest) -> Result<TlsConnector,
 async fn connect(stream: Box<dyn Connection>, tls: Option<TlsConnector>) -> io::Result<Box<dyn Connection>> {
     let Some(tls) = tls else { return Ok(stream) };
     let name = ServerName::try_from(pin::SERVER_NAME).map_err(io::Error::other)?;
-    Ok(Box::new(tls.connect(name, stream).await.map_err(named)?))
+    Ok(Box::new(tls.connect(name, stream).await.map_err(explain_key_mismatch)?))
 }
 
 /// The error for a server with the wrong key, which is usually a TLS-terminating proxy.
@@ -118,13 +118,13 @@ async fn connect(stream: Box<dyn Connection>, tls: Option<TlsConnector>) -> io::
 #[error(
     "another server answers at this address: its key is not the node's. Name the node's own address; a proxy in between has to pass TLS through"
 )]
-struct Stranger;
+struct WrongServerKey;
 
 /// Replaces a key mismatch error with one that says what to do.
-fn named(error: io::Error) -> io::Error {
+fn explain_key_mismatch(error: io::Error) -> io::Error {
     let stranger = rustls::Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
     match error.get_ref().and_then(|error| error.downcast_ref()) == Some(&stranger) {
-        true => io::Error::other(Stranger),
+        true => io::Error::other(WrongServerKey),
         false => error,
     }
 }

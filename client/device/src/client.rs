@@ -1,12 +1,12 @@
 //! The device client, which resends the same bytes to one node after another until it gets an answer.
 
-use super::answer::{Answered, Outcome, Outgoing, shortened};
+use super::answer::{EncodedSubmission, NodeAnswer, SubmitOutcome, sanitise_text};
 use super::channel::{NodeChannel, NodeEndpoint};
 use super::dial::Dial;
 use super::error::{Attempt, DeviceError};
 use super::failover::NO_ANSWER;
 use super::promises::PromiseBook;
-use super::submit::{Accept, Progress};
+use super::submit::{Accept, SubmitProgress};
 use crate::proto::{GetCheckpointRequest, GetDocumentRequest, GetPolicyHistoryRequest};
 use bytes::Bytes;
 use std::collections::BTreeMap;
@@ -55,11 +55,11 @@ impl Default for DeviceOptions {
 /// Submits records to any of several nodes. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct DeviceClient {
-    pub(super) inner: Arc<Inner>,
+    pub(super) inner: Arc<ClientState>,
 }
 
 #[derive(Debug)]
-pub(super) struct Inner {
+pub(super) struct ClientState {
     /// The trust that the caller supplied.
     pub(super) trust: Arc<Trust>,
     /// The trust after the policy changes that nodes have proven since, with their history.
@@ -119,16 +119,16 @@ impl DeviceClient {
         let reader = AtomicUsize::new(0);
         let learned = RwLock::new((Arc::clone(&trust), Arc::default()));
         let book = OnceLock::new();
-        Ok(Self { inner: Arc::new(Inner { learned, trust, nodes, options, entropy, preferred, reader, book }) })
+        Ok(Self { inner: Arc::new(ClientState { learned, trust, nodes, options, entropy, preferred, reader, book }) })
     }
 
     /// Creates a client for another device in this process. It shares the connections but not the promise book.
     #[must_use]
     pub fn for_another_device(&self) -> Self {
-        let Inner { trust, nodes, options, entropy, .. } = &*self.inner;
+        let ClientState { trust, nodes, options, entropy, .. } = &*self.inner;
         Self {
-            inner: Arc::new(Inner {
-                learned: RwLock::new(self.inner.learned()),
+            inner: Arc::new(ClientState {
+                learned: RwLock::new(self.inner.latest_trust()),
                 trust: Arc::clone(trust),
                 nodes: nodes.clone(),
                 options: *options,
@@ -142,8 +142,8 @@ impl DeviceClient {
 
     /// Makes the client try the node at this index first. The index wraps around, so any number is valid.
     #[must_use]
-    pub fn beginning_at(self, place: usize) -> Self {
-        self.inner.prefer(place);
+    pub fn beginning_at(self, index: usize) -> Self {
+        self.inner.prefer(index);
         self
     }
 
@@ -169,7 +169,7 @@ impl DeviceClient {
     /// # Errors
     /// [`DeviceError::Deadline`] if no node gives a usable answer in time, and [`DeviceError::TooLong`] if the
     /// submission exceeds the size limit.
-    pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeviceError> {
+    pub async fn submit(&self, submission: &Submission) -> Result<NodeAnswer, DeviceError> {
         self.submit_accepting(submission, Accept::Promise).await
     }
 
@@ -180,12 +180,12 @@ impl DeviceClient {
     ///
     /// # Errors
     /// [`DeviceError::Deadline`], also when the record is promised but not judged in time.
-    pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<Answered, DeviceError> {
+    pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeAnswer, DeviceError> {
         self.submit_accepting(submission, Accept::Verdict).await
     }
 
-    async fn submit_accepting(&self, submission: &Submission, accept: Accept) -> Result<Answered, DeviceError> {
-        let progress = Progress::new(outgoing(submission)?, Instant::now() + self.inner.options.deadline);
+    async fn submit_accepting(&self, submission: &Submission, accept: Accept) -> Result<NodeAnswer, DeviceError> {
+        let progress = SubmitProgress::new(outgoing(submission)?, Instant::now() + self.inner.options.deadline);
         self.inner.submit(progress, self.inner.first_node(), accept).await
     }
 
@@ -208,18 +208,18 @@ impl DeviceClient {
     }
 }
 
-pub(super) fn outgoing(submission: &Submission) -> Result<Outgoing, DeviceError> {
+pub(super) fn outgoing(submission: &Submission) -> Result<EncodedSubmission, DeviceError> {
     let bytes = Bytes::from(submission.to_bytes());
     // Only a large submission is worth parsing for the limit of its kind.
     if bytes.len() > SUBMISSION_BYTES_MAX && bytes.len() > submission.bytes_max() {
         return Err(DeviceError::TooLong { bytes: bytes.len(), max: submission.bytes_max() });
     }
-    Ok(Outgoing { bytes, id: submission.signed.id() })
+    Ok(EncodedSubmission { bytes, id: submission.signed.id() })
 }
 
-impl Inner {
+impl ClientState {
     /// Stores a promise in the promise book, if there is one.
-    pub(super) fn keep(&self, outcome: &Outcome) {
+    pub(super) fn keep(&self, outcome: &SubmitOutcome) {
         if let Some(book) = self.book.get() {
             book.keep(outcome);
         }
@@ -233,13 +233,13 @@ impl Inner {
         self.reader.load(Ordering::Relaxed)
     }
 
-    pub(super) fn prefer(&self, place: usize) {
-        self.preferred.store(place % self.nodes.len().max(1), Ordering::Relaxed);
-        self.prefer_reader(place);
+    pub(super) fn prefer(&self, index: usize) {
+        self.preferred.store(index % self.nodes.len().max(1), Ordering::Relaxed);
+        self.prefer_reader(index);
     }
 
-    pub(super) fn prefer_reader(&self, place: usize) {
-        self.reader.store(place % self.nodes.len().max(1), Ordering::Relaxed);
+    pub(super) fn prefer_reader(&self, index: usize) {
+        self.reader.store(index % self.nodes.len().max(1), Ordering::Relaxed);
     }
 
     async fn document_from(&self, node: &NodeChannel, address: &str) -> Result<Vec<u8>, String> {
@@ -251,21 +251,21 @@ impl Inner {
     async fn checkpoint_from(&self, node: &NodeChannel) -> Result<VerifiedCheckpoint, String> {
         let mut reading = node.reading.clone();
         let reply = reply_within(self.options.attempt, reading.get_checkpoint(GetCheckpointRequest {})).await?;
-        let mut verified = self.learned().0.verify_checkpoint(reply.note.as_bytes());
-        if verified.is_err() && self.learn(node).await {
-            verified = self.learned().0.verify_checkpoint(reply.note.as_bytes());
+        let mut verified = self.latest_trust().0.verify_checkpoint(reply.note.as_bytes());
+        if verified.is_err() && self.update_trust(node).await {
+            verified = self.latest_trust().0.verify_checkpoint(reply.note.as_bytes());
         }
         verified.map_err(|error| error.to_string())
     }
 
     /// Returns the latest trust policy known to this client, and the history that leads to it.
-    pub(super) fn learned(&self) -> (Arc<Trust>, Arc<History>) {
+    pub(super) fn latest_trust(&self) -> (Arc<Trust>, Arc<History>) {
         self.learned.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Fetches the trust policy's history from a node, and returns whether it was newer than the known one. A history
     /// is accepted only if it verifies all the way from the genesis record.
-    pub(super) async fn learn(&self, node: &NodeChannel) -> bool {
+    pub(super) async fn update_trust(&self, node: &NodeChannel) -> bool {
         let mut reading = node.reading.clone();
         let asked = timeout(self.options.attempt, reading.get_policy_history(GetPolicyHistoryRequest {})).await;
         let Ok(Ok(reply)) = asked else { return false };
@@ -273,7 +273,7 @@ impl Inner {
         let Ok(trust) = self.trust.follow(&history) else { return false };
         // Compare last leaves rather than lengths: a role change that was reverted leaves no step in the history.
         let last = |history: &History| history.steps.last().map(|step| step.leaf);
-        let newer = last(&history) > last(&self.learned().1);
+        let newer = last(&history) > last(&self.latest_trust().1);
         if newer {
             *self.learned.write().unwrap_or_else(PoisonError::into_inner) = (Arc::new(trust), Arc::new(history));
         }
@@ -291,13 +291,13 @@ impl Inner {
 }
 
 /// Builds the error for a call that got no usable answer, from the last failure of each node.
-pub(super) fn too_late(waited: Duration, failures: BTreeMap<u32, String>) -> DeviceError {
+pub(super) fn deadline_error(waited: Duration, failures: BTreeMap<u32, String>) -> DeviceError {
     let attempts = failures.into_iter().map(|(node, what)| Attempt { node, what }).collect();
     DeviceError::Deadline { waited_ms: u64::try_from(waited.as_millis()).unwrap_or(u64::MAX), attempts }
 }
 
 pub(super) fn status_text(status: &tonic::Status) -> String {
-    shortened(&format!("{:?}: {}", status.code(), status.message()))
+    sanitise_text(&format!("{:?}: {}", status.code(), status.message()))
 }
 
 /// Waits for a node's reply, and describes a failure for [`Attempt::what`].

@@ -8,7 +8,7 @@
 //! The same bytes are resent until a receipt verifies, and the ledger ignores duplicates. Each record therefore ends up
 //! in the ledger exactly once, wherever a power cut strikes.
 
-use super::answer::{Answered, Outcome};
+use super::answer::{NodeAnswer, SubmitOutcome};
 use super::client::DeviceClient;
 use super::error::DeviceError;
 use super::promises::{PromiseBook, PromiseBookError};
@@ -53,12 +53,12 @@ pub struct Device {
     spool: Mutex<Spool>,
     promises: Arc<PromiseBook>,
     /// The nodes' answers for spooled records. Empty after a restart, when the nodes are asked again.
-    answers: Mutex<BTreeMap<RecordId, Answered>>,
+    answers: Mutex<BTreeMap<RecordId, NodeAnswer>>,
     /// Held while sending, so that records reach the ledger in spool order. Every record before the spool position
     /// stored here has been answered.
     sending: tokio::sync::Mutex<u64>,
     /// Held while fetching receipts, so that each is fetched once.
-    settling: tokio::sync::Mutex<()>,
+    fetching_receipts: tokio::sync::Mutex<()>,
     _lock: Option<Lock>,
 }
 
@@ -100,17 +100,17 @@ pub enum DeliveryError {
 
 /// A spooled record and its delivery progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Waiting {
+pub struct PendingRecord {
     /// The record's id.
     pub record: RecordId,
     /// Its delivery progress.
-    pub stage: Stage,
+    pub stage: DeliveryStage,
 }
 
 /// The delivery progress of a spooled record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Stage {
+pub enum DeliveryStage {
     /// No node has accepted it yet.
     NotSent,
     /// A node has promised to record it. After a restart, its verdict is requested again.
@@ -129,15 +129,15 @@ pub enum Stage {
 
 /// A record whose receipt has verified.
 #[derive(Debug, Clone)]
-pub struct Delivered {
+pub struct DeliveredRecord {
     /// The record's leaf and verdict.
     pub judged: Judged,
     /// Proof that the ledger contains the record. Storing it is optional, since nodes can issue it again.
     pub receipt: VerifiedBytes,
 }
 
-impl Delivered {
-    fn of(receipt: VerifiedBytes) -> Self {
+impl DeliveredRecord {
+    fn new(receipt: VerifiedBytes) -> Self {
         let leaf = receipt.receipt.leaf();
         let entry = receipt.receipt.entry();
         Self { judged: Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict.clone() }, receipt }
@@ -176,7 +176,7 @@ impl Device {
             promises,
             answers: Mutex::default(),
             sending: tokio::sync::Mutex::default(),
-            settling: tokio::sync::Mutex::default(),
+            fetching_receipts: tokio::sync::Mutex::default(),
             _lock: lock,
         };
         Ok((device, opened))
@@ -225,7 +225,7 @@ impl Device {
     /// # Errors
     /// [`DeliveryError::Spool`] if the record cannot be stored, or [`DeliveryError::Nodes`] if no node gives a
     /// trustworthy answer.
-    pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeliveryError> {
+    pub async fn submit(&self, submission: &Submission) -> Result<NodeAnswer, DeliveryError> {
         self.spool().keep(submission)?;
         Ok(self.client.submit(submission).await?)
     }
@@ -235,11 +235,11 @@ impl Device {
     ///
     /// # Errors
     /// The same as for [`submit`](Self::submit).
-    pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<Answered, DeliveryError> {
+    pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeAnswer, DeliveryError> {
         let record = self.spool().keep(submission)?;
         let mut answered_below = self.sending.lock().await;
         // The record may already be gone, if its receipt was fetched concurrently.
-        let place = self.spool().place_of(&record).unwrap_or(*answered_below);
+        let place = self.spool().position_of(&record).unwrap_or(*answered_below);
         let before = self.spool().waiting_between(*answered_below, place);
         for before in before {
             if !self.answers().contains_key(&before) {
@@ -271,38 +271,45 @@ impl Device {
 
     /// Returns the records without a verified receipt, with each one's progress.
     #[must_use]
-    pub fn stages(&self) -> Vec<Waiting> {
+    pub fn stages(&self) -> Vec<PendingRecord> {
         let waiting = self.waiting();
         let answers = self.answers();
         let stage = |record: &RecordId| match answers.get(record).map(|answered| &answered.outcome) {
-            Some(Outcome::Refused { refusal, .. }) => {
-                Stage::Refused { code: refusal.code.clone(), text: refusal.text.clone() }
+            Some(SubmitOutcome::Refused { refusal, .. }) => {
+                DeliveryStage::Refused { code: refusal.code.clone(), text: refusal.text.clone() }
             }
-            Some(outcome) => outcome.judged().cloned().map_or(Stage::Promised, Stage::Judged),
-            None if self.promises.has(record) => Stage::Promised,
-            None => Stage::NotSent,
+            Some(outcome) => outcome.judged().cloned().map_or(DeliveryStage::Promised, DeliveryStage::Judged),
+            None if self.promises.has(record) => DeliveryStage::Promised,
+            None => DeliveryStage::NotSent,
         };
-        waiting.into_iter().map(|record| Waiting { stage: stage(&record), record }).collect()
+        waiting.into_iter().map(|record| PendingRecord { stage: stage(&record), record }).collect()
     }
 
     /// Returns how many records no node has accepted yet, for a display such as "3 not sent yet".
     #[must_use]
     pub fn not_sent(&self) -> usize {
-        self.stages().iter().filter(|waiting| matches!(waiting.stage, Stage::NotSent | Stage::Refused { .. })).count()
+        self.stages()
+            .iter()
+            .filter(|waiting| matches!(waiting.stage, DeliveryStage::NotSent | DeliveryStage::Refused { .. }))
+            .count()
     }
 
     /// Delivers all spooled records, oldest first, and removes each once its receipt verifies.
     ///
-    /// `wait` is the timeout for one receipt. `told` is called for each record before it is removed, and may be called
+    /// `wait` is the timeout for one receipt. `on_delivered` is called for each record before it is removed, and may be called
     /// for it again after a crash.
     ///
     /// # Errors
     /// [`DeliveryError::Nodes`] if the device is offline, or [`DeliveryError::Spool`] if the spool fails. The remaining
     /// records wait for the next call.
-    pub async fn deliver(&self, wait: Duration, mut told: impl FnMut(&Delivered)) -> Result<(), DeliveryError> {
-        let _settling = self.settling.lock().await;
+    pub async fn deliver(
+        &self,
+        wait: Duration,
+        mut on_delivered: impl FnMut(&DeliveredRecord),
+    ) -> Result<(), DeliveryError> {
+        let _settling = self.fetching_receipts.lock().await;
         // After a restart the nodes already have most records, and fetching receipts avoids resubmitting them.
-        self.collect(Duration::ZERO, &mut told).await?;
+        self.collect(Duration::ZERO, &mut on_delivered).await?;
         for record in self.waiting() {
             // Lock once per record, so that a voter does not have to wait for the whole backlog.
             let _sending = self.sending.lock().await;
@@ -311,11 +318,11 @@ impl Device {
                 self.send(&record).await?;
             }
         }
-        self.collect(wait, &mut told).await?;
-        for Waiting { record, stage } in self.stages() {
-            let Stage::Judged(judged) = stage else { continue };
+        self.collect(wait, &mut on_delivered).await?;
+        for PendingRecord { record, stage } in self.stages() {
+            let DeliveryStage::Judged(judged) = stage else { continue };
             let receipt = self.client.receipt_at(&record, judged.leaf, wait).await?;
-            told(&Delivered { judged, receipt: receipt.clone() });
+            on_delivered(&DeliveredRecord { judged, receipt: receipt.clone() });
             self.forget(&receipt)?;
         }
         Ok(())
@@ -323,19 +330,24 @@ impl Device {
 
     /// Fetches receipts in bulk for records that nodes have accepted, and removes those records. Any others stay
     /// spooled; [`deliver`](Self::deliver) then requests each individually and reports the error.
-    async fn collect(&self, wait: Duration, told: &mut impl FnMut(&Delivered)) -> Result<(), DeliveryError> {
-        let taken = |waiting: &Waiting| matches!(waiting.stage, Stage::Promised | Stage::Judged(_));
+    async fn collect(
+        &self,
+        wait: Duration,
+        on_delivered: &mut impl FnMut(&DeliveredRecord),
+    ) -> Result<(), DeliveryError> {
+        let taken =
+            |waiting: &PendingRecord| matches!(waiting.stage, DeliveryStage::Promised | DeliveryStage::Judged(_));
         let due: Vec<_> = self.stages().into_iter().filter(taken).collect();
         for some in due.chunks(RECEIPTS_MAX) {
             let records: Vec<_> = some.iter().map(|waiting| waiting.record).collect();
             let Ok(receipts) = self.client.receipts(&records, wait).await else { return Ok(()) };
             let promised: BTreeMap<_, _> = some.iter().map(|waiting| (waiting.record, &waiting.stage)).collect();
-            let found = receipts.into_iter().map(Delivered::of).filter(|found| {
+            let found = receipts.into_iter().map(DeliveredRecord::new).filter(|found| {
                 let promised = promised.get(&found.receipt.receipt.record_id());
-                !matches!(promised, Some(Stage::Judged(judged)) if judged.leaf != found.judged.leaf)
+                !matches!(promised, Some(DeliveryStage::Judged(judged)) if judged.leaf != found.judged.leaf)
             });
             let found: Vec<_> = found.collect();
-            found.iter().for_each(&mut *told);
+            found.iter().for_each(&mut *on_delivered);
             self.forget_all(found.iter().map(|found| &found.receipt))?;
         }
         Ok(())
@@ -348,7 +360,7 @@ impl Device {
         self.send_again(record, &submission).await.map(drop)
     }
 
-    async fn send_again(&self, record: &RecordId, submission: &Submission) -> Result<Answered, DeliveryError> {
+    async fn send_again(&self, record: &RecordId, submission: &Submission) -> Result<NodeAnswer, DeliveryError> {
         let answered = self.client.submit_for_verdict(submission).await?;
         self.answers().insert(*record, answered.clone());
         Ok(answered)
@@ -358,7 +370,7 @@ impl Device {
     ///
     /// # Errors
     /// The same as for [`submit`](Self::submit).
-    pub async fn submit_again(&self, record: &RecordId) -> Result<Option<Answered>, DeliveryError> {
+    pub async fn submit_again(&self, record: &RecordId) -> Result<Option<NodeAnswer>, DeliveryError> {
         let kept = self.spool().submission(record)?;
         match kept {
             Some(submission) => Ok(Some(self.client.submit(&submission).await?)),
@@ -390,7 +402,7 @@ impl Device {
         for receipt in receipts {
             let record = receipt.receipt.record_id();
             self.answers().remove(&record);
-            self.promises.kept(&record, self.client.inner.nodes.iter().map(|node| node.node));
+            self.promises.remove_fulfilled(&record, self.client.inner.nodes.iter().map(|node| node.node));
         }
         Ok(forgotten)
     }
@@ -410,7 +422,7 @@ impl Device {
         self.spool.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn answers(&self) -> MutexGuard<'_, BTreeMap<RecordId, Answered>> {
+    fn answers(&self) -> MutexGuard<'_, BTreeMap<RecordId, NodeAnswer>> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

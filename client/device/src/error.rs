@@ -47,7 +47,7 @@ pub enum DeviceError {
     },
     /// No node gave a usable answer in time.
     #[error("no node gave an answer that can be relied on within {waited_ms} ms; keep the record and submit it again; {}",
-            listed(.attempts))]
+            join_attempts(.attempts))]
     Deadline {
         /// How long the device kept trying.
         waited_ms: u64,
@@ -70,7 +70,7 @@ pub enum DeviceError {
     Closed,
 }
 
-fn listed(attempts: &[Attempt]) -> String {
+fn join_attempts(attempts: &[Attempt]) -> String {
     match attempts {
         [] => "no node was reached".to_owned(),
         some => some.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "),

@@ -11,7 +11,7 @@
 //! A cluster that is merely slow therefore receives one request per step, as if the device polled a single node.
 
 use super::channel::NodeChannel;
-use super::client::{DeviceOptions, Inner, too_late};
+use super::client::{ClientState, DeviceOptions, deadline_error};
 use super::error::DeviceError;
 use std::collections::BTreeMap;
 use std::future::{pending, poll_fn};
@@ -68,7 +68,7 @@ impl Schedule {
 }
 
 /// The state of one call at one node.
-struct Slot<'a, F> {
+struct NodeSlot<'a, F> {
     node: &'a NodeChannel,
     request: Option<Pin<Box<F>>>,
     asked_at: Option<Instant>,
@@ -79,9 +79,9 @@ struct Slot<'a, F> {
 
 /// The requests of one call to all nodes. Dropping it cancels those that are still open.
 pub(super) struct Failover<'a, F> {
-    client: &'a Inner,
+    client: &'a ClientState,
     schedule: Schedule,
-    slots: Vec<Slot<'a, F>>,
+    slots: Vec<NodeSlot<'a, F>>,
     /// The index of the node to ask next.
     turn: usize,
     turn_at: Instant,
@@ -93,9 +93,9 @@ pub(super) struct Failover<'a, F> {
 
 impl<'a, F: Future> Failover<'a, F> {
     /// Starts with the configured node at index `first`.
-    pub(super) fn new(client: &'a Inner, first: usize, schedule: Schedule) -> Self {
+    pub(super) fn new(client: &'a ClientState, first: usize, schedule: Schedule) -> Self {
         let now = Instant::now();
-        let slot = |node| Slot { node, request: None, asked_at: None, free_at: Some(now), failures: 0 };
+        let slot = |node| NodeSlot { node, request: None, asked_at: None, free_at: Some(now), failures: 0 };
         let slots = client.nodes.iter().map(slot).collect();
         Self { client, schedule, slots, turn: first, turn_at: now, latest: None, failures: BTreeMap::new() }
     }
@@ -111,18 +111,18 @@ impl<'a, F: Future> Failover<'a, F> {
             if due.is_none() && self.slots.iter().all(|slot| slot.request.is_none()) {
                 return None;
             }
-            let place = tokio::select! {
+            let index = tokio::select! {
                 biased;
                 finished = first_finished(&mut self.slots) => return Some(finished),
-                place = wait_for(due) => place,
+                index = wait_for(due) => index,
             };
             let now = Instant::now();
-            let slot = self.slots.get_mut(place)?;
+            let slot = self.slots.get_mut(index)?;
             slot.request = Some(Box::pin(ask(slot.node)));
             slot.asked_at = Some(now);
             slot.free_at = None;
-            self.latest = Some(place);
-            self.turn = place + 1;
+            self.latest = Some(index);
+            self.turn = index + 1;
             self.turn_at = now + self.schedule.step;
         }
     }
@@ -131,10 +131,10 @@ impl<'a, F: Future> Failover<'a, F> {
     fn next_due(&self) -> Option<(Instant, usize)> {
         let Schedule { ask_all_at, retry_until, .. } = self.schedule;
         let now = Instant::now();
-        let due = |(place, slot): (usize, &Slot<'a, F>)| {
+        let due = |(index, slot): (usize, &NodeSlot<'a, F>)| {
             let is_included = slot.asked_at.is_none_or(|asked_at| asked_at < ask_all_at);
             let turn_at = if is_included { self.turn_at.min(ask_all_at) } else { self.turn_at };
-            Some((slot.free_at?.max(turn_at).max(now), place))
+            Some((slot.free_at?.max(turn_at).max(now), index))
         };
         let count = self.slots.len();
         let in_turn = self.slots.iter().enumerate().cycle().skip(self.turn % count.max(1)).take(count);
@@ -143,34 +143,34 @@ impl<'a, F: Future> Failover<'a, F> {
     }
 
     /// Records a failure. The next node is asked at once, and this one again after a pause of at least `after`.
-    pub(super) fn retry(&mut self, place: usize, what: String, after: Duration) {
-        self.give_up(place, what);
-        self.back_off(place, after);
+    pub(super) fn retry(&mut self, index: usize, what: String, after: Duration) {
+        self.give_up(index, what);
+        self.back_off(index, after);
     }
 
     /// Records that a node works but has no result yet. The next node is asked after `pause`.
-    pub(super) fn postpone(&mut self, place: usize, what: String, pause: Duration) {
-        self.record_failure(place, what, pause);
-        self.back_off(place, Duration::ZERO);
+    pub(super) fn postpone(&mut self, index: usize, what: String, pause: Duration) {
+        self.record_failure(index, what, pause);
+        self.back_off(index, Duration::ZERO);
     }
 
     /// Records a permanent failure. The next node is asked immediately.
-    pub(super) fn give_up(&mut self, place: usize, what: String) {
-        self.record_failure(place, what, Duration::ZERO);
+    pub(super) fn give_up(&mut self, index: usize, what: String) {
+        self.record_failure(index, what, Duration::ZERO);
     }
 
-    fn record_failure(&mut self, place: usize, what: String, pause: Duration) {
-        if let Some(slot) = self.slots.get(place) {
+    fn record_failure(&mut self, index: usize, what: String, pause: Duration) {
+        if let Some(slot) = self.slots.get(index) {
             self.failures.insert(slot.node.node, what);
         }
         // Only the latest request moves the schedule: an older one already has a successor.
-        if self.latest == Some(place) {
+        if self.latest == Some(index) {
             self.turn_at = self.turn_at.min(Instant::now() + pause);
         }
     }
 
-    fn back_off(&mut self, place: usize, at_least: Duration) {
-        let Some(slot) = self.slots.get_mut(place).filter(|_| self.schedule.retry_until.is_some()) else { return };
+    fn back_off(&mut self, index: usize, at_least: Duration) {
+        let Some(slot) = self.slots.get_mut(index).filter(|_| self.schedule.retry_until.is_some()) else { return };
         slot.free_at = Some(Instant::now() + self.client.backoff(slot.failures).max(at_least));
         slot.failures = slot.failures.saturating_add(1);
     }
@@ -180,17 +180,17 @@ impl<'a, F: Future> Failover<'a, F> {
         for slot in self.slots.iter().filter(|slot| slot.request.is_some()) {
             self.failures.entry(slot.node.node).or_insert_with(|| NO_ANSWER.to_owned());
         }
-        too_late(waited, self.failures)
+        deadline_error(waited, self.failures)
     }
 }
 
 /// Waits for any open request to finish, and frees its slot.
-async fn first_finished<F: Future>(slots: &mut [Slot<'_, F>]) -> (usize, F::Output) {
+async fn first_finished<F: Future>(slots: &mut [NodeSlot<'_, F>]) -> (usize, F::Output) {
     poll_fn(|context| {
-        for (place, slot) in slots.iter_mut().enumerate() {
+        for (index, slot) in slots.iter_mut().enumerate() {
             if let Some(Poll::Ready(output)) = slot.request.as_mut().map(|request| request.as_mut().poll(context)) {
                 slot.request = None;
-                return Poll::Ready((place, output));
+                return Poll::Ready((index, output));
             }
         }
         Poll::Pending
@@ -199,15 +199,15 @@ async fn first_finished<F: Future>(slots: &mut [Slot<'_, F>]) -> (usize, F::Outp
 }
 
 async fn wait_for(due: Option<(Instant, usize)>) -> usize {
-    let Some((at, place)) = due else { return pending().await };
+    let Some((at, index)) = due else { return pending().await };
     // Skip the timer when due: it rounds up to the next millisecond, which would delay every call's first request.
     if at > Instant::now() {
         sleep_until(at).await;
     }
-    place
+    index
 }
 
-impl Inner {
+impl ClientState {
     /// Asks each node once, until one returns a result. A node may wait for the result as long as `wait`.
     pub(super) async fn read_from_any<'a, T, F: Future<Output = Result<T, String>>>(
         &'a self,
@@ -216,13 +216,13 @@ impl Inner {
     ) -> Result<T, DeviceError> {
         let began = Instant::now();
         let mut failover = Failover::new(self, self.first_reader(), Schedule::once(wait));
-        while let Some((place, result)) = failover.next(&mut ask).await {
+        while let Some((index, result)) = failover.next(&mut ask).await {
             match result {
                 Ok(value) => {
-                    self.prefer_reader(place);
+                    self.prefer_reader(index);
                     return Ok(value);
                 }
-                Err(what) => failover.give_up(place, what),
+                Err(what) => failover.give_up(index, what),
             }
         }
         Err(failover.into_error(began.elapsed()))

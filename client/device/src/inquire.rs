@@ -1,7 +1,7 @@
 //! Asks the nodes in turn whether a voter has been admitted, until one returns a verifiable answer.
 
 use super::channel::NodeChannel;
-use super::client::{DeviceClient, Inner, status_text};
+use super::client::{ClientState, DeviceClient, status_text};
 use super::error::DeviceError;
 use super::failover::{Failover, NO_ANSWER, Schedule};
 use crate::proto::InquireRequest;
@@ -55,15 +55,15 @@ impl DeviceClient {
         let schedule = Schedule::until(began, began + inner.options.budget(), inner.options.step());
         let mut failover = Failover::new(inner, inner.first_reader(), schedule);
         let clock_ms = || now_ms.saturating_add(u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX));
-        while let Some((place, result)) = failover.next(|node| inner.inquire_at(node, question, key, clock_ms())).await
+        while let Some((index, result)) = failover.next(|node| inner.inquire_at(node, question, key, clock_ms())).await
         {
             match result {
                 Ok(answer) => {
-                    inner.prefer_reader(place);
+                    inner.prefer_reader(index);
                     return Ok(answer);
                 }
-                Err(InquiryFailure::Temporary(what)) => failover.retry(place, what, Duration::ZERO),
-                Err(InquiryFailure::Permanent(what)) => failover.give_up(place, what),
+                Err(InquiryFailure::Temporary(what)) => failover.retry(index, what, Duration::ZERO),
+                Err(InquiryFailure::Permanent(what)) => failover.give_up(index, what),
             }
         }
         Err(failover.into_error(began.elapsed()))
@@ -78,7 +78,7 @@ enum InquiryFailure {
     Permanent(String),
 }
 
-impl Inner {
+impl ClientState {
     async fn inquire_at(
         &self,
         channel: &NodeChannel,
@@ -112,7 +112,7 @@ impl Inner {
             Ok(Err(status)) => return Err(failed(status_text(&status))),
             Ok(Ok(reply)) => reply.into_inner().answer,
         };
-        let answer = Answer::verify(&reply, &inquiry, &sent, &channel.answering.key);
+        let answer = Answer::verify(&reply, &inquiry, &sent, &channel.responder.key);
         let answer = answer.map_err(|error| failed(format!("an answer that cannot be relied on: {error}")))?;
         Ok(VerifiedAnswer { answer, bytes: reply.to_vec(), inquiry: sent })
     }

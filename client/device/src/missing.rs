@@ -9,14 +9,14 @@ const NODES: &str = "/api/v1/nodes";
 const SIGNED_WITHIN_MS: u64 = 2_000;
 
 #[derive(Deserialize)]
-struct Nodes {
+struct NodeListing {
     /// Older nodes omit this field.
     #[serde(default)]
-    missing_cosigners: Vec<Missing>,
+    missing_cosigners: Vec<MissingCosigner>,
 }
 
 #[derive(Deserialize)]
-struct Missing {
+struct MissingCosigner {
     organisation: String,
     missing_ms: u64,
 }
@@ -26,7 +26,7 @@ impl DeviceClient {
     /// responds. The result is only informational, so it is empty if no node responds.
     pub async fn missing_cosigners(&self) -> Vec<String> {
         let Ok(body) = self.document(NODES).await else { return Vec::new() };
-        let Ok(nodes) = serde_json::from_slice::<Nodes>(&body) else { return Vec::new() };
+        let Ok(nodes) = serde_json::from_slice::<NodeListing>(&body) else { return Vec::new() };
         let overdue = nodes.missing_cosigners.into_iter().filter(|one| one.missing_ms >= SIGNED_WITHIN_MS);
         overdue.map(|one| one.organisation).collect()
     }

@@ -3,7 +3,7 @@
 //! Each promise is a file named `<record>-<node>.promise` that holds the signed bytes as received, which `tamga watch
 //! --promises` also reads. A broken promise is replaced by an evidence file.
 
-use super::answer::Outcome;
+use super::answer::SubmitOutcome;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_platform::disk::Disk;
 use tamga_verify::monitor::{PromiseStatus, check_promise};
 use tamga_verify::source::Source;
-use tamga_verify::verify::{Opened, VerifyError};
+use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// A folder of promises. Writes block; they are small and synced.
 #[derive(Debug)]
@@ -80,8 +80,8 @@ impl PromiseBook {
 
     /// Stores a node's promise durably. A failure is reported through [`take_fault`](Self::take_fault) rather than
     /// returned, because the record itself is safe in the spool.
-    pub fn keep(&self, outcome: &Outcome) {
-        let Outcome::Promised { promise, bytes } = outcome else { return };
+    pub fn keep(&self, outcome: &SubmitOutcome) {
+        let SubmitOutcome::Promised { promise, bytes } = outcome else { return };
         let path = self.path(promise, "promise");
         if let Err(error) = self.disk.replace(&path, bytes) {
             let what = format!("{}: {error}; the promise is not kept", path.display());
@@ -96,7 +96,7 @@ impl PromiseBook {
     }
 
     /// Deletes these nodes' promises for a record, once its receipt shows that they were kept.
-    pub(crate) fn kept(&self, record: &RecordId, nodes: impl Iterator<Item = u32>) {
+    pub(crate) fn remove_fulfilled(&self, record: &RecordId, nodes: impl Iterator<Item = u32>) {
         self.records.lock().unwrap_or_else(PoisonError::into_inner).remove(record);
         for node in nodes {
             // If this fails, `check` examines the promise again later.
@@ -121,7 +121,7 @@ impl PromiseBook {
     /// [`PromiseBookError`] if the ledger or the folder cannot be used. No promise is deleted without having been
     /// checked.
     pub fn check(&self, source: &dyn Source, pinned: &ElectionId) -> Result<Vec<Broken>, PromiseBookError> {
-        let opened = Opened::open(source, pinned)?;
+        let ledger = VerifiedSource::open(source, pinned)?;
         let fault = |path: &Path| {
             let path = path.to_owned();
             move |error| PromiseBookError::Disk { path, error }
@@ -133,19 +133,19 @@ impl PromiseBook {
                 continue;
             }
             let bytes = self.disk.read(&path, PROMISE_BYTES_MAX as u64).map_err(fault(&path))?;
-            let Ok(promise) = Promise::verify(&bytes, |id| opened.trust.registry().promise_keys(id)) else { continue };
+            let Ok(promise) = Promise::verify(&bytes, |id| ledger.trust.registry().promise_keys(id)) else { continue };
             if promise.election != *pinned {
                 continue;
             }
-            let look = |what| PromiseBookError::Look { record: promise.record, what };
-            match check_promise(&opened, &promise, &bytes).map_err(look)? {
+            let lookup_error = |what| PromiseBookError::Look { record: promise.record, what };
+            match check_promise(&ledger, &promise, &bytes).map_err(lookup_error)? {
                 PromiseStatus::Pending => continue,
                 PromiseStatus::Kept => {}
                 PromiseStatus::Broken(claim) => {
-                    let genesis = genesis_of_entry(&opened.genesis).unwrap_or_default();
+                    let genesis = genesis_of_entry(&ledger.genesis).unwrap_or_default();
                     let mut file = Evidence::new(*pinned, genesis, claim);
                     // A verifier starts from the genesis record and needs the governance decisions since then.
-                    file.receipts = opened.history.receipts();
+                    file.receipts = ledger.history.receipts();
                     let kept = self.path(&promise, "evidence");
                     self.disk.replace(&kept, &file.to_bytes()).map_err(fault(&kept))?;
                     let evidence = file.trust(pinned).and_then(|trust| file.verify(&trust)).ok();

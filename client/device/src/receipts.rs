@@ -1,7 +1,7 @@
 //! Fetches receipts from any node, singly or in batches, and verifies them.
 
 use super::channel::NodeChannel;
-use super::client::{DeviceClient, Inner, reply_within, status_text};
+use super::client::{ClientState, DeviceClient, reply_within, status_text};
 use super::error::DeviceError;
 use super::failover::{Failover, NO_ANSWER, Schedule};
 use crate::proto::get_receipt_request::What;
@@ -39,7 +39,7 @@ impl DeviceClient {
     /// [`DeviceError::UnknownRecord`] if no node knows the record by the end of `wait`, and [`DeviceError::Deadline`]
     /// if no valid receipt arrives for any other reason.
     pub async fn receipt(&self, record: &RecordId, wait: Duration) -> Result<VerifiedBytes, DeviceError> {
-        self.inner.receipt(Wanted::Record(record, None), Instant::now() + wait).await
+        self.inner.receipt(ReceiptQuery::Record(record, None), Instant::now() + wait).await
     }
 
     /// Like [`receipt`](Self::receipt), but also checks that the entry is at the promised leaf.
@@ -52,7 +52,7 @@ impl DeviceClient {
         leaf: LeafIndex,
         wait: Duration,
     ) -> Result<VerifiedBytes, DeviceError> {
-        self.inner.receipt(Wanted::Record(record, Some(leaf)), Instant::now() + wait).await
+        self.inner.receipt(ReceiptQuery::Record(record, Some(leaf)), Instant::now() + wait).await
     }
 
     /// Fetches and verifies the receipts of many records, all under one checkpoint.
@@ -76,13 +76,13 @@ impl DeviceClient {
     /// # Errors
     /// [`DeviceError::Deadline`] if no node returns a valid receipt in time.
     pub async fn receipt_of_leaf(&self, leaf: LeafIndex, wait: Duration) -> Result<VerifiedBytes, DeviceError> {
-        self.inner.receipt(Wanted::Leaf(leaf), Instant::now() + wait).await
+        self.inner.receipt(ReceiptQuery::Leaf(leaf), Instant::now() + wait).await
     }
 }
 
 /// Identifies the receipt to fetch.
 #[derive(Clone, Copy)]
-enum Wanted<'a> {
+enum ReceiptQuery<'a> {
     /// By record id, with the promised leaf if it is known.
     Record(&'a RecordId, Option<LeafIndex>),
     /// By leaf index.
@@ -90,13 +90,13 @@ enum Wanted<'a> {
 }
 
 /// Why a node returned no receipt.
-struct NoReceipt {
+struct ReceiptFailure {
     what: String,
     /// The node says that it has no such record.
     is_unknown: bool,
 }
 
-impl From<String> for NoReceipt {
+impl From<String> for ReceiptFailure {
     fn from(what: String) -> Self {
         Self { what, is_unknown: false }
     }
@@ -108,29 +108,29 @@ fn wait_before(deadline: Instant) -> (Duration, u32) {
     (wait, u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))
 }
 
-impl Inner {
-    async fn receipt(&self, wanted: Wanted<'_>, deadline: Instant) -> Result<VerifiedBytes, DeviceError> {
+impl ClientState {
+    async fn receipt(&self, wanted: ReceiptQuery<'_>, deadline: Instant) -> Result<VerifiedBytes, DeviceError> {
         let began = Instant::now();
         let schedule = Schedule::until(began, deadline, WAIT_MAX);
         let mut failover = Failover::new(self, self.first_reader(), schedule);
         let mut unknown = BTreeSet::new();
-        while let Some((place, result)) = failover.next(|node| self.receipt_from(node, wanted, deadline)).await {
+        while let Some((index, result)) = failover.next(|node| self.receipt_from(node, wanted, deadline)).await {
             match result {
                 Ok(receipt) => {
-                    self.prefer_reader(place);
+                    self.prefer_reader(index);
                     return Ok(receipt);
                 }
-                Err(NoReceipt { what, is_unknown }) => {
+                Err(ReceiptFailure { what, is_unknown }) => {
                     if is_unknown {
-                        unknown.insert(place);
+                        unknown.insert(index);
                     } else {
-                        unknown.remove(&place);
+                        unknown.remove(&index);
                     }
-                    failover.retry(place, what, Duration::ZERO);
+                    failover.retry(index, what, Duration::ZERO);
                 }
             }
         }
-        if let Wanted::Record(record, _) = wanted
+        if let ReceiptQuery::Record(record, _) = wanted
             && unknown.len() == self.nodes.len()
         {
             return Err(DeviceError::UnknownRecord(*record));
@@ -141,40 +141,40 @@ impl Inner {
     async fn receipt_from(
         &self,
         node: &NodeChannel,
-        wanted: Wanted<'_>,
+        wanted: ReceiptQuery<'_>,
         deadline: Instant,
-    ) -> Result<VerifiedBytes, NoReceipt> {
+    ) -> Result<VerifiedBytes, ReceiptFailure> {
         let (wait, wait_ms) = wait_before(deadline);
         let what = Some(match wanted {
-            Wanted::Record(record, _) => What::RecordId(Bytes::copy_from_slice(record.as_ref())),
-            Wanted::Leaf(leaf) => What::Leaf(leaf.get()),
+            ReceiptQuery::Record(record, _) => What::RecordId(Bytes::copy_from_slice(record.as_ref())),
+            ReceiptQuery::Leaf(leaf) => What::Leaf(leaf.get()),
         });
         let mut client = node.reading.clone();
         let request = client.get_receipt(GetReceiptRequest { what, wait_ms });
         let reply = timeout(wait + self.options.attempt, request).await.map_err(|_| NO_ANSWER.to_owned())?;
-        let reply = reply.map_err(|status| NoReceipt {
+        let reply = reply.map_err(|status| ReceiptFailure {
             what: status_text(&status),
             is_unknown: status.code() == tonic::Code::NotFound,
         })?;
         let bytes = reply.into_inner().receipt.to_vec();
         let mut checked = self.check_receipt(&bytes, wanted);
-        if checked.is_err() && self.learn(node).await {
+        if checked.is_err() && self.update_trust(node).await {
             checked = self.check_receipt(&bytes, wanted);
         }
         let (receipt, history) = checked?;
         Ok(VerifiedBytes { receipt, bytes, history })
     }
 
-    fn check_receipt(&self, bytes: &[u8], wanted: Wanted<'_>) -> Result<(VerifiedReceipt, History), String> {
-        let (trust, history) = self.learned();
+    fn check_receipt(&self, bytes: &[u8], wanted: ReceiptQuery<'_>) -> Result<(VerifiedReceipt, History), String> {
+        let (trust, history) = self.latest_trust();
         let receipt = Receipt::from_bytes(bytes).and_then(|receipt| receipt.verify(&trust));
         let receipt = receipt.map_err(|error| format!("a receipt that does not hold: {error}"))?;
         let leaf = match wanted {
-            Wanted::Record(record, _) if receipt.record_id() != *record => {
+            ReceiptQuery::Record(record, _) if receipt.record_id() != *record => {
                 return Err("a receipt of another record".to_owned());
             }
-            Wanted::Record(_, leaf) => leaf,
-            Wanted::Leaf(leaf) => Some(leaf),
+            ReceiptQuery::Record(_, leaf) => leaf,
+            ReceiptQuery::Leaf(leaf) => Some(leaf),
         };
         if leaf.is_some_and(|leaf| leaf != receipt.leaf()) {
             return Err(format!("the entry stands at leaf {}, not where it was promised", receipt.leaf()));
@@ -194,7 +194,7 @@ impl Inner {
         let request = client.get_receipts(GetReceiptsRequest { record_ids, wait_ms });
         let receipts = reply_within(wait + self.options.attempt, request).await?.receipts;
         let mut checked = self.check_receipts(&receipts, records);
-        if checked.is_err() && self.learn(node).await {
+        if checked.is_err() && self.update_trust(node).await {
             checked = self.check_receipts(&receipts, records);
         }
         let found = checked?;
@@ -202,7 +202,7 @@ impl Inner {
     }
 
     fn check_receipts(&self, receipts: &[Bytes], wanted: &[RecordId]) -> Result<Vec<VerifiedBytes>, String> {
-        let (trust, history) = self.learned();
+        let (trust, history) = self.latest_trust();
         let mut verifier = ReceiptVerifier::new(&trust);
         let mut missing = wanted.iter().collect::<BTreeSet<_>>();
         let checked = receipts.iter().map(|bytes| {

@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 use tonic::Code;
 
 use super::channel::NodeChannel;
-use super::client::{DeviceClient, Inner, status_text};
+use super::client::{ClientState, DeviceClient, status_text};
 use super::error::Attempt;
 use super::failover::{Failover, NO_ANSWER, Schedule};
 use crate::proto::GetSharesRequest;
@@ -57,7 +57,7 @@ enum PageFailure {
 
 /// The state of one call of [`DeviceClient::fetch_shares`].
 struct ShareFetch<'a> {
-    client: &'a Inner,
+    client: &'a ClientState,
     key: &'a dyn Signer,
     began: Instant,
     began_ms: u64,
@@ -108,7 +108,7 @@ impl ShareFetch<'_> {
         let schedule = Schedule::until(now, now + client.options.deadline, client.options.step());
         let mut failover = Failover::new(client, client.first_reader(), schedule);
         let mut has_answer = false;
-        while let Some((place, (node, reply))) =
+        while let Some((node_index, (node, reply))) =
             failover.next(|node| client.shares_from(node, page, key, clock_ms())).await
         {
             let what = match reply {
@@ -118,17 +118,17 @@ impl ShareFetch<'_> {
                 }
                 Err(PageFailure::Busy(what)) => {
                     self.failures.insert(node, what.clone());
-                    failover.retry(place, what, BUSY_PAUSE);
+                    failover.retry(node_index, what, BUSY_PAUSE);
                     continue;
                 }
                 Err(PageFailure::Failed(what)) => Some(what),
             };
             self.failures.extend(what.clone().map(|what| (node, what)));
             if page.iter().all(|share| self.ciphertexts.contains_key(&share.record)) {
-                client.prefer_reader(place);
+                client.prefer_reader(node_index);
                 break;
             }
-            failover.give_up(place, what.unwrap_or_default());
+            failover.give_up(node_index, what.unwrap_or_default());
         }
         has_answer
     }
@@ -150,7 +150,7 @@ impl ShareFetch<'_> {
     }
 }
 
-impl Inner {
+impl ClientState {
     /// Requests one page from a node, and returns the node's id with its unchecked reply.
     async fn shares_from(
         &self,

@@ -92,7 +92,7 @@ pub struct SpoolOpened {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct FramePlace {
+struct FrameLocation {
     offset: u64,
     length: usize,
 }
@@ -106,21 +106,21 @@ pub struct Spool {
     file: Box<dyn DiskFile>,
     end: u64,
     /// The locations of waiting submissions, in order of arrival.
-    waiting: BTreeMap<u64, (RecordId, FramePlace)>,
+    waiting: BTreeMap<u64, (RecordId, FrameLocation)>,
     /// Their total size.
     waiting_bytes: u64,
     orders: BTreeMap<RecordId, u64>,
     next: u64,
     /// The record with the highest number of each author, waiting or not.
-    newest: BTreeMap<KeyId, Newest>,
+    newest: BTreeMap<KeyId, NewestRecord>,
     failed: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Newest {
+struct NewestRecord {
     sequence: u64,
     id: RecordId,
-    place: FramePlace,
+    location: FrameLocation,
 }
 
 impl Spool {
@@ -169,8 +169,8 @@ impl Spool {
         if self.end + (FRAME_HEAD_BYTES + body.len()) as u64 > SPOOL_BYTES_MAX {
             self.compact()?;
         }
-        let place = self.append(KEPT, &body)?;
-        self.remember(submission, place);
+        let location = self.append(KEPT, &body)?;
+        self.remember(submission, location);
         Ok(id)
     }
 
@@ -220,8 +220,8 @@ impl Spool {
     }
 
     fn drop_waiting(&mut self, record: &RecordId) {
-        if let Some((_, place)) = self.orders.remove(record).and_then(|order| self.waiting.remove(&order)) {
-            self.waiting_bytes -= place.length as u64;
+        if let Some((_, location)) = self.orders.remove(record).and_then(|order| self.waiting.remove(&order)) {
+            self.waiting_bytes -= location.length as u64;
         }
     }
 
@@ -232,7 +232,7 @@ impl Spool {
     }
 
     /// Returns a waiting record's position in arrival order, which never changes.
-    pub(crate) fn place_of(&self, record: &RecordId) -> Option<u64> {
+    pub(crate) fn position_of(&self, record: &RecordId) -> Option<u64> {
         self.orders.get(record).copied()
     }
 
@@ -258,8 +258,8 @@ impl Spool {
     /// # Errors
     /// [`SpoolError::Io`] if reading fails, or [`SpoolError::Damaged`] if the stored bytes are corrupt.
     pub fn submission(&self, record: &RecordId) -> Result<Option<Submission>, SpoolError> {
-        let place = self.orders.get(record).and_then(|order| self.waiting.get(order));
-        place.map(|(_, place)| self.read(record, *place)).transpose()
+        let location = self.orders.get(record).and_then(|order| self.waiting.get(order));
+        location.map(|(_, location)| self.read(record, *location)).transpose()
     }
 
     /// Returns the author's highest-numbered record that this spool has ever stored.
@@ -267,25 +267,25 @@ impl Spool {
     /// # Errors
     /// [`SpoolError::Io`] if reading fails, or [`SpoolError::Damaged`] if the stored bytes are corrupt.
     pub fn newest_of(&self, author: &KeyId) -> Result<Option<Submission>, SpoolError> {
-        self.newest.get(author).map(|newest| self.read(&newest.id, newest.place)).transpose()
+        self.newest.get(author).map(|newest| self.read(&newest.id, newest.location)).transpose()
     }
 
-    fn read(&self, record: &RecordId, place: FramePlace) -> Result<Submission, SpoolError> {
-        let bytes = self.body(place)?;
+    fn read(&self, record: &RecordId, location: FrameLocation) -> Result<Submission, SpoolError> {
+        let bytes = self.body(location)?;
         let submission = Submission::from_bytes(&bytes).ok().filter(|submission| submission.signed.id() == *record);
-        submission.ok_or_else(|| self.damaged(place.offset, "a kept submission is not what was written"))
+        submission.ok_or_else(|| self.damaged(location.offset, "a kept submission is not what was written"))
     }
 
-    fn body(&self, place: FramePlace) -> Result<Vec<u8>, SpoolError> {
-        let mut bytes = vec![0; place.length];
-        self.file.read_exact_at(&mut bytes, place.offset).map_err(|error| self.io("read", error))?;
+    fn body(&self, location: FrameLocation) -> Result<Vec<u8>, SpoolError> {
+        let mut bytes = vec![0; location.length];
+        self.file.read_exact_at(&mut bytes, location.offset).map_err(|error| self.io("read", error))?;
         Ok(bytes)
     }
 
-    fn remember(&mut self, submission: &Submission, place: FramePlace) {
+    fn remember(&mut self, submission: &Submission, location: FrameLocation) {
         let id = submission.signed.id();
-        self.waiting.insert(self.next, (id, place));
-        self.waiting_bytes += place.length as u64;
+        self.waiting.insert(self.next, (id, location));
+        self.waiting_bytes += location.length as u64;
         self.orders.insert(id, self.next);
         self.next += 1;
         let record = submission.signed.parse().ok();
@@ -293,14 +293,14 @@ impl Spool {
         else {
             return;
         };
-        let newest = Newest { sequence: record.sequence, id, place };
+        let newest = NewestRecord { sequence: record.sequence, id, location };
         let known = self.newest.entry(author).or_insert(newest);
         if known.sequence <= newest.sequence {
             *known = newest;
         }
     }
 
-    fn append(&mut self, kind: u8, body: &[u8]) -> Result<FramePlace, SpoolError> {
+    fn append(&mut self, kind: u8, body: &[u8]) -> Result<FrameLocation, SpoolError> {
         if self.failed {
             return Err(SpoolError::Failed);
         }
@@ -313,9 +313,9 @@ impl Spool {
         self.file.write_all_at(&frame, self.end).map_err(|error| self.io("write", error))?;
         self.file.sync_data().map_err(|error| self.io("sync", error))?;
         self.failed = false;
-        let place = FramePlace { offset: self.end + FRAME_HEAD_BYTES as u64, length: body.len() };
+        let location = FrameLocation { offset: self.end + FRAME_HEAD_BYTES as u64, length: body.len() };
         self.end += frame.len() as u64;
-        Ok(place)
+        Ok(location)
     }
 
     /// Rewrites the file with only the waiting records and each author's newest record.
@@ -326,17 +326,17 @@ impl Spool {
         let mut bytes = self.header();
         let mut newest = self.newest.clone();
         for newest in newest.values_mut().filter(|newest| !self.orders.contains_key(&newest.id)) {
-            let body = self.body(newest.place)?;
-            newest.place.offset = (bytes.len() + FRAME_HEAD_BYTES) as u64;
+            let body = self.body(newest.location)?;
+            newest.location.offset = (bytes.len() + FRAME_HEAD_BYTES) as u64;
             bytes.extend_from_slice(&frame(KEPT, &body));
             bytes.extend_from_slice(&frame(FORGOTTEN, newest.id.as_ref()));
         }
         let mut places = BTreeMap::new();
-        for (order, (id, place)) in &self.waiting {
-            let body = self.body(*place)?;
-            let place = FramePlace { offset: (bytes.len() + FRAME_HEAD_BYTES) as u64, length: body.len() };
-            places.insert(*order, (*id, place));
-            newest.values_mut().filter(|newest| newest.id == *id).for_each(|newest| newest.place = place);
+        for (order, (id, location)) in &self.waiting {
+            let body = self.body(*location)?;
+            let location = FrameLocation { offset: (bytes.len() + FRAME_HEAD_BYTES) as u64, length: body.len() };
+            places.insert(*order, (*id, location));
+            newest.values_mut().filter(|newest| newest.id == *id).for_each(|newest| newest.location = location);
             bytes.extend_from_slice(&frame(KEPT, &body));
         }
         self.failed = true;
@@ -404,8 +404,8 @@ impl Spool {
             KEPT => {
                 let submission = Submission::from_bytes(body);
                 let submission = submission.map_err(|_| self.damaged(at as u64, "a kept submission cannot be read"))?;
-                let place = FramePlace { offset: (at + FRAME_HEAD_BYTES) as u64, length: body.len() };
-                self.remember(&submission, place);
+                let location = FrameLocation { offset: (at + FRAME_HEAD_BYTES) as u64, length: body.len() };
+                self.remember(&submission, location);
                 Ok(())
             }
             FORGOTTEN => {

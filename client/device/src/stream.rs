@@ -5,11 +5,11 @@
 //! record that gets a pending promise, or no answer at all, therefore leaves the stream and continues as a single
 //! submission.
 
-use super::answer::{Answered, Answering, Reading, read};
-use super::client::{DeviceClient, Inner, outgoing, status_text, too_late};
+use super::answer::{AnswerClass, NodeAnswer, Responder, classify};
+use super::client::{ClientState, DeviceClient, deadline_error, outgoing, status_text};
 use super::error::DeviceError;
 use super::failover::NO_ANSWER;
-use super::submit::{Accept, Progress, request};
+use super::submit::{Accept, SubmitProgress, request};
 use crate::proto::{SubmitReply, SubmitRequest};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -33,11 +33,11 @@ pub struct SubmitStream {
     deadline: Duration,
 }
 
-type Reply = Result<Answered, DeviceError>;
+type Reply = Result<NodeAnswer, DeviceError>;
 
 #[derive(Debug)]
 struct Job {
-    progress: Progress,
+    progress: SubmitProgress,
     reply: oneshot::Sender<Reply>,
     /// When to resend the record after a "try again" answer.
     again_at: Option<Instant>,
@@ -54,7 +54,7 @@ impl DeviceClient {
             jobs,
             pending: BTreeMap::new(),
             next: 0,
-            place: first % self.inner.nodes.len().max(1),
+            index: first % self.inner.nodes.len().max(1),
             failures: BTreeMap::new(),
             is_draining: false,
         };
@@ -69,12 +69,12 @@ impl SubmitStream {
     ///
     /// # Errors
     /// Same as [`DeviceClient::submit`], and [`DeviceError::Closed`] if the stream's task has stopped.
-    pub async fn submit(&self, submission: &Submission) -> Result<Answered, DeviceError> {
+    pub async fn submit(&self, submission: &Submission) -> Result<NodeAnswer, DeviceError> {
         let outgoing = outgoing(submission)?;
         let deadline = Instant::now() + self.deadline;
         let _place = self.window.acquire().await.map_err(|_| DeviceError::Closed)?;
         let (reply, answer) = oneshot::channel();
-        let job = Job { progress: Progress::new(outgoing, deadline), reply, again_at: None };
+        let job = Job { progress: SubmitProgress::new(outgoing, deadline), reply, again_at: None };
         self.queue.send(job).map_err(|_| DeviceError::Closed)?;
         answer.await.map_err(|_| DeviceError::Closed)?
     }
@@ -84,11 +84,11 @@ impl SubmitStream {
 ///
 /// Invariant: `pending` never exceeds the window size, because each job's caller holds a permit.
 struct Driver {
-    inner: Arc<Inner>,
+    inner: Arc<ClientState>,
     jobs: mpsc::UnboundedReceiver<Job>,
     pending: BTreeMap<u64, Job>,
     next: u64,
-    place: usize,
+    index: usize,
     failures: BTreeMap<u32, String>,
     /// The node has answered with a pending promise, and with no verdict since. It gets no new records, and the stream
     /// moves to the next node once the open ones are answered.
@@ -96,7 +96,7 @@ struct Driver {
 }
 
 /// Why the driver stopped using a stream.
-enum Left {
+enum StreamEnd {
     /// All handles were dropped and no job is pending.
     Done,
     /// The node failed.
@@ -119,15 +119,15 @@ impl Driver {
             }
             let began = Instant::now();
             match self.serve().await {
-                Left::Done => return,
-                Left::Drained => self.fail_over("a promise, but no verdict in time".to_owned()),
-                Left::Silent => {
+                StreamEnd::Done => return,
+                StreamEnd::Drained => self.fail_over("a promise, but no verdict in time".to_owned()),
+                StreamEnd::Silent => {
                     for job in std::mem::take(&mut self.pending).into_values() {
                         self.submit_singly(job);
                     }
                     self.fail_over(NO_ANSWER.to_owned());
                 }
-                Left::Failed(what) => {
+                StreamEnd::Failed(what) => {
                     self.fail_over(what);
                     failed = if began.elapsed() > Duration::from_secs(5) { 1 } else { failed + 1 };
                     if (failed as usize).is_multiple_of(self.inner.nodes.len().max(1)) {
@@ -148,7 +148,7 @@ impl Driver {
     fn submit_singly(&self, job: Job) {
         let inner = Arc::clone(&self.inner);
         let preferred = inner.first_node();
-        let first = if preferred == self.place { preferred + 1 } else { preferred };
+        let first = if preferred == self.index { preferred + 1 } else { preferred };
         tokio::spawn(async move {
             let _ = job.reply.send(inner.submit(job.progress, first, Accept::Promise).await);
         });
@@ -162,15 +162,15 @@ impl Driver {
 
     fn fail_over(&mut self, what: String) {
         self.is_draining = false;
-        if let Some(node) = self.inner.nodes.get(self.place) {
+        if let Some(node) = self.inner.nodes.get(self.index) {
             self.failures.insert(node.node, what);
         }
-        self.place = (self.place + 1) % self.inner.nodes.len().max(1);
+        self.index = (self.index + 1) % self.inner.nodes.len().max(1);
     }
 
     /// Runs one stream to the current node until it fails or ends.
-    async fn serve(&mut self) -> Left {
-        let Some(node) = self.inner.nodes.get(self.place).cloned() else { return Left::Done };
+    async fn serve(&mut self) -> StreamEnd {
+        let Some(node) = self.inner.nodes.get(self.index).cloned() else { return StreamEnd::Done };
         let (send, receive) = mpsc::unbounded_channel();
         for correlation in self.pending.keys().copied().collect::<Vec<_>>() {
             self.send(correlation, &send);
@@ -179,19 +179,19 @@ impl Driver {
         let limit = self.silence_max();
         let opened = timeout(limit, client.submit_stream(UnboundedReceiverStream::new(receive))).await;
         let mut answers = match opened {
-            Err(_) => return Left::Silent,
-            Ok(Err(status)) => return Left::Failed(status_text(&status)),
+            Err(_) => return StreamEnd::Silent,
+            Ok(Err(status)) => return StreamEnd::Failed(status_text(&status)),
             Ok(Ok(response)) => response.into_inner(),
         };
-        self.exchange(&node.answering, &send, &mut answers).await
+        self.exchange(&node.responder, &send, &mut answers).await
     }
 
     async fn exchange(
         &mut self,
-        node: &Answering,
+        node: &Responder,
         send: &mpsc::UnboundedSender<SubmitRequest>,
         answers: &mut Streaming<SubmitReply>,
-    ) -> Left {
+    ) -> StreamEnd {
         let silence_max = self.silence_max();
         let mut heard = Instant::now();
         let mut busy = 0;
@@ -199,7 +199,7 @@ impl Driver {
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             if self.is_draining && self.pending.is_empty() {
-                return Left::Drained;
+                return StreamEnd::Drained;
             }
             tokio::select! {
                 job = self.jobs.recv() => match job {
@@ -211,26 +211,26 @@ impl Driver {
                         self.take(job);
                         self.send(self.next, send);
                     }
-                    None if self.pending.is_empty() => return Left::Done,
+                    None if self.pending.is_empty() => return StreamEnd::Done,
                     // All handles are gone but jobs are pending. Finish them without spinning on the closed queue.
                     None => { tick.tick().await; self.expire(); }
                 },
                 answer = answers.message() => match answer {
                     Ok(Some(reply)) => {
                         heard = Instant::now();
-                        busy = self.answered(reply, node, busy);
+                        busy = self.handle_reply(reply, node, busy);
                         if busy > BUSY_MAX {
-                            return Left::Failed("the node answers with \"try again\" or with what cannot be relied on".to_owned());
+                            return StreamEnd::Failed("the node answers with \"try again\" or with what cannot be relied on".to_owned());
                         }
                     }
-                    Ok(None) => return Left::Failed("the node closed the stream".to_owned()),
-                    Err(status) => return Left::Failed(status_text(&status)),
+                    Ok(None) => return StreamEnd::Failed("the node closed the stream".to_owned()),
+                    Err(status) => return StreamEnd::Failed(status_text(&status)),
                 },
                 _ = tick.tick() => {
                     self.expire();
-                    self.repeat(send);
+                    self.resend_due(send);
                     if !self.pending.is_empty() && heard.elapsed() > silence_max {
-                        return Left::Silent;
+                        return StreamEnd::Silent;
                     }
                 }
             }
@@ -247,13 +247,13 @@ impl Driver {
     }
 
     /// Handles one answer, and returns the number of consecutive unusable answers.
-    fn answered(&mut self, reply: SubmitReply, asked: &Answering, busy: u32) -> u32 {
+    fn handle_reply(&mut self, reply: SubmitReply, asked: &Responder, busy: u32) -> u32 {
         let correlation = reply.correlation;
         let node = asked.node;
         // Ignore an answer to a job that has expired or was already answered.
         let Some(job) = self.pending.get_mut(&correlation) else { return busy };
-        match read(reply.answer, &job.progress.outgoing, asked, &self.inner.learned().0) {
-            Reading::Final(outcome) if outcome.is_pending() && !self.inner.verdict_patience().is_zero() => {
+        match classify(reply.answer, &job.progress.outgoing, asked, &self.inner.latest_trust().0) {
+            AnswerClass::Final(outcome) if outcome.is_pending() && !self.inner.verdict_patience().is_zero() => {
                 self.inner.keep(&outcome);
                 self.is_draining = true;
                 if let Some(mut job) = self.pending.remove(&correlation) {
@@ -262,16 +262,16 @@ impl Driver {
                 }
                 0
             }
-            Reading::Final(outcome) => {
+            AnswerClass::Final(outcome) => {
                 self.inner.keep(&outcome);
                 self.is_draining &= outcome.judged().is_none();
                 if let Some(job) = self.pending.remove(&correlation) {
                     // The caller may be gone, which does not affect the record.
-                    let _ = job.reply.send(Ok(Answered { outcome, node, sent: job.progress.sent }));
+                    let _ = job.reply.send(Ok(NodeAnswer { outcome, node, sent: job.progress.sent }));
                 }
                 0
             }
-            Reading::Lagging(_) | Reading::Unsigned { .. } => {
+            AnswerClass::Lagging(_) | AnswerClass::Unsigned { .. } => {
                 // Rare: a signing key was just registered, or the node rotated its own. The unary path tries all nodes
                 // and fetches the policy history.
                 if let Some(job) = self.pending.remove(&correlation) {
@@ -279,12 +279,12 @@ impl Driver {
                 }
                 0
             }
-            Reading::Retry { what, after } => {
+            AnswerClass::Retry { what, after } => {
                 job.again_at = Some(Instant::now() + after.max(TICK));
                 self.failures.insert(node, what);
                 busy + 1
             }
-            Reading::Elsewhere { what } => {
+            AnswerClass::Elsewhere { what } => {
                 self.failures.insert(node, what);
                 // Exceed the limit so that all unanswered jobs move to the next node immediately.
                 BUSY_MAX + 1
@@ -292,7 +292,7 @@ impl Driver {
         }
     }
 
-    fn repeat(&mut self, send: &mpsc::UnboundedSender<SubmitRequest>) {
+    fn resend_due(&mut self, send: &mpsc::UnboundedSender<SubmitRequest>) {
         let now = Instant::now();
         let due = |job: &Job| job.again_at.is_some_and(|at| at <= now);
         let due: Vec<u64> = self.pending.iter().filter(|(_, job)| due(job)).map(|(number, _)| *number).collect();
@@ -305,7 +305,7 @@ impl Driver {
         let now = Instant::now();
         let options = self.inner.options;
         let has_other_nodes = self.inner.nodes.len() > 1;
-        let is_overdue = |Progress { began, deadline, .. }: &Progress| {
+        let is_overdue = |SubmitProgress { began, deadline, .. }: &SubmitProgress| {
             *deadline <= now || (has_other_nodes && *began + options.budget() / 2 <= now)
         };
         let overdue: Vec<u64> =
@@ -313,7 +313,7 @@ impl Driver {
         for correlation in overdue {
             match self.pending.remove(&correlation) {
                 Some(job) if job.progress.deadline > now => self.submit_singly(job),
-                Some(job) => drop(job.reply.send(Err(too_late(options.deadline, self.failures.clone())))),
+                Some(job) => drop(job.reply.send(Err(deadline_error(options.deadline, self.failures.clone())))),
                 None => {}
             }
         }

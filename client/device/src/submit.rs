@@ -3,9 +3,9 @@
 //! A node that is cut off from its peers still signs pending promises. So the device keeps such a promise and asks the
 //! next node, and only a verdict makes a node the preferred one.
 
-use super::answer::{Answered, Outcome, Outgoing, Reading, read, shortened};
+use super::answer::{AnswerClass, EncodedSubmission, NodeAnswer, SubmitOutcome, classify, sanitise_text};
 use super::channel::NodeChannel;
-use super::client::{Inner, reply_within};
+use super::client::{ClientState, reply_within};
 use super::error::DeviceError;
 use super::failover::{Failover, Schedule};
 use crate::proto::SubmitRequest;
@@ -30,34 +30,34 @@ pub(super) enum Accept {
 
 /// A submission and its retry state.
 #[derive(Debug)]
-pub(super) struct Progress {
-    pub(super) outgoing: Outgoing,
+pub(super) struct SubmitProgress {
+    pub(super) outgoing: EncodedSubmission,
     pub(super) began: Instant,
     pub(super) deadline: Instant,
     /// How many times the bytes have been sent.
     pub(super) sent: u32,
     /// The first pending promise, and the id of its node.
-    pub(super) promised: Option<(u32, Outcome)>,
+    pub(super) promised: Option<(u32, SubmitOutcome)>,
 }
 
-impl Progress {
-    pub(super) fn new(outgoing: Outgoing, deadline: Instant) -> Self {
+impl SubmitProgress {
+    pub(super) fn new(outgoing: EncodedSubmission, deadline: Instant) -> Self {
         Self { outgoing, began: Instant::now(), deadline, sent: 0, promised: None }
     }
 }
 
-impl Inner {
+impl ClientState {
     /// Submits a record, starting with the node at index `first`.
     pub(super) async fn submit(
         &self,
-        progress: Progress,
+        progress: SubmitProgress,
         first: usize,
         accept: Accept,
-    ) -> Result<Answered, DeviceError> {
-        let Progress { outgoing, began, deadline, mut sent, mut promised } = progress;
+    ) -> Result<NodeAnswer, DeviceError> {
+        let SubmitProgress { outgoing, began, deadline, mut sent, mut promised } = progress;
         let mut failover = Failover::new(self, first, Schedule::until(began, deadline, self.options.step()));
         // A node that does not know a signing key may be lagging. Its refusal counts only if no node takes the record.
-        let mut lagging: BTreeMap<u32, Outcome> = BTreeMap::new();
+        let mut lagging: BTreeMap<u32, SubmitOutcome> = BTreeMap::new();
         let mut pending_answers = 0;
         loop {
             let end = match (&promised, accept) {
@@ -74,38 +74,40 @@ impl Inner {
                 sent += 1;
                 self.submit_to(node, &outgoing, wait)
             });
-            let Ok(Some((place, (node, reading)))) = timeout_at(end, next).await else { break };
+            let Ok(Some((index, (node, reading)))) = timeout_at(end, next).await else { break };
             match reading {
-                Reading::Final(outcome) if outcome.is_pending() => {
+                AnswerClass::Final(outcome) if outcome.is_pending() => {
                     self.keep(&outcome);
                     promised.get_or_insert((node, outcome));
                     let pause = self.backoff(pending_answers);
-                    failover.postpone(place, "a promise, but no verdict in time".to_owned(), pause);
+                    failover.postpone(index, "a promise, but no verdict in time".to_owned(), pause);
                     pending_answers += 1;
                 }
                 // The caller would take a refusal to mean that the record is in no ledger, but a node has promised it.
-                Reading::Final(Outcome::Refused { refusal, .. })
-                | Reading::Lagging(Outcome::Refused { refusal, .. })
+                AnswerClass::Final(SubmitOutcome::Refused { refusal, .. })
+                | AnswerClass::Lagging(SubmitOutcome::Refused { refusal, .. })
                     if promised.is_some() =>
                 {
-                    failover.retry(place, shortened(&refusal.text), self.options.backoff_max);
+                    failover.retry(index, sanitise_text(&refusal.text), self.options.backoff_max);
                 }
-                Reading::Final(outcome) => {
+                AnswerClass::Final(outcome) => {
                     self.keep(&outcome);
                     if outcome.judged().is_some() {
-                        self.prefer(place);
+                        self.prefer(index);
                     }
-                    return Ok(Answered { outcome, node, sent });
+                    return Ok(NodeAnswer { outcome, node, sent });
                 }
-                Reading::Lagging(outcome) => {
+                AnswerClass::Lagging(outcome) => {
                     lagging.insert(node, outcome);
                     if self.nodes.iter().all(|node| lagging.contains_key(&node.node)) {
                         break;
                     }
-                    failover.retry(place, "the node does not know a signing key".to_owned(), Duration::ZERO);
+                    failover.retry(index, "the node does not know a signing key".to_owned(), Duration::ZERO);
                 }
-                Reading::Retry { what, after } => failover.retry(place, what, after),
-                Reading::Unsigned { what } | Reading::Elsewhere { what } => failover.retry(place, what, Duration::ZERO),
+                AnswerClass::Retry { what, after } => failover.retry(index, what, after),
+                AnswerClass::Unsigned { what } | AnswerClass::Elsewhere { what } => {
+                    failover.retry(index, what, Duration::ZERO)
+                }
             }
         }
         let answer = match promised {
@@ -113,7 +115,7 @@ impl Inner {
             None => lagging.pop_first(),
         };
         answer
-            .map(|(node, outcome)| Answered { outcome, node, sent })
+            .map(|(node, outcome)| NodeAnswer { outcome, node, sent })
             .ok_or_else(|| failover.into_error(self.options.deadline))
     }
 
@@ -126,24 +128,24 @@ impl Inner {
     }
 
     /// Sends the record to one node, and returns the node's id with its verified answer.
-    async fn submit_to(&self, node: &NodeChannel, outgoing: &Outgoing, wait: Duration) -> (u32, Reading) {
+    async fn submit_to(&self, node: &NodeChannel, outgoing: &EncodedSubmission, wait: Duration) -> (u32, AnswerClass) {
         let mut client = node.submission.clone();
         let reply = reply_within(wait + self.options.attempt, client.submit(request(outgoing, 0, wait))).await;
         let answer = match reply {
             Ok(reply) => reply.answer,
-            Err(what) => return (node.node, Reading::Retry { what, after: Duration::ZERO }),
+            Err(what) => return (node.node, AnswerClass::Retry { what, after: Duration::ZERO }),
         };
-        let mut reading = read(answer.clone(), outgoing, &node.answering, &self.learned().0);
+        let mut reading = classify(answer.clone(), outgoing, &node.responder, &self.latest_trust().0);
         // The node may be able to prove that it has a new key.
-        if matches!(reading, Reading::Unsigned { .. }) && self.learn(node).await {
-            reading = read(answer, outgoing, &node.answering, &self.learned().0);
+        if matches!(reading, AnswerClass::Unsigned { .. }) && self.update_trust(node).await {
+            reading = classify(answer, outgoing, &node.responder, &self.latest_trust().0);
         }
         (node.node, reading)
     }
 }
 
 /// Builds a request that lets the node wait as long as `wait` for the verdict.
-pub(super) fn request(outgoing: &Outgoing, correlation: u64, wait: Duration) -> SubmitRequest {
+pub(super) fn request(outgoing: &EncodedSubmission, correlation: u64, wait: Duration) -> SubmitRequest {
     let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
     SubmitRequest { correlation, submission: outgoing.bytes.clone(), wait_ms }
 }

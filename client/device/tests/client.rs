@@ -13,14 +13,15 @@ mod shares;
 
 use common::{ORGANISATIONS, World, genesis_plan, key, phase_filler};
 use mirror::StoreSource;
-use node::{Manner, PlayedNode};
+use node::{MockNode, NodeBehaviour};
 use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::author::{GenesisDraft, phase};
 use tamga_device::{
-    DeliveryError, Device, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, Outcome, Stage, TcpDial, Transport,
+    DeliveryError, DeliveryStage, Device, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome,
+    TcpDial, Transport,
 };
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_ledger::kinds::{DefinitionPart, Phase};
@@ -29,7 +30,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk as _, MemDisk};
 use tamga_platform::entropy::SeededEntropy;
-use tamga_verify::verify::{Opened, prove};
+use tamga_verify::verify::{VerifiedSource, prove};
 use tokio::time::timeout;
 
 const OPTIONS: DeviceOptions = DeviceOptions {
@@ -41,12 +42,9 @@ const OPTIONS: DeviceOptions = DeviceOptions {
     window: 64,
 };
 
-fn client(trust: &Trust, nodes: &[&PlayedNode], transport: Transport) -> DeviceClient {
-    let endpoint = |(node, number): (&&PlayedNode, u32)| NodeEndpoint {
-        node: number,
-        address: node.address.to_string(),
-        transport,
-    };
+fn client(trust: &Trust, nodes: &[&MockNode], transport: Transport) -> DeviceClient {
+    let endpoint =
+        |(node, number): (&&MockNode, u32)| NodeEndpoint { node: number, address: node.address.to_string(), transport };
     let endpoints: Vec<NodeEndpoint> = nodes.iter().zip(1..).map(endpoint).collect();
     let entropy = Arc::new(SeededEntropy::new(3));
     DeviceClient::new(Arc::new(trust.clone()), &endpoints, OPTIONS, Arc::new(TcpDial), entropy).unwrap()
@@ -56,20 +54,20 @@ fn records(world: &World, count: u32) -> Vec<Submission> {
     (0..count).map(|number| world.report(number % 4 + 1, &phase(Phase::Balance))).collect()
 }
 
-async fn nodes(world: &World, manners: [Manner; 3]) -> [PlayedNode; 3] {
+async fn nodes(world: &World, behaviours: [NodeBehaviour; 3]) -> [MockNode; 3] {
     let election = *world.scribe.election();
-    let [a, b, c] = manners;
+    let [a, b, c] = behaviours;
     [
-        PlayedNode::start(1, election, a).await,
-        PlayedNode::start(2, election, b).await,
-        PlayedNode::start(3, election, c).await,
+        MockNode::start(1, election, a).await,
+        MockNode::start(2, election, b).await,
+        MockNode::start(3, election, c).await,
     ]
 }
 
 #[tokio::test]
 async fn a_promise_with_its_verdict_comes_from_the_first_node() {
     let world = World::prepared();
-    let [a, b, c] = nodes(&world, [Manner::Honest, Manner::Honest, Manner::Honest]).await;
+    let [a, b, c] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
     let record = records(&world, 1).remove(0);
     let answered = client.submit(&record).await.unwrap();
@@ -82,16 +80,16 @@ async fn a_promise_with_its_verdict_comes_from_the_first_node() {
 async fn whatever_cannot_be_relied_on_goes_to_the_next_node_as_the_same_record() {
     let world = World::prepared();
     for bad in [
-        Manner::SignsWithAnotherKey,
-        Manner::SpeaksForAnotherNode,
-        Manner::AnswersForAnotherRecord,
-        Manner::RefusesOtherBytes,
-        Manner::Busy,
-        Manner::Hangs,
-        Manner::Fails,
-        Manner::Refuses("unknown-key"),
+        NodeBehaviour::SignsWithAnotherKey,
+        NodeBehaviour::SpeaksForAnotherNode,
+        NodeBehaviour::AnswersForAnotherRecord,
+        NodeBehaviour::RefusesOtherBytes,
+        NodeBehaviour::Busy,
+        NodeBehaviour::Hangs,
+        NodeBehaviour::Fails,
+        NodeBehaviour::Refuses("unknown-key"),
     ] {
-        let [a, b, c] = nodes(&world, [bad.clone(), bad.clone(), Manner::Honest]).await;
+        let [a, b, c] = nodes(&world, [bad.clone(), bad.clone(), NodeBehaviour::Honest]).await;
         let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
         let record = records(&world, 1).remove(0);
         let answered = client.submit(&record).await.unwrap();
@@ -106,7 +104,7 @@ async fn whatever_cannot_be_relied_on_goes_to_the_next_node_as_the_same_record()
 #[tokio::test]
 async fn a_node_that_is_not_there_costs_no_record() {
     let world = World::prepared();
-    let [a, b, _] = nodes(&world, [Manner::Honest, Manner::Honest, Manner::Honest]).await;
+    let [a, b, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
     drop(a);
     tokio::time::sleep(Duration::from_millis(20)).await;
@@ -117,22 +115,23 @@ async fn a_node_that_is_not_there_costs_no_record() {
 #[tokio::test]
 async fn a_refusal_is_final_and_one_for_want_of_a_key_when_all_say_so() {
     let world = World::prepared();
-    let [a, b, c] = nodes(&world, [Manner::Refuses("embargo"), Manner::Honest, Manner::Honest]).await;
+    let [a, b, c] =
+        nodes(&world, [NodeBehaviour::Refuses("embargo"), NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
     let answered = client.submit(&records(&world, 1)[0]).await.unwrap();
-    assert!(matches!(answered.outcome, Outcome::Refused { refusal, .. } if refusal.code == "embargo"));
+    assert!(matches!(answered.outcome, SubmitOutcome::Refused { refusal, .. } if refusal.code == "embargo"));
     for node in [&a, &b, &c] {
-        node.behave(Manner::Refuses("unknown-key"));
+        node.behave(NodeBehaviour::Refuses("unknown-key"));
     }
     let answered = client.submit(&records(&world, 1)[0]).await.unwrap();
-    assert!(matches!(answered.outcome, Outcome::Refused { refusal, .. } if refusal.code == "unknown-key"));
+    assert!(matches!(answered.outcome, SubmitOutcome::Refused { refusal, .. } if refusal.code == "unknown-key"));
     assert_eq!(answered.sent, 3);
 }
 
 #[tokio::test]
 async fn a_verdict_is_waited_for() {
     let world = World::prepared();
-    let [a, ..] = nodes(&world, [Manner::Pending, Manner::Honest, Manner::Honest]).await;
+    let [a, ..] = nodes(&world, [NodeBehaviour::Pending, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a], Transport::Plaintext);
     let record = records(&world, 1).remove(0);
     assert!(client.submit(&record).await.unwrap().outcome.verdict().is_none());
@@ -142,7 +141,7 @@ async fn a_verdict_is_waited_for() {
 #[tokio::test]
 async fn the_deadline_names_what_each_node_did() {
     let world = World::prepared();
-    let [a, b, c] = nodes(&world, [Manner::Fails, Manner::Busy, Manner::Hangs]).await;
+    let [a, b, c] = nodes(&world, [NodeBehaviour::Fails, NodeBehaviour::Busy, NodeBehaviour::Hangs]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
     let error = timeout(Duration::from_secs(8), client.submit(&records(&world, 1)[0])).await.unwrap().unwrap_err();
     let text = error.to_string();
@@ -155,7 +154,8 @@ async fn the_deadline_names_what_each_node_did() {
 #[tokio::test]
 async fn many_in_flight_survive_streams_that_break() {
     let world = World::prepared();
-    let [a, b, c] = nodes(&world, [Manner::Drops(70), Manner::OftenBusy, Manner::Drops(150)]).await;
+    let [a, b, c] =
+        nodes(&world, [NodeBehaviour::Drops(70), NodeBehaviour::OftenBusy, NodeBehaviour::Drops(150)]).await;
     let client = client(&world.trust, &[&a, &b, &c], Transport::Plaintext);
     let stream = client.stream(0);
     let tasks: Vec<_> = records(&world, 600)
@@ -164,7 +164,7 @@ async fn many_in_flight_survive_streams_that_break() {
             let stream = stream.clone();
             tokio::spawn(async move {
                 let answered = stream.submit(&record).await.unwrap();
-                let Outcome::Promised { promise, .. } = answered.outcome else { panic!() };
+                let SubmitOutcome::Promised { promise, .. } = answered.outcome else { panic!() };
                 assert_eq!(promise.record, record.signed.id());
                 answered.node
             })
@@ -181,7 +181,7 @@ async fn many_in_flight_survive_streams_that_break() {
 #[tokio::test]
 async fn a_stream_to_nobody_ends_at_the_deadline() {
     let world = World::prepared();
-    let [a, b, _] = nodes(&world, [Manner::Hangs, Manner::Busy, Manner::Honest]).await;
+    let [a, b, _] = nodes(&world, [NodeBehaviour::Hangs, NodeBehaviour::Busy, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
     let stream = client.stream(1);
     let answer = timeout(Duration::from_secs(10), stream.submit(&records(&world, 1)[0])).await.unwrap();
@@ -194,10 +194,10 @@ async fn a_receipt_is_believed_only_for_the_record_asked_for() {
     world.seal_roll();
     world.open_all();
     phase_filler(&mut world, 20);
-    let [a, b, _] = nodes(&world, [Manner::Honest, Manner::Honest, Manner::Honest]).await;
+    let [a, b, _] = nodes(&world, [NodeBehaviour::Honest, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let client = client(&world.trust, &[&a, &b], Transport::Plaintext);
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let opened = Opened::open(&source, world.scribe.election()).unwrap();
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
     let (right, _) = prove(&opened, LeafIndex::new(10).unwrap()).unwrap();
     let (other, _) = prove(&opened, LeafIndex::new(11).unwrap()).unwrap();
     let id = world.ids[10];
@@ -250,7 +250,7 @@ impl PublicKeyDerOf for rcgen::KeyPair {
 async fn tls_talks_to_the_pinned_key_and_to_no_other() {
     let world = World::prepared();
     let (tls, trust, election) = pinned();
-    let node = PlayedNode::start_tls(1, election, tls).await;
+    let node = MockNode::start_tls(1, election, tls).await;
     let record = records(&world, 1).remove(0);
     let right = client(&trust, &[&node], Transport::Tls);
     assert!(right.submit(&record).await.unwrap().outcome.is_accepted());
@@ -289,7 +289,7 @@ async fn a_device_keeps_a_record_until_its_receipt_also_over_a_restart() {
     let id = record.signed.id();
     world.accept(record.clone());
     let leaf = world.ids.len() as u64 - 1;
-    let [a, ..] = nodes(&world, [Manner::Hangs, Manner::Honest, Manner::Honest]).await;
+    let [a, ..] = nodes(&world, [NodeBehaviour::Hangs, NodeBehaviour::Honest, NodeBehaviour::Honest]).await;
     let disk = MemDisk::default();
     let folder = Path::new("/station");
     let open = || Device::open(Arc::new(disk.clone()), folder, client(&world.trust, &[&a], Transport::Plaintext));
@@ -300,12 +300,12 @@ async fn a_device_keeps_a_record_until_its_receipt_also_over_a_restart() {
 
     let (device, opened) = open().unwrap();
     assert_eq!((opened.waiting, device.waiting()), (1, vec![id]));
-    a.behave(Manner::Honest);
+    a.behave(NodeBehaviour::Honest);
     assert!(device.submit_again(&id).await.unwrap().unwrap().outcome.is_accepted());
     assert_eq!(disk.list(&folder.join("promises")).unwrap().len(), 1);
 
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let opened = Opened::open(&source, world.scribe.election()).unwrap();
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
     a.give_receipt(id, prove(&opened, LeafIndex::new(leaf).unwrap()).unwrap().0.to_bytes());
     let receipt = device.receipt(&id, Duration::from_secs(2)).await.unwrap();
     assert_eq!(device.waiting(), [id], "a receipt that was not stored yet may be asked for again");
@@ -319,7 +319,7 @@ async fn what_was_kept_without_a_line_arrives_in_its_order_and_what_nodes_refuse
     let world = World::prepared();
     let kept = records(&world, 3);
     let ids: Vec<_> = kept.iter().map(|record| record.signed.id()).collect();
-    let [a, b, _] = nodes(&world, [Manner::Hangs, Manner::Fails, Manner::Honest]).await;
+    let [a, b, _] = nodes(&world, [NodeBehaviour::Hangs, NodeBehaviour::Fails, NodeBehaviour::Honest]).await;
     let disk = MemDisk::default();
     let folder = Path::new("/station");
     let open = || Device::open(Arc::new(disk.clone()), folder, client(&world.trust, &[&a, &b], Transport::Plaintext));
@@ -333,17 +333,17 @@ async fn what_was_kept_without_a_line_arrives_in_its_order_and_what_nodes_refuse
     assert_eq!(device.not_sent(), 2);
 
     // The line is back, and a voter waits: what was kept goes first.
-    b.behave(Manner::Honest);
+    b.behave(NodeBehaviour::Honest);
     assert!(device.submit_for_verdict(&kept[2]).await.unwrap().outcome.is_accepted());
     assert_eq!(b.order(), ids);
     assert_eq!((device.not_sent(), device.waiting().len()), (0, 3));
 
     // Refused at the door: nothing behind it is held up, and people see it.
-    b.behave(Manner::Refuses("embargo"));
+    b.behave(NodeBehaviour::Refuses("embargo"));
     let refused = records(&world, 1).remove(0);
     assert!(!device.submit_for_verdict(&refused).await.unwrap().outcome.is_accepted());
     let stages = device.stages();
-    assert!(matches!(&stages[3].stage, Stage::Refused { code, .. } if code == "embargo"), "{stages:?}");
+    assert!(matches!(&stages[3].stage, DeliveryStage::Refused { code, .. } if code == "embargo"), "{stages:?}");
     assert!(device.withdraw(&refused.signed.id()).unwrap());
     assert_eq!(device.not_sent(), 0);
 }

@@ -10,7 +10,7 @@ mod node;
 
 use common::{ORGANISATIONS, World, key};
 use mirror::StoreSource;
-use node::{Manner, PlayedNode};
+use node::{MockNode, NodeBehaviour};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use tamga_platform::sim_disk::Plan;
 const WAIT: Duration = Duration::from_secs(5);
 
 /// One record, and the places in the disk's journal between which things happened to it.
-struct Told {
+struct RecordTimeline {
     id: RecordId,
     counter: u64,
     /// It was begun to be kept.
@@ -40,34 +40,34 @@ fn open(disk: &MemDisk, client: &DeviceClient) -> Device {
     Device::open(Arc::new(disk.clone()), Path::new("/station"), client.for_another_device()).unwrap().0
 }
 
-async fn life(disk: &MemDisk, client: &DeviceClient, records: &[Submission]) -> Vec<Told> {
+async fn life(disk: &MemDisk, client: &DeviceClient, records: &[Submission]) -> Vec<RecordTimeline> {
     let device = open(disk, client);
-    let mut told = Vec::new();
+    let mut timelines = Vec::new();
     for (record, counter) in records.iter().zip(1..) {
         let put = disk.recorded();
         let id = device.keep(record).unwrap();
-        told.push(Told { id, counter, put, kept: disk.recorded(), settled: usize::MAX });
+        timelines.push(RecordTimeline { id, counter, put, kept: disk.recorded(), settled: usize::MAX });
         // The first goes out at once; the others wait for a line.
         if counter == 1 {
             assert!(device.submit_for_verdict(record).await.unwrap().outcome.is_accepted());
         }
     }
-    let settled = |delivered: &tamga_device::Delivered| {
+    let settled = |delivered: &tamga_device::DeliveredRecord| {
         let id = delivered.receipt.receipt.record_id();
-        told.iter_mut().filter(|one| one.id == id).for_each(|one| one.settled = disk.recorded());
+        timelines.iter_mut().filter(|one| one.id == id).for_each(|one| one.settled = disk.recorded());
     };
     device.deliver(WAIT, settled).await.unwrap();
     assert!(device.waiting().is_empty());
-    told
+    timelines
 }
 
-fn check(device: &Device, told: &[Told], author: &KeyId, done: usize) -> UsedNumbers {
+fn check(device: &Device, timelines: &[RecordTimeline], author: &KeyId, done: usize) -> UsedNumbers {
     let waiting = device.waiting();
-    for one in told.iter().filter(|one| one.kept <= done && one.settled > done) {
+    for one in timelines.iter().filter(|one| one.kept <= done && one.settled > done) {
         assert!(waiting.contains(&one.id), "record {} was kept and is lost", one.counter);
     }
-    let begun = told.iter().filter(|one| one.put <= done).map(|one| one.counter).max().unwrap_or(0);
-    let kept = told.iter().filter(|one| one.kept <= done).map(|one| one.counter).max().unwrap_or(0);
+    let begun = timelines.iter().filter(|one| one.put <= done).map(|one| one.counter).max().unwrap_or(0);
+    let kept = timelines.iter().filter(|one| one.kept <= done).map(|one| one.counter).max().unwrap_or(0);
     let used = device.used_numbers(author).unwrap();
     assert!((kept..=begun).contains(&used.identifications), "{used:?}: {kept} were kept, {begun} begun");
     used
@@ -93,8 +93,8 @@ fn cut_at_each_step(old: bool) {
     let records = ["10000000000001", "10000000000002", "10000000000003"].map(|number| world.identify(1, number));
     let first = world.ids.len() as u64;
     let ids = records.clone().map(|record| world.accept(record));
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let node = runtime.block_on(PlayedNode::start(1, *world.scribe.election(), Manner::Honest));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let node = runtime.block_on(MockNode::start(1, *world.scribe.election(), NodeBehaviour::Honest));
     if old {
         node.grow_old();
     }
@@ -109,15 +109,15 @@ fn cut_at_each_step(old: bool) {
 
     let disk = MemDisk::default();
     disk.record();
-    let told = runtime.block_on(life(&disk, &client, &records));
-    assert!(told.iter().all(|one| one.settled < usize::MAX));
+    let timelines = runtime.block_on(life(&disk, &client, &records));
+    assert!(timelines.iter().all(|one| one.settled < usize::MAX));
 
-    let promises: Vec<usize> = told.iter().flat_map(|one| [one.kept, one.settled]).collect();
+    let promises: Vec<usize> = timelines.iter().flat_map(|one| [one.kept, one.settled]).collect();
     let plan = Plan { cuts_max: 12, combined_max: 3, outcomes: 4 };
     let mut tried = 0;
     let crashes = disk.journal().each_crash(&plan, &promises, |crash, disk| {
         let device = open(&disk, &client);
-        let used = check(&device, &told, &author, crash.operations);
+        let used = check(&device, &timelines, &author, crash.operations);
         let waiting = device.waiting();
         drop(device);
         // Records found after a crash may be in the page cache only. Opening writes them again, so that a second crash loses none.
@@ -144,8 +144,8 @@ async fn a_device_that_restarts_fetches_receipts_and_submits_nothing_twice() {
     let records = ["10000000000001", "10000000000002", "10000000000003"].map(|number| world.identify(1, number));
     let first = world.ids.len() as u64;
     let ids = records.clone().map(|record| world.accept(record));
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let node = PlayedNode::start(1, *world.scribe.election(), Manner::Honest).await;
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let node = MockNode::start(1, *world.scribe.election(), NodeBehaviour::Honest).await;
     for (id, leaf) in ids.iter().zip(first..) {
         node.place(*id, leaf);
     }
@@ -164,15 +164,15 @@ async fn a_device_that_restarts_fetches_receipts_and_submits_nothing_twice() {
     // The third is in no checkpoint yet.
     node.give_receipt(ids[0], source.receipt(first).to_bytes());
     node.give_receipt(ids[1], source.receipt(first + 1).to_bytes());
-    let mut told = Vec::new();
-    let some = device.deliver(Duration::from_millis(200), |delivered| told.push(delivered.clone())).await;
+    let mut timelines = Vec::new();
+    let some = device.deliver(Duration::from_millis(200), |delivered| timelines.push(delivered.clone())).await;
     assert!(some.is_err(), "the third has no receipt yet");
     assert_eq!(device.waiting(), ids[2..]);
     node.give_receipt(ids[2], source.receipt(first + 2).to_bytes());
-    device.deliver(WAIT, |delivered| told.push(delivered.clone())).await.unwrap();
+    device.deliver(WAIT, |delivered| timelines.push(delivered.clone())).await.unwrap();
     assert!(device.waiting().is_empty());
-    let places: Vec<u64> = told.iter().map(|delivered| delivered.judged.leaf.get()).collect();
+    let places: Vec<u64> = timelines.iter().map(|delivered| delivered.judged.leaf.get()).collect();
     assert_eq!(places, [first, first + 1, first + 2]);
-    assert!(told.iter().all(|delivered| delivered.judged.verdict.is_accepted()));
+    assert!(timelines.iter().all(|delivered| delivered.judged.verdict.is_accepted()));
     assert_eq!(ids.map(|id| node.seen(&id)), [1, 1, 2], "only the one without a receipt was submitted again");
 }

@@ -18,7 +18,7 @@ use tamga_ledger::record::Record;
 use tamga_ledger::submission::{SHARES_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::{Disk, MemDisk, Open};
-use tamga_verify::verify::{Opened, prove};
+use tamga_verify::verify::{VerifiedSource, prove};
 
 const PATH: &str = "/spool/records";
 
@@ -81,8 +81,8 @@ fn a_verified_receipt_forgets_and_nothing_else_comes_back() {
         world.accept(record.clone());
     }
     phase_filler(&mut world, 3);
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let opened = Opened::open(&source, world.scribe.election()).unwrap();
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
     let leaf = world.ids.iter().position(|id| *id == kept[1].signed.id()).unwrap() as u64;
     let (_, receipt) = prove(&opened, LeafIndex::new(leaf).unwrap()).unwrap();
     assert!(spool.settle(&receipt).unwrap());

@@ -22,7 +22,7 @@ mod town;
 mod version_4;
 
 use common::{EMBARGO_MS, ORGANISATIONS, ROLL, World, genesis_plan, key, unit};
-use node::Manner;
+use node::NodeBehaviour;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,7 +58,7 @@ async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitte
     assert_eq!(town.admitted(), 2);
 
     // The ledger admits a voter, its answer is lost, and then the power.
-    town.node.behave(Manner::JudgesUnheard);
+    town.node.behave(NodeBehaviour::JudgesUnheard);
     assert_eq!(ask(&desk, "10000000000002").await, Answer::NoAnswer);
     drop(desk);
     town.disk.power_loss();

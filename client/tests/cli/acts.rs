@@ -38,7 +38,7 @@ impl Commission {
     fn run(&self, command: &str) -> Ran {
         let copy = format!("copy-{}", self.world.ids.len());
         if !self.desk.path(&copy).exists() {
-            let source = StoreSource::of(&self.world, self.world.checkpoint(&ORGANISATIONS));
+            let source = StoreSource::new(&self.world, self.world.checkpoint(&ORGANISATIONS));
             download(&source, &self.world.trust, &OsDisk, &self.desk.path(&copy), |_, _| {}).unwrap();
         }
         let command = format!("{command} {copy} --genesis {}", self.world.scribe.election());

@@ -71,18 +71,18 @@ pub(super) fn node(copy: PathBuf, state: State, time_ms: u64) -> String {
 }
 
 /// A desk with the files of units, and the ledger that they report to. All units are open, and their voters have voted.
-struct Counting {
+struct CountingDesk {
     world: World,
     folder: TempDir,
 }
 
-impl Counting {
+impl CountingDesk {
     fn begin(rules: u32) -> Self {
         let mut world = World::founded(0, Setting { rules, ..Setting::default() });
         world.seal_roll();
         world.open_all();
         let folder = tempfile::tempdir().unwrap();
-        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
         world.vote();
         std::fs::write(folder.path().join("unit.seed"), "07".repeat(32)).unwrap();
@@ -127,7 +127,7 @@ impl Counting {
 /// the nation's sums for good: no part opens twice the commitments.
 #[test]
 fn a_batch_that_the_ledger_has_is_not_drafted_again() {
-    let mut counting = Counting::begin(3);
+    let mut counting = CountingDesk::begin(3);
     let first = "1,1,2,0,0,0,0\n";
     assert_eq!(counting.drafts(1, (1, false), first).0, 0);
     assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
@@ -154,7 +154,7 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
 /// with another one under the same blinding it could tell how papers were filled in.
 #[test]
 fn a_node_is_shown_no_second_commitment_to_a_batch() {
-    let mut counting = Counting::begin(3);
+    let mut counting = CountingDesk::begin(3);
     assert_eq!(counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n").0, 0);
     assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
     std::fs::remove_file(counting.path("1.part")).unwrap();
@@ -167,7 +167,7 @@ fn a_node_is_shown_no_second_commitment_to_a_batch() {
 /// It may have the batch in its ledger, as in the test above.
 #[test]
 fn no_batch_is_drafted_while_the_node_does_not_answer() {
-    let mut counting = Counting::begin(3);
+    let mut counting = CountingDesk::begin(3);
     counting.world.state = State::empty();
     let (code, told) = counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n");
     assert!(code == 2 && told["error"].as_str().unwrap().contains("status 503"), "{told:#}");
@@ -177,7 +177,7 @@ fn no_batch_is_drafted_while_the_node_does_not_answer() {
 /// Who has one seed for the hall and the mobile box, or takes that of the rehearsal, shows nothing by it.
 #[test]
 fn units_with_one_seed_have_blindings_of_their_own() {
-    let counting = Counting::begin(3);
+    let counting = CountingDesk::begin(3);
     let blindings = [1, 4].map(|station| {
         assert_eq!(counting.drafts(station, (1, true), "").0, 0);
         let part = Part::from_json(counting.part(station).as_bytes()).unwrap();
@@ -191,11 +191,11 @@ fn units_with_one_seed_have_blindings_of_their_own() {
 #[test]
 fn before_version_3_a_seed_serves_one_unit_as_it_is() {
     for rules in [1, 2] {
-        serves_one_unit_as_it_is(&Counting::begin(rules));
+        serves_one_unit_as_it_is(&CountingDesk::begin(rules));
     }
 }
 
-fn serves_one_unit_as_it_is(counting: &Counting) {
+fn serves_one_unit_as_it_is(counting: &CountingDesk) {
     let mut builder = BatchBuilder::new(UnitSeed::new([7; 32]), counting.world.state.definition()).unwrap();
     builder.batch(&CountsByConstituency::new(), true).unwrap();
     for _ in 0..2 {
@@ -216,7 +216,7 @@ fn serves_one_unit_as_it_is(counting: &Counting) {
 /// Closed too early, the unit goes on: its voters' papers come after what was its last batch.
 #[test]
 fn a_unit_that_was_closed_by_mistake_goes_on_counting() {
-    let mut counting = Counting::begin(3);
+    let mut counting = CountingDesk::begin(3);
     assert_eq!(counting.drafts(1, (1, true), "1,1,2,0,0,0,0\n").0, 0);
     assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
     let part = counting.part(1);

@@ -82,7 +82,7 @@ fn a_look_at_a_server_that_goes_back_does_not_end_as_if_nothing_were_wrong() {
     let folder = tempfile::tempdir().unwrap();
     let place = |name: &str| folder.path().join(name);
     let publish = |world: &World, name: &str| {
-        let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &place(name), |_, _| {}).unwrap();
     };
     publish(&world, "old");

@@ -22,7 +22,7 @@ fn counts_leave_the_machine_only_after_the_embargo() {
     world.open_all();
     let folder = tempfile::tempdir().unwrap();
     let file = |name: &str| folder.path().join(name).display().to_string();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
     std::fs::write(file("unit.seed"), "07".repeat(32)).unwrap();
     let node = node(folder.path().join("copy"), world.state.clone(), world.time_ms);

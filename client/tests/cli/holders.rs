@@ -50,7 +50,7 @@ impl Workstation {
 
         let desk = Desk::new();
         desk.write("unit.part", &part.to_json());
-        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &desk.path("copy"), |_, _| {}).unwrap();
         for name in HOLDERS {
             std::fs::create_dir(desk.path(name)).unwrap();

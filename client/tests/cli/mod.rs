@@ -49,7 +49,7 @@ fn ledger() -> &'static Ledger {
         world.seal_voting();
         world.publish_counts(&builders);
         world.seal_results();
-        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         let folder = tempfile::tempdir().unwrap();
         let done = download(&source, &world.trust, &OsDisk, folder.path(), |_, _| {}).unwrap();
         assert!(done.confidential);
@@ -381,7 +381,7 @@ fn before_the_voting_seal_verdicts_are_taken_as_stated_and_said_to_be() {
     assert_eq!((code, audit["confidential"].as_bool()), (0, Some(false)), "{audit:#}");
     assert_eq!(audit["audit"]["verdicts_not_rederived"], 9);
     let source = {
-        let mut source = StoreSource::of(&ledger.world, ledger.world.checkpoint(&ORGANISATIONS));
+        let mut source = StoreSource::new(&ledger.world, ledger.world.checkpoint(&ORGANISATIONS));
         source.confidential_public = false;
         source
     };

@@ -37,7 +37,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name);
     let published = |world: &World, name: &str| {
-        let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &path(name), |_, _| {}).unwrap();
         path(name)
     };
@@ -159,7 +159,7 @@ fn a_copy_that_differs_leads_to_the_entry_that_has_its_figures() {
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join("copy");
     let table = folder.path().join("copies.csv");
-    download(&StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
+    download(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
         .unwrap();
     let same_as = |votes: &str| {
         let text = format!("УИК;К1;К2;К3;Против всех;Недействительные\n1;{votes};0;0;0\n");
@@ -205,7 +205,7 @@ fn a_broken_relation_is_called_as_on_the_form() {
 
     let folder = tempfile::tempdir().unwrap();
     let [copy, list] = ["copy", "list.csv"].map(|name| folder.path().join(name));
-    download(&StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
+    download(&StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)), &world.trust, &OsDisk, &copy, |_, _| {})
         .unwrap();
     let genesis = world.scribe.election().to_string();
     let file = list.to_str().unwrap();

@@ -57,7 +57,7 @@ impl Desk {
     fn new(world: &World, parts: &[Part]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let genesis = world.scribe.election().to_string();
-        let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
         let desk = Self { folder, genesis };
         for part in parts {

@@ -6,8 +6,8 @@ use super::mirror::StoreSource;
 use super::{ORGANISATIONS, World, key, phase_filler};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use tamga_client::source::{Fetched, Resource, Source, SourceError, bundle_count, download};
-use tamga_client::verify::{Opened, audit};
+use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, bundle_count, download};
+use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::audit::Report;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{ElectionId, Nonce, RecordId};
@@ -19,15 +19,15 @@ use tamga_platform::disk::OsDisk;
 
 /// A copy of a ledger in memory, as `tamga download` writes it.
 #[derive(Clone)]
-pub struct Copy {
+pub struct MemoryCopy {
     pub files: BTreeMap<String, Vec<u8>>,
     pub election: ElectionId,
     pub size: u64,
 }
 
-impl Source for Copy {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
-        Ok(self.files.get(&resource.to_string()).cloned().map_or(Fetched::Absent, Fetched::Found))
+impl Source for MemoryCopy {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
+        Ok(self.files.get(&resource.to_string()).cloned().map_or(FetchOutcome::Absent, FetchOutcome::Found))
     }
 
     fn find(&self, _: &RecordId) -> Result<Option<LeafIndex>, SourceError> {
@@ -39,15 +39,15 @@ impl Source for Copy {
     }
 }
 
-impl Copy {
+impl MemoryCopy {
     /// With an archive of these checkpoints, and of the latest.
-    pub fn of(world: &World, published: &Published) -> Self {
+    pub fn new(world: &World, published: &CheckpointArchive) -> Self {
         Self::with(world, published, None)
     }
 
     /// With the organisations' decisions too.
-    pub fn with(world: &World, published: &Published, history: Option<History>) -> Self {
-        let mut source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
+    pub fn with(world: &World, published: &CheckpointArchive, history: Option<History>) -> Self {
+        let mut source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         let mut archive = published.clone();
         publish(world, &mut archive);
         source.archive = Some(archive);
@@ -59,7 +59,7 @@ impl Copy {
 
     /// What an audit says; none if nothing of the copy may be believed.
     pub fn audit(&self) -> Option<Report> {
-        let opened = Opened::open(self, &self.election).ok()?;
+        let opened = VerifiedSource::open(self, &self.election).ok()?;
         audit(&opened, |_, _| {}).ok().map(|audited| audited.report)
     }
 
@@ -127,46 +127,46 @@ pub fn files_in(folder: &Path) -> BTreeMap<String, Vec<u8>> {
 }
 
 /// Published checkpoints by size.
-pub type Published = BTreeMap<TreeSize, String>;
+pub type CheckpointArchive = BTreeMap<TreeSize, String>;
 
 /// Publishes what the world holds now.
-pub fn publish(world: &World, published: &mut Published) {
+pub fn publish(world: &World, published: &mut CheckpointArchive) {
     published.insert(world.state.head().size, world.checkpoint(&ORGANISATIONS));
 }
 
 /// A short day: definition, keys, roll, opening.
-pub fn small() -> Copy {
+pub fn small() -> MemoryCopy {
     let mut world = World::prepared();
-    let mut published = Published::new();
+    let mut published = CheckpointArchive::new();
     publish(&world, &mut published);
     world.seal_roll();
     publish(&world, &mut published);
     world.open_all();
-    Copy::of(&world, &published)
+    MemoryCopy::new(&world, &published)
 }
 
 /// A short day on which the organisations decide something: a copy with every file that a copy can have.
-pub fn governed() -> Copy {
+pub fn governed() -> MemoryCopy {
     let mut world = World::prepared();
-    let mut published = Published::new();
+    let mut published = CheckpointArchive::new();
     let keys: Vec<_> = ["university", "observers", "cec"].iter().map(|name| key(&format!("{name}/record"))).collect();
     let keys: Vec<_> = keys.iter().collect();
     let change = Governance::NodeSetRole { node: 3, role: NodeRole::Learner as u8 };
     let record = Record::draft(*world.scribe.election(), Scope::Election, &keys, 1, Nonce([5; 16]), &change);
     world.accept(Submission::public(record.sign(&keys).unwrap()));
     let leaf = world.entries.len() as u64 - 1;
-    let receipt = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
+    let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(leaf);
     publish(&world, &mut published);
     world.seal_roll();
     world.open_all();
     world.identify(1, "10000000000001");
-    Copy::with(&world, &published, Some(History { steps: vec![receipt] }))
+    MemoryCopy::with(&world, &published, Some(History { steps: vec![receipt] }))
 }
 
 /// A whole election of more than two bundles.
-pub fn large() -> Copy {
+pub fn large() -> MemoryCopy {
     let mut world = World::prepared();
-    let mut published = Published::new();
+    let mut published = CheckpointArchive::new();
     world.seal_roll();
     publish(&world, &mut published);
     world.open_all();
@@ -180,5 +180,5 @@ pub fn large() -> Copy {
     world.seal_voting();
     world.publish_counts(&builders);
     world.seal_results();
-    Copy::of(&world, &published)
+    MemoryCopy::new(&world, &published)
 }

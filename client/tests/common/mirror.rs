@@ -6,7 +6,7 @@ use super::World;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::source::{Fetched, Resource, Source, SourceError, Tree};
+use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::ConfidentialClass;
@@ -28,7 +28,13 @@ pub struct StoreSource {
 }
 
 impl StoreSource {
+    // TEMPORARY
+    #[doc(hidden)]
     pub fn of(world: &World, note: String) -> Self {
+        Self::new(world, note)
+    }
+
+    pub fn new(world: &World, note: String) -> Self {
         let source = Self::from_entries(&world.entries, note);
         assert_eq!(source.store.head(), world.state.head());
         source
@@ -86,7 +92,7 @@ impl StoreSource {
 }
 
 impl Source for StoreSource {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let found = match resource {
             Resource::Checkpoint => Some(self.note.clone().into_bytes()),
             Resource::Genesis => self.store.entry(LeafIndex::new(0).unwrap()).ok(),
@@ -101,11 +107,11 @@ impl Source for StoreSource {
             Resource::Tile(tree, path) => self.tile(*tree, path),
             Resource::Entries(path) => self.store.entry_bundle(path.index(), path.width()).ok(),
             Resource::Confidential(_) if !self.confidential_public => {
-                return Ok(Fetched::Withheld("before the Voting seal".to_owned()));
+                return Ok(FetchOutcome::Withheld("before the Voting seal".to_owned()));
             }
             Resource::Confidential(path) => self.bodies(path),
         };
-        Ok(found.map_or(Fetched::Absent, Fetched::Found))
+        Ok(found.map_or(FetchOutcome::Absent, FetchOutcome::Found))
     }
 
     fn find(&self, _: &RecordId) -> Result<Option<LeafIndex>, SourceError> {

@@ -66,7 +66,7 @@ impl Installation {
 
     /// Publishes the ledger as it is now.
     pub fn publish(&self) {
-        let source = StoreSource::of(&self.world, self.world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&self.world, self.world.checkpoint(&ORGANISATIONS));
         download(&source, &self.world.trust, &OsDisk, &self.path("copy"), |_, _| {}).unwrap();
     }
 

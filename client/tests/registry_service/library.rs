@@ -10,7 +10,7 @@ use tamga_client::author::{GenesisDraft, Grant, IdentificationFacts, Scribe, kin
 use tamga_client::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryAdapter as _, RegistryError};
 use tamga_client::station::is_registry_key;
 use tamga_client::station::line::{RegistryLine, RegistryServer, TlsIdentity};
-use tamga_client::verify::{Opened, VerifyError};
+use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, ExtraParts};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, PublicKey, RollLeaf, Signature};
@@ -82,8 +82,8 @@ impl Server {
     }
 
     fn update(&self, world: &World, checkpoint: String) -> Result<u64, VerifyError> {
-        let source = StoreSource::of(world, checkpoint);
-        self.registry.update(&Opened::open(&source, world.scribe.election())?, 0, |_, _| {})
+        let source = StoreSource::new(world, checkpoint);
+        self.registry.update(&VerifiedSource::open(&source, world.scribe.election())?, 0, |_, _| {})
     }
 
     /// Returns a client that signs with the named key for the election of `world`.
@@ -151,8 +151,8 @@ async fn comparing_the_roll_does_not_read_the_entries_of_election_day() {
     world.seal_roll();
     world.open_all();
     phase_filler(&mut world, 260);
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let opened = Opened::open(&source, world.scribe.election()).unwrap();
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
     for (table, missing) in [
         (ROLL.to_owned(), None),
         (ROLL.replace(VOTER, NEW_VOTER), None),
@@ -263,8 +263,8 @@ async fn keys_carried_into_the_second_round_work_until_they_are_revoked() {
     let not_carried = ask(&server.client(&world, "device 2"), 2, "device 2", VOTER).await;
     assert!(matches!(not_carried, Err(RegistryError::Refused)));
     // Stations check the signer of their offline voter list in this way.
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
-    let opened = Opened::open(&source, world.scribe.election()).unwrap();
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+    let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
     assert!(is_registry_key(&opened, &public_key(&key("registry")), |_, _| {}).unwrap());
 
     revoke(&mut world, "device 1");

@@ -22,7 +22,7 @@ fn a_checkpoint_saved_on_windows_is_verified() {
     let world = World::prepared();
     let folder = tempfile::tempdir().unwrap();
     let [copy, saved] = ["copy", "saved.txt"].map(|name| folder.path().join(name).display().to_string());
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, copy.as_ref(), |_, _| {}).unwrap();
     let note = std::fs::read_to_string(folder.path().join("copy/checkpoint")).unwrap();
     let genesis = world.scribe.election().to_string();
@@ -42,7 +42,7 @@ fn a_checkpoint_saved_on_windows_is_verified() {
 fn pins_policies_shares_and_proofs_saved_on_windows_are_read() {
     let world = World::prepared();
     let folder = tempfile::tempdir().unwrap();
-    let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+    let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     download(&source, &world.trust, &OsDisk, &folder.path().join("copy"), |_, _| {}).unwrap();
     let run = |arguments: &str| {
         let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_tamga"));

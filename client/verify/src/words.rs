@@ -116,7 +116,7 @@ pub const fn custody_word(event: CustodyEvent, language: Language) -> &'static s
     }
 }
 
-fn named(text: &mut String, what: &str, names: &[String]) {
+fn push_names(text: &mut String, what: &str, names: &[String]) {
     if !names.is_empty() {
         *text += &format!("\n  {what}: {}", names.join(", "));
     }
@@ -161,8 +161,8 @@ fn phase(body: &StationPhase, language: Language) -> String {
         text += &format!("\n  {}: {}", language.say("on the list"), body.list_total);
         text += &counters(&body.counters, language);
     }
-    named(&mut text, language.say("seals"), &body.seals);
-    named(&mut text, language.say("equipment"), &body.equipment);
+    push_names(&mut text, language.say("seals"), &body.seals);
+    push_names(&mut text, language.say("equipment"), &body.equipment);
     for member in &body.roles {
         text += &format!("\n  {}: {}", role_word(member.role, language), member.key);
     }
@@ -203,7 +203,7 @@ fn void(body: &IdentificationVoid, language: Language) -> String {
 }
 
 /// Lists the number of ballots in each non-empty cell. The votes in a cell are committed to but not shown.
-fn hidden(cells: &[Cell], language: Language) -> String {
+fn describe_hidden_cells(cells: &[Cell], language: Language) -> String {
     let hidden = language.say("hidden, constituency");
     let papers = language.say("papers");
     let with = cells.iter().filter(|cell| cell.papers > 0);
@@ -218,7 +218,7 @@ fn batch(body: &BallotBatch, language: Language) -> String {
     };
     let papers: u64 = body.cells.iter().map(|cell| u64::from(cell.papers)).sum();
     let sum = language.say("papers in all");
-    format!("{what} {}{last}\n  {sum}: {papers}{}", body.number, hidden(&body.cells, language))
+    format!("{what} {}{last}\n  {sum}: {papers}{}", body.number, describe_hidden_cells(&body.cells, language))
 }
 
 fn opening(body: &TotalOpening, scope: Scope, language: Language) -> String {
@@ -290,7 +290,7 @@ fn custody(body: &Custody, language: Language) -> String {
     if let (Some(from), Some(to)) = (body.from.0, body.to.0) {
         text += &format!("\n  {from} → {to}");
     }
-    named(&mut text, language.say("seals"), &body.seals);
+    push_names(&mut text, language.say("seals"), &body.seals);
     if event == Some(CustodyEvent::Check) {
         let held = |bit: usize| if body.checks & (1 << bit) != 0 { "+" } else { "−" };
         CHECKS.iter().enumerate().for_each(|(bit, name)| text += &format!("\n  {} {name}", held(bit)));
@@ -357,7 +357,7 @@ fn seal(body: &VotingSeal, language: Language) -> String {
         text += &format!("\n  {}: {tally}", language.say("digest of the tally"));
     }
     let never = language.say_as("record", "units that never opened");
-    named(&mut text, never, &units.iter().map(ToString::to_string).collect::<Vec<_>>());
+    push_names(&mut text, never, &units.iter().map(ToString::to_string).collect::<Vec<_>>());
     text
 }
 

@@ -14,7 +14,7 @@ use std::time::Duration;
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::record::{Record, Scope};
 use tamga_verify::evidence::Language;
-use tamga_verify::source::{DraftQuestion, Fetched, HttpSource, Resource, Source as _, SourceError, strict_agent};
+use tamga_verify::source::{DraftQuestion, FetchOutcome, HttpSource, Resource, Source as _, SourceError, strict_agent};
 
 /// A server, and the SHA-256 of its public key.
 struct Server {
@@ -91,7 +91,7 @@ fn record() -> Record {
 fn an_unknown_certificate_may_be_read_from_and_not_relied_on() {
     let server = serve(b"{\"number\":7}".to_vec(), false);
     let source = HttpSource::new(&format!("https://{}", server.address)).unwrap();
-    assert_eq!(source.fetch(&Resource::Checkpoint).unwrap(), Fetched::Found(b"{\"number\":7}".to_vec()));
+    assert_eq!(source.fetch(&Resource::Checkpoint).unwrap(), FetchOutcome::Found(b"{\"number\":7}".to_vec()));
     assert_eq!(source.unknown_certificate().map(|key| key.to_string()), Some(server.key.clone()));
     // What it says about a draft, nobody has signed.
     let record = record();
@@ -117,7 +117,7 @@ fn a_pinned_key_is_relied_on_and_another_one_is_not_read_from() {
 fn a_compressed_answer_is_read_and_has_the_same_limit() {
     let server = serve(packed(b"a checkpoint"), true);
     let source = HttpSource::new(&format!("https://{}", server.address)).unwrap();
-    assert_eq!(source.fetch(&Resource::Checkpoint).unwrap(), Fetched::Found(b"a checkpoint".to_vec()));
+    assert_eq!(source.fetch(&Resource::Checkpoint).unwrap(), FetchOutcome::Found(b"a checkpoint".to_vec()));
     // 64 MiB in 64 KiB.
     let small = packed(&vec![0; 64 << 20]);
     assert!(small.len() < 100_000);
@@ -140,7 +140,7 @@ fn a_busy_node_is_asked_again_and_a_damaged_one_is_not() {
             write!(stream, "{head}Content-Length: {}\r\n\r\n{body}", body.len()).unwrap();
         }
     });
-    assert!(matches!(source.fetch(&Resource::Checkpoint), Ok(Fetched::Found(body)) if body == b"note"));
+    assert!(matches!(source.fetch(&Resource::Checkpoint), Ok(FetchOutcome::Found(body)) if body == b"note"));
     assert!(source.fetch(&Resource::Checkpoint).unwrap_err().to_string().contains("status 503"));
     server.join().unwrap();
 }

@@ -72,17 +72,17 @@ impl Buckets {
     /// Builds the buckets from sorted roll leaves with their admission leaf indexes. Returns `None` if there are too
     /// many for a tree.
     #[must_use]
-    pub fn of(rows: Vec<(RollLeaf, u64)>) -> Option<Self> {
-        Self::over(Rows::InMemory(rows))
+    pub fn from_rows(rows: Vec<(RollLeaf, u64)>) -> Option<Self> {
+        Self::build(Rows::InMemory(rows))
     }
 
     /// Builds the buckets from rows that stay on disk. Returns `None` if they cannot be read.
     #[must_use]
-    pub fn of_file(list: AdmittedList) -> Option<Self> {
-        Self::over(Rows::InFile(list))
+    pub fn from_file(list: AdmittedList) -> Option<Self> {
+        Self::build(Rows::InFile(list))
     }
 
-    fn over(rows: Rows) -> Option<Self> {
+    fn build(rows: Rows) -> Option<Self> {
         let mut edge = TileBuilder::<Blake3Tree>::new();
         let mut index = Vec::new();
         let mut tiles = HashMap::new();
@@ -198,7 +198,7 @@ mod tests {
                 }));
             }
             rows.sort_unstable();
-            let found = Buckets::of(rows).unwrap();
+            let found = Buckets::from_rows(rows).unwrap();
             assert_eq!(found.size.get(), case["count"]);
             assert_eq!(Digest(found.edge.root().to_bytes()).to_string(), case["root"]);
             assert_eq!(found.files().collect::<BTreeMap<_, _>>(), files);
@@ -211,9 +211,9 @@ mod tests {
         (0..25).for_each(|number| assert!(world.identify(1, 1, voter(1, number)).is_accepted()));
         let folder = Folder::new(Arc::new(MemDisk::default()), "/state".into());
         folder.disk().create_dir_all(folder.path()).unwrap();
-        let in_file = Buckets::of_file(AdmittedList::write(&world.state, &folder).unwrap()).unwrap();
+        let in_file = Buckets::from_file(AdmittedList::write(&world.state, &folder).unwrap()).unwrap();
         assert_eq!(in_file.size().get(), 25);
-        assert!(in_file.files().eq(Buckets::of(world.state.admitted()).unwrap().files()));
+        assert!(in_file.files().eq(Buckets::from_rows(world.state.admitted()).unwrap().files()));
         assert!(folder.disk().list(folder.path()).unwrap().is_empty(), "nothing stays behind");
     }
 
@@ -221,7 +221,7 @@ mod tests {
     fn tiles_and_buckets_are_those_of_one_tree() {
         for count in [0_u64, 1, 255, 256, 257, 1_000, 65_536, 66_000] {
             let leaf = |number: u64| RollLeaf((u128::from(number) * 7).to_be_bytes());
-            let found = Buckets::of((0..count).map(|number| (leaf(number), number)).collect()).unwrap();
+            let found = Buckets::from_rows((0..count).map(|number| (leaf(number), number)).collect()).unwrap();
             let mut frontier = Frontier::<Blake3Tree>::new();
             for number in 0..count {
                 frontier.push(Blake3Tree::leaf(leaf(number).as_ref())).unwrap();

@@ -20,7 +20,7 @@ pub(crate) fn respond<V: TryInto<HeaderValue>>(
 }
 
 /// Adds the `ETag` and `Cache-Control` headers. A node replies "not modified" to clients that send this ETag.
-pub(crate) fn tagged(mut response: Response, tag: String, cache: &'static str) -> Response {
+pub(crate) fn with_etag(mut response: Response, tag: String, cache: &'static str) -> Response {
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static(cache));
     if let Ok(tag) = HeaderValue::try_from(tag) {
         response.headers_mut().insert(header::ETAG, tag);

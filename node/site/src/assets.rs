@@ -7,7 +7,7 @@ use http::header;
 use maud::{Markup, html};
 use sha2::{Digest as _, Sha384};
 
-use super::answer::{Response, respond, tag_of, tagged};
+use super::answer::{Response, respond, tag_of, with_etag};
 use super::guarded;
 
 /// A static file of the site.
@@ -80,5 +80,5 @@ pub fn asset(file: &str, query: Option<&str>) -> Option<Response> {
         None => "no-cache",
     };
     let answer = respond([(header::CONTENT_TYPE, asset.media)], asset.text);
-    Some(guarded(tagged(answer, tag, cache), "default-src 'none'; style-src 'unsafe-inline'"))
+    Some(guarded(with_etag(answer, tag, cache), "default-src 'none'; style-src 'unsafe-inline'"))
 }

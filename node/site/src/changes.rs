@@ -6,11 +6,11 @@ use maud::{Markup, html};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_words::say;
 
-use super::frame::Page;
+use super::frame::PageContent;
 use super::race::{self, Race};
 use super::{Response, Scene, decisions, find, lists, words};
 use crate::moments::Changes;
-use crate::view::{About, Supplement};
+use crate::view::{DecisionSubject, Supplement};
 
 /// Maximum number of corrections listed next to a constituency. The page's main list has all of them.
 const REASONS_MAX: usize = 5;
@@ -18,7 +18,8 @@ const REASONS_MAX: usize = 5;
 /// `GET /{lang}/changes?since=`.
 pub(super) fn page(scene: Scene) -> Response {
     let moments = scene.site.moments.all();
-    let size = scene.asked("since").map_or_else(|| scene.site.moments.usual(), |asked| scene.site.moments.find(asked));
+    let size =
+        scene.parameter("since").map_or_else(|| scene.site.moments.usual(), |asked| scene.site.moments.find(asked));
     let then = size.and_then(|size| scene.site.moment(size));
     let main = html! {
         form.find method="get" action=(scene.link("changes")) {
@@ -35,7 +36,7 @@ pub(super) fn page(scene: Scene) -> Response {
                 button type="submit" { (scene.say("Show")) }
             }
         }
-        (as_they_were(&scene, &moments))
+        (past_result_links(&scene, &moments))
         @match &then {
             None => p.note { (scene.t(words::NOT_KEPT_TEXT)) },
             Some(then) => {
@@ -59,7 +60,7 @@ pub(super) fn page(scene: Scene) -> Response {
                     @let earlier = scene.site.supplement(then);
                     @if changes.moved.is_empty() { p { (scene.t(words::NONE)) } }
                     ol.races {
-                        @for (before, after) in &changes.moved { (moved(&scene, &changes, &earlier, *before, after)) }
+                        @for (before, after) in &changes.moved { (changed_race(&scene, &changes, &earlier, *before, after)) }
                     }
                 }
             },
@@ -67,11 +68,11 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let since = then.map_or_else(String::new, |then| format!("?since={}", then.checkpoint.size));
     let json = format!("/api/v1/changes{since}");
-    Page::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
+    PageContent::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
 }
 
 /// Renders links to the results at each saved moment. Those pages never change, so they can be cited.
-fn as_they_were(scene: &Scene, moments: &[crate::Source]) -> Markup {
+fn past_result_links(scene: &Scene, moments: &[crate::CheckpointInfo]) -> Markup {
     html! {
         @if !moments.is_empty() && scene.at.is_none() {
             details {
@@ -91,7 +92,7 @@ fn as_they_were(scene: &Scene, moments: &[crate::Source]) -> Markup {
 }
 
 /// Renders the number of protocols received, before and after.
-fn protocols(scene: &Scene, then: &Arc<crate::Published>) -> Markup {
+fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Markup {
     let before = &then.view.results;
     let after = &scene.view().results;
     let lang = scene.lang;
@@ -102,7 +103,8 @@ fn protocols(scene: &Scene, then: &Arc<crate::Published>) -> Markup {
     html! {
         ul.plain {
             @for (what, before, after) in rows {
-                @let (was, is) = (lang.number(before.into()), lang.number(after.into()));
+                @let was = lang.number(before.into());
+                @let is = lang.number(after.into());
                 li { (what) ": " @if before == after { (is) } @else { (say!(scene, "was {was} → is {is}", was, is)) } }
             }
         }
@@ -118,7 +120,7 @@ fn reasons(
 ) -> Markup {
     let number = after.constituency;
     let within = |station| scene.definition.shown_constituency(station) == number;
-    let here = |about: &About| about.constituency == Some(number) || about.station.is_some_and(within);
+    let here = |about: &DecisionSubject| about.constituency == Some(number) || about.station.is_some_and(within);
     // An act that cancels or suspends another affects the other act's subject.
     let other = |id: &String| scene.view().decisions.acts.iter().any(|act| act.id == *id && here(&act.about));
     let acts = changes.acts.iter().filter(|act| here(&act.about) || act.act.as_ref().is_some_and(other));
@@ -130,7 +132,7 @@ fn reasons(
     let remote = has_total && after.hand.remote_opened && before.is_none_or(|before| !before.hand.remote_opened);
     html! {
         @for act in acts {
-            p.why.strong { (decisions::cited(scene, act)) ": " (decisions::effect(scene, &act.effect)) }
+            p.why.strong { (decisions::citation(scene, act)) ": " (decisions::effect(scene, &act.effect)) }
         }
         @for line in corrections.take(REASONS_MAX) {
             p.why {
@@ -139,11 +141,13 @@ fn reasons(
             }
         }
         @if was != is {
-            @let (was, is) = (scene.lang.number(was.into()), scene.lang.number(is.into()));
+            @let was = scene.lang.number(was.into());
+            @let is = scene.lang.number(is.into());
             p.why { (scene.say("Protocols of the hand count")) ": " (say!(scene, "was {was} → is {is}", was, is)) }
         }
         @if disputed.0 != disputed.1 {
-            @let (was, is) = (scene.lang.number(disputed.0), scene.lang.number(disputed.1));
+            @let was = scene.lang.number(disputed.0);
+            @let is = scene.lang.number(disputed.1);
             p.why {
                 @if scene.has_rules_4() { (scene.say("Ballots that may be wrongly counted")) }
                 @else { (scene.say("Disputed ballots, given at annulled stations elsewhere")) }
@@ -156,7 +160,7 @@ fn reasons(
 }
 
 /// Renders the current leading candidates, each with their earlier vote count.
-fn moved(
+fn changed_race(
     scene: &Scene,
     changes: &Changes<'_>,
     earlier: &Supplement,
@@ -164,7 +168,7 @@ fn moved(
     after: &ConstituencyResult,
 ) -> Markup {
     let Some(constituency) = scene.definition.constituency(after.constituency) else { return html! {} };
-    let now = race::of(scene, constituency, after);
+    let now = race::evaluate_current(scene, constituency, after);
     let then: Option<Race<'_>> = before.map(|row| race::evaluate(scene, earlier, constituency, row));
     // There were no leaders before the first votes were counted.
     let then = then.filter(|then| !then.first.is_empty());

@@ -7,7 +7,7 @@ use tamga_ledger::kinds::Candidate;
 use tamga_ledger::state::HourCount;
 use tamga_ledger::tally::{WHOLE, share};
 
-use super::answer::{Response, respond, tag_of, tagged};
+use super::answer::{Response, respond, tag_of, with_etag};
 use super::frame::not_found;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
@@ -69,12 +69,12 @@ pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> M
 
 /// Returns a point's label. The final point is "now" while polls are open, and the day's total once all have closed.
 pub(super) fn label<'a>(scene: &Scene, point: &'a Point) -> &'a str {
-    let closed = overview::closed(scene);
+    let closed = overview::have_all_closed(scene);
     point.hour.as_deref().unwrap_or_else(|| scene.t(if closed { words::IN_ALL } else { words::SO_FAR }))
 }
 
 /// Returns a point's share of the roll in hundredths of a per cent, or `None` if it is withheld.
-fn part(point: &Point, roll: u64) -> Option<u32> {
+fn share_of_roll(point: &Point, roll: u64) -> Option<u32> {
     share(point.total(), roll).ok()
 }
 
@@ -83,7 +83,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
     let plot = WIDTH - LEFT;
     let area = HEIGHT - TOP - BOTTOM;
     // The axis ends at the next ten per cent, never above 100.
-    let top = points.iter().filter_map(|point| part(point, roll)).max().unwrap_or(0);
+    let top = points.iter().filter_map(|point| share_of_roll(point, roll)).max().unwrap_or(0);
     let top = (top / 1_000 + 1).saturating_mul(1_000).min(WHOLE);
     let step = plot / u32::try_from(points.len().max(1)).unwrap_or(1);
     let bar = (step * 3 / 5).clamp(4, 90);
@@ -102,7 +102,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
                 text.scale x=(LEFT - 6) y=(y(line) + 4) text-anchor="end" { (line / 100) " %" }
             }
             @for (place, point) in (0_u32..).zip(points) {
-                @let height = part(point, roll).unwrap_or(0);
+                @let height = share_of_roll(point, roll).unwrap_or(0);
                 @let x = LEFT + place * step + (step - bar) / 2;
                 rect.bar x=(x) y=(y(height)) width=(bar) height=(HEIGHT - BOTTOM - y(height)) {}
                 // Omit the per cent sign, which the axis already shows. With it, the labels would overlap.
@@ -117,7 +117,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
 
 /// Wraps a drawing as a standalone picture, with its namespace, colours and title. `note` says what the figures
 /// refer to.
-fn alone(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: Option<&str>) -> String {
+fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: Option<&str>) -> String {
     let (width, height) = size;
     let name = scene.lang.title(&scene.site.core.trust().election().title);
     html! {
@@ -146,7 +146,7 @@ pub(super) fn picture(scene: Scene) -> Response {
         let turnout = &scene.view().turnout;
         let points = points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
         let drawing = svg(&scene, &points, turnout.roll, "chart");
-        Some(alone(
+        Some(standalone_svg(
             &scene,
             (WIDTH, HEIGHT),
             scene.t(words::TURNOUT_CHART),
@@ -161,16 +161,16 @@ pub(super) fn picture(scene: Scene) -> Response {
             if matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
                 let said = html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
-                return alone(&scene, (WIDTH, 34), &place, &said, None);
+                return standalone_svg(&scene, (WIDTH, 34), &place, &said, None);
             }
             let (size, drawing) = bars(&scene, race);
             let basis = scene.t(if race.by_hand { words::COUNTED_HAND } else { words::COUNTED_MACHINE });
-            alone(
+            standalone_svg(
                 &scene,
                 size,
                 &format!("{place}: {basis}"),
                 &drawing,
-                Some(&overview::counted(&scene, race.basis().coverage)),
+                Some(&overview::describe_coverage(&scene, race.basis().coverage)),
             )
         })
     };
@@ -178,7 +178,7 @@ pub(super) fn picture(scene: Scene) -> Response {
     let tag = tag_of(drawn.as_bytes());
     let answer = respond([(header::CONTENT_TYPE, "image/svg+xml")], drawn);
     let policy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors *";
-    let mut answer = guarded(tagged(answer, tag, "public, max-age=30"), policy);
+    let mut answer = guarded(with_etag(answer, tag, "public, max-age=30"), policy);
     // This is the only response that may be shown in a frame.
     answer.headers_mut().remove(header::X_FRAME_OPTIONS);
     answer

@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::tree::LeafIndex;
 
-use super::answer::{Response, respond, tag_of, tagged};
+use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
-use super::frame::{Page, constant, organisation};
+use super::frame::{PageContent, constant, organisation};
 use super::lang::Lang;
 use super::{OPENAPI, Scene, files, guarded, lists, words};
 
@@ -21,18 +21,18 @@ const NODE: &str = "https://NODE";
 const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::VERIFY_PAGE];
 
 /// Embeds the script's translated messages as a non-executable JSON element.
-pub(super) fn words_for_script(lang: Lang) -> Markup {
-    html! { script #said type="application/json" { (PreEscaped(said(lang).to_string())) } }
+pub(super) fn embed_script_messages(lang: Lang) -> Markup {
+    html! { script #said type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
 }
 
 /// Returns the script's messages by name, and under `kinds` the names of the record kinds by number. All are built-in
 /// strings, and a test checks that none closes the script element.
-fn said(lang: Lang) -> Value {
+fn script_messages(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
         .filter(|number| Kind::from_number(*number).is_some())
-        .map(|number| (number.to_string(), lang.of(lists::kind_word(number))))
+        .map(|number| (number.to_string(), lang.phrase(lists::kind_word(number))))
         .collect();
-    let mut said: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.of(*word))).collect();
+    let mut said: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.phrase(*word))).collect();
     said["kinds"] = json!(kinds);
     said
 }
@@ -72,7 +72,7 @@ pub(super) fn how(scene: Scene) -> Response {
         // A mirror has no information about nodes.
         @if !scene.site.core.nodes().is_empty() { (nodes(&scene)) }
     };
-    Page::new("how", scene.t(words::HOW), main).answer(&scene)
+    PageContent::new("how", scene.t(words::HOW), main).answer(&scene)
 }
 
 fn nodes(scene: &Scene) -> Markup {
@@ -122,7 +122,7 @@ fn nodes(scene: &Scene) -> Markup {
 /// `GET /{lang}/verify`.
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
-        (words_for_script(scene.lang))
+        (embed_script_messages(scene.lang))
         (forms(scene.lang, ""))
         @if !scene.view().voting_sealed { p.aside { (scene.t(words::OWN)) ": " (scene.say("The Voting seal is not there yet.")) } }
         p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.t(words::VERIFY_SAVE)) } }
@@ -131,12 +131,12 @@ pub(super) fn verify(scene: Scene) -> Response {
             @for script in SCRIPTS { a href=(format!("/site/{}", script.name)) { (script.name) } " " }
         }
     };
-    Page::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
+    PageContent::new("verify", scene.t(words::VERIFY), main).scripts(&SCRIPTS).answer(&scene)
 }
 
 /// Renders the verification forms, with a notice that they need JavaScript.
 fn forms(lang: Lang, node: &str) -> Markup {
-    let t = |word| lang.of(word);
+    let t = |word| lang.phrase(word);
     let say = |english: &'static str| lang.language().say(english);
     html! {
         p { (say("Verification happens in this browser. The server sees only the addresses of the files it needs.")) }
@@ -183,7 +183,7 @@ fn forms(lang: Lang, node: &str) -> Markup {
 }
 
 /// `GET /{lang}/verify.html` returns the verification page as a single file for offline use.
-pub(super) fn saved(scene: Scene) -> Response {
+pub(super) fn offline_page(scene: Scene) -> Response {
     let lang = scene.lang;
     // Embed what is needed to verify a receipt. The script checks it against the election id that the reader enters.
     let genesis = scene.site.core.entry(LeafIndex::ZERO).unwrap_or_default();
@@ -196,13 +196,13 @@ pub(super) fn saved(scene: Scene) -> Response {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (lang.of(words::VERIFY)) " · Tamga" }
+                title { (lang.phrase(words::VERIFY)) " · Tamga" }
                 style { (constant(assets::STYLE.text)) }
             }
             body data-site=(host) {
                 main #main {
-                    h1 { (lang.of(words::VERIFY)) }
-                    (words_for_script(lang))
+                    h1 { (lang.phrase(words::VERIFY)) }
+                    (embed_script_messages(lang))
                     (forms(lang, ""))
                 }
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {
@@ -218,7 +218,7 @@ pub(super) fn saved(scene: Scene) -> Response {
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"tamga-verify.html\""),
     ];
-    guarded(tagged(respond(fields, whole), tag, "no-cache"), "default-src 'none'; sandbox")
+    guarded(with_etag(respond(fields, whole), tag, "no-cache"), "default-src 'none'; sandbox")
 }
 
 /// `GET /{lang}/api` renders the OpenAPI document as a page. A mirror also marks the endpoints that need a node.
@@ -248,9 +248,9 @@ pub(super) fn api(scene: Scene) -> Response {
             p { (what) } pre tabindex="0" { (command) " " (host(&address)) (address) }
         }
         h2 { (scene.say("All addresses")) }
-        (described(&scene, &document))
+        (api_reference(&scene, &document))
     };
-    Page::new("api", scene.t(words::API), main).json("/api/openapi.json").answer(&scene)
+    PageContent::new("api", scene.t(words::API), main).json("/api/openapi.json").answer(&scene)
 }
 
 /// Renders CommonMark backtick spans as code.
@@ -263,7 +263,7 @@ fn with_code(text: &str) -> Markup {
 }
 
 /// Renders the API reference. It stays in English, because its readers are programmers.
-fn described(scene: &Scene, document: &Value) -> Markup {
+fn api_reference(scene: &Scene, document: &Value) -> Markup {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let mut paths: Vec<(&String, &Value)> = document["paths"].as_object().into_iter().flatten().collect();
     // List the commonly used endpoints first. Tiles and bundles are for verifiers.
@@ -300,7 +300,7 @@ mod tests {
     /// Runs under Node.js, where the verification code behaves the same as in a browser.
     #[test]
     fn the_script_believes_only_what_is_signed() {
-        crate::tests::runs("signatures.mjs");
+        crate::tests::run_script("signatures.mjs");
     }
 
     #[test]
@@ -308,10 +308,10 @@ mod tests {
         for lang in Lang::ALL {
             let forms = forms(lang, "").into_string();
             let (seen, _) = forms.split_once("<form").unwrap();
-            assert!(seen.contains(lang.of(words::VERIFY_NOSCRIPT)), "{seen}");
+            assert!(seen.contains(lang.phrase(words::VERIFY_NOSCRIPT)), "{seen}");
             assert!(!seen.contains("<noscript") && !seen.contains("hidden"), "{seen}");
         }
-        crate::tests::runs("verify-page.mjs");
+        crate::tests::run_script("verify-page.mjs");
     }
 
     #[test]
@@ -322,11 +322,11 @@ mod tests {
         }
         for (lang, working) in [(Lang::Ky, "Текшерилүүдө…"), (Lang::Ru, "Проверяется…"), (Lang::En, "Checking…")]
         {
-            let said = said(lang);
+            let said = script_messages(lang);
             assert!(!said.to_string().contains("</"), "it stands inside a script element");
-            assert_eq!(said["kinds"]["20"], lang.of(lists::kind_word(20)));
+            assert_eq!(said["kinds"]["20"], lang.phrase(lists::kind_word(20)));
             let unnamed =
-                said["kinds"].as_object().unwrap().values().filter(|name| *name == lang.of(words::KIND_OTHER));
+                said["kinds"].as_object().unwrap().values().filter(|name| *name == lang.phrase(words::KIND_OTHER));
             assert_eq!(unnamed.count(), 0, "every kind has a name of its own");
             assert_eq!(said["working"], working);
         }

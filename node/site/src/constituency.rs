@@ -6,7 +6,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::tally::margins;
 use tamga_words::say;
 
-use super::frame::{Page, not_found};
+use super::frame::{PageContent, not_found};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
@@ -34,14 +34,14 @@ pub(super) fn list(scene: Scene) -> Response {
         (tables::links(&scene, "constituencies"))
         p.aside { (scene.t(words::TURNOUT_NOTE)) }
     };
-    Page::new("constituencies", title, main).json("/api/v1/constituencies").answer(&scene)
+    PageContent::new("constituencies", title, main).json("/api/v1/constituencies").answer(&scene)
 }
 
 fn turnout_of(scene: &Scene, number: u32) -> Option<&ConstituencyTurnout> {
     scene.view().turnout.constituencies.iter().find(|row| row.constituency == number)
 }
 
-fn identified(turnout: &ConstituencyTurnout) -> u64 {
+fn identified_voters(turnout: &ConstituencyTurnout) -> u64 {
     turnout.hours.iter().map(|count| u64::from(count.local) + u64::from(count.remote)).sum()
 }
 
@@ -63,7 +63,7 @@ fn table(scene: &Scene) -> Markup {
             tbody {
                 @for (constituency, row) in scene.definition.constituencies().iter().zip(&scene.view().results.constituencies) {
                     @let turnout = turnout_of(scene, constituency.number);
-                    @let (roll, came) = turnout.map_or((0, 0), |turnout| (turnout.roll, identified(turnout)));
+                    @let (roll, came) = turnout.map_or((0, 0), |turnout| (turnout.roll, identified_voters(turnout)));
                     tr {
                         th scope="row" {
                             a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
@@ -95,20 +95,22 @@ pub(super) fn page(scene: Scene) -> Response {
     }
     let row = scene.view().results.constituencies.iter().find(|row| row.constituency == number);
     let title = scene.lang.constituency(constituency);
-    let about = row.map(|row| race::in_a_line(&scene, &race::of(&scene, constituency, row))).unwrap_or_default();
+    let about = row
+        .map(|row| race::summary_line(&scene, &race::evaluate_current(&scene, constituency, row)))
+        .unwrap_or_default();
     let main = html! {
         p.aside { (scene.lang.title(&constituency.title)) ". " (scene.say("Seats")) ": " (constituency.seats) }
-        @if let Some(row) = row { (votes(&scene, &race::of(&scene, constituency, row))) }
+        @if let Some(row) = row { (votes(&scene, &race::evaluate_current(&scene, constituency, row))) }
         (stations(&scene, number))
         @if let Some(result) = scene.supplement.certain_result(number) {
             (overview::legal_turnout(&scene, std::slice::from_ref(result)))
         }
         @if let Some(turnout) = turnout_of(&scene, number) { (turnout_section(&scene, turnout)) }
-        (decisions::of_constituency(&scene, number))
+        (decisions::for_constituency(&scene, number))
     };
     let path = format!("constituencies/{number}");
     let json = format!("/api/v1/constituencies/{number}");
-    Page::new(&path, &title, main).about(about).json(&json).answer(&scene)
+    PageContent::new(&path, &title, main).about(about).json(&json).answer(&scene)
 }
 
 fn turnout_section(scene: &Scene, turnout: &ConstituencyTurnout) -> Markup {
@@ -129,13 +131,13 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section aria-labelledby="votes" {
             h2.unseen #votes { (scene.t(words::RESULTS)) }
-            (race::first(scene, race))
-            (race::rule(scene, race))
+            (race::leaders(scene, race))
+            (race::explain_quota(scene, race))
             @if race.certain.is_none() && row.recounts().is_empty() {
-                (results::decided(scene, race.constituency, row))
+                (results::seat_rules(scene, race.constituency, row))
             }
-            @for line in race::missing(scene, race) { p.why { (line) } }
-            (annulled(scene, race))
+            @for line in race::open_questions(scene, race) { p.why { (line) } }
+            (annulment_section(scene, race))
             @if race.outlook != Outlook::Nothing {
                 (ranking::for_race(scene, race)) (tables::links(scene, "candidates"))
             }
@@ -187,7 +189,7 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders the stations that an act has annulled, and the figures before and after.
-fn annulled(scene: &Scene, race: &Race<'_>) -> Markup {
+fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let units = &race.row.standing.annulled_units;
     let taken = race.taken_out(scene.view());
@@ -201,14 +203,15 @@ fn annulled(scene: &Scene, race: &Race<'_>) -> Markup {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
                         ": " (scene.say("the vote here is annulled, its votes are not counted")) ". "
-                        (decisions::annulling(scene, *unit))
+                        (decisions::annulment_citations(scene, *unit))
                     }
                 }
                 @if !most.is_empty() {
                     p { strong { (scene.say("What this changed:")) } }
                     ul {
                         @for (candidate, votes, taken) in most.into_iter().take(SHOWN_MAX) {
-                            @let (was, is) = (lang.number(votes + taken), lang.number(votes));
+                            @let was = lang.number(votes + taken);
+                            @let is = lang.number(votes);
                             li { (lang.candidate(candidate)) ": " (say!(scene, "was {was} → is {is}", was, is)) }
                         }
                     }
@@ -219,7 +222,7 @@ fn annulled(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Returns the caption that says whether the figures are from the hand count or the machine count.
-pub(super) fn counted(scene: &Scene, by_hand: bool) -> &'static str {
+pub(super) fn count_caption(scene: &Scene, by_hand: bool) -> &'static str {
     let language = scene.lang.language();
     if by_hand { language.say("Votes counted by hand") } else { language.say("Votes counted by machine (preliminary)") }
 }
@@ -249,7 +252,7 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
                 }
             }
             tbody {
-                @for (place, (position, name)) in lang.counted(&constituency.candidates).enumerate() {
+                @for (place, (position, name)) in lang.count_labels(&constituency.candidates).enumerate() {
                     @let margin = margins.get(place);
                     @let is_elected = match race.certain {
                         Some(_) => position.and_then(|position| race.is_elected(position)) == Some(true),

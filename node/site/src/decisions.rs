@@ -5,11 +5,11 @@ use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
-use super::frame::Page;
-use super::lang::Word;
+use super::frame::PageContent;
+use super::lang::Phrase;
 use super::stale_pages::is_late;
 use super::{Response, Scene, find, lists, tables, words};
-use crate::view::{About, ActView, CaseView, TableView};
+use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 
 /// How many of the newest acts and cases a page shows. The API lists all of them.
 const PAGE: usize = 200;
@@ -43,23 +43,23 @@ pub(super) fn page(scene: Scene) -> Response {
             p.aside { a href="/api/v1/records?kind=seal" { (scene.t(words::AS_JSON)) } }
         }
     };
-    Page::new("acts", title, main).answer(&scene)
+    PageContent::new("acts", title, main).answer(&scene)
 }
 
 /// Renders the acts and cases about a station, its units or its constituency. Empty if there are none.
-pub(super) fn of_station(scene: &Scene, station: u32, constituency: u32) -> Markup {
-    concerning(scene, |about| {
+pub(super) fn for_station(scene: &Scene, station: u32, constituency: u32) -> Markup {
+    for_subject(scene, |about| {
         about.station == Some(station) || (about.constituency == Some(constituency) && constituency != 0)
     })
 }
 
 /// Acts, cases and tables about a constituency and its stations.
-pub(super) fn of_constituency(scene: &Scene, number: u32) -> Markup {
+pub(super) fn for_constituency(scene: &Scene, number: u32) -> Markup {
     let within = |station| scene.definition.shown_constituency(station) == number;
     let its = |table: &&TableView| table.constituency == Some(number);
     let tables_here = scene.view().decisions.tables.iter().filter(its);
     html! {
-        (concerning(scene, |about| about.constituency == Some(number) || about.station.is_some_and(within)))
+        (for_subject(scene, |about| about.constituency == Some(number) || about.station.is_some_and(within)))
         @if tables_here.clone().next().is_some() {
             section aria-labelledby="tables" {
                 h2 #tables { (scene.t(words::ACTS_TABLES)) }
@@ -83,7 +83,7 @@ pub(super) fn territorial_tables(scene: &Scene, territory: u32) -> Markup {
     }
 }
 
-fn concerning(scene: &Scene, of: impl Fn(&About) -> bool) -> Markup {
+fn for_subject(scene: &Scene, of: impl Fn(&DecisionSubject) -> bool) -> Markup {
     let decisions = &scene.view().decisions;
     let here: Vec<&ActView> = decisions.acts.iter().filter(|act| of(&act.about)).collect();
     // An act that cancels or suspends another has election-wide scope, but it belongs next to the act it affects.
@@ -107,20 +107,20 @@ fn concerning(scene: &Scene, of: impl Fn(&About) -> bool) -> Markup {
 }
 
 /// Renders citations of the acts in force that annul a unit's vote.
-pub(super) fn annulling(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn annulment_citations(scene: &Scene, unit: UnitId) -> Markup {
     let constituency = Some(scene.definition.shown_constituency(unit.station));
-    let concerns = |about: &About| match (about.station, about.unit) {
+    let concerns = |about: &DecisionSubject| match (about.station, about.unit) {
         (Some(station), None) => station == unit.station,
         (Some(station), Some(number)) => (station, number) == (unit.station, unit.unit),
         (None, _) => about.constituency.is_some() && about.constituency == constituency,
     };
     let acts = scene.view().decisions.acts.iter();
     let acts = acts.filter(|act| act.in_force && act.effect == "annul" && concerns(&act.about));
-    html! { @for act in acts { (cited(scene, act)) " " } }
+    html! { @for act in acts { (citation(scene, act)) " " } }
 }
 
 /// `Decision № 12/3 of 05.12.2025, Central commission`, with a link to the record.
-pub(super) fn cited(scene: &Scene, act: &ActView) -> Markup {
+pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
     let number = &act.number;
     let date = scene.lang.date(&act.date);
     html! {
@@ -130,7 +130,7 @@ pub(super) fn cited(scene: &Scene, act: &ActView) -> Markup {
 }
 
 /// Renders an act's effect on its record page. Empty for other kinds of record.
-pub(super) fn recorded(scene: &Scene, leaf: u64) -> Markup {
+pub(super) fn record_effect(scene: &Scene, leaf: u64) -> Markup {
     let act = scene.view().decisions.acts.iter().find(|act| act.leaf == leaf);
     html! { @if act.is_some() { h2 { (scene.t(words::DECIDES)) } (acts(scene, act.into_iter())) } }
 }
@@ -139,21 +139,21 @@ fn record(scene: &Scene, leaf: u64) -> Markup {
     html! { a href=(scene.link(&format!("records/{leaf}"))) { (leaf) } }
 }
 
-fn about(scene: &Scene, about: About) -> Markup {
+fn about(scene: &Scene, about: DecisionSubject) -> Markup {
     html! {
         @match about {
-            About { station: Some(station), unit, .. } => {
+            DecisionSubject { station: Some(station), unit, .. } => {
                 a href=(scene.link(&format!("stations/{station}"))) {
                     (find::station(scene, station)) @if let Some(unit) = unit { ", " (scene.t(words::PART)) " " (unit) }
                 }
             },
-            About { constituency: Some(number), .. } => {
+            DecisionSubject { constituency: Some(number), .. } => {
                 @let found = scene.definition.constituency(number);
                 a href=(scene.constituency_link(number)) {
                     (found.map_or_else(|| number.to_string(), |found| scene.constituency_name(found)))
                 }
             },
-            About { .. } => (scene.t(words::ABOUT_ELECTION)),
+            DecisionSubject { .. } => (scene.t(words::ABOUT_ELECTION)),
         }
     }
 }
@@ -185,7 +185,7 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
     let other = act.act.as_ref().and_then(|id| scene.view().decisions.acts.iter().find(|one| one.id == *id));
     html! {
         tr {
-            th scope="row" { (cited(scene, act)) }
+            th scope="row" { (citation(scene, act)) }
             td data-of=(scene.t(words::DECIDES)) {
                 (effect(scene, &act.effect))
                 @if let Some(other) = other { ": № " (other.number) ", " (record(scene, other.leaf)) }
@@ -263,7 +263,7 @@ fn summaries<'a>(scene: &Scene, tables: impl Iterator<Item = &'a TableView>) -> 
 
 fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
     let lang = scene.lang;
-    let of = About { constituency: table.constituency, ..About::default() };
+    let of = DecisionSubject { constituency: table.constituency, ..DecisionSubject::default() };
     let differing = || table.lines.iter().chain(&table.counts);
     html! {
         p {
@@ -336,7 +336,7 @@ pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
     }
 }
 
-pub(super) fn issuer_word(issuer: Option<Issuer>) -> Word {
+pub(super) fn issuer_word(issuer: Option<Issuer>) -> Phrase {
     issuer.map_or(words::KIND_OTHER, words::issuer)
 }
 

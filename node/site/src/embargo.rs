@@ -5,7 +5,7 @@ use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
-use super::frame::Page;
+use super::frame::PageContent;
 use super::{Response, Scene, find, words};
 use crate::view::{NoticeView, Supplement};
 
@@ -71,7 +71,8 @@ pub(super) fn find_notice<'a>(supplement: &'a Supplement, code: &str) -> Option<
 /// links.
 pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
     let size = scene.published.checkpoint.size.get();
-    let is_pending = |notice: &&NoticeView| super::paper::place(scene, &notice.code).is_none_or(|leaf| leaf >= size);
+    let is_pending =
+        |notice: &&NoticeView| super::paper::find_leaf(scene, &notice.code).is_none_or(|leaf| leaf >= size);
     let notices = scene.supplement.unit(unit).map_or(&[][..], |details| &details.notices);
     html! {
         @for notice in notices.iter().filter(is_pending) {
@@ -112,5 +113,5 @@ pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> R
         p { a href=(scene.link(&format!("records/{}", notice.leaf))) { (scene.t(words::VERIFY_RECORD)) } }
     };
     let title = format!("{} {}", scene.t(words::PROTOCOL), notice.code);
-    Page::new(&format!("p/{}", notice.code), &title, main).answer(scene)
+    PageContent::new(&format!("p/{}", notice.code), &title, main).answer(scene)
 }

@@ -4,8 +4,8 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::CHECKS;
 use tamga_ledger::state::Stand;
 
-use super::frame::{Page, not_found};
-use super::lang::Word;
+use super::frame::{PageContent, not_found};
+use super::lang::Phrase;
 use super::{Response, Scene, encoded, find, lists, words};
 use crate::record_index;
 use crate::view::{PieceView, UnitView};
@@ -37,11 +37,11 @@ pub(super) fn page(scene: Scene) -> Response {
         @if let Some(next) = more { p { a href=(format!("{json}?from={next}")) { (scene.t(words::NEXT)) " (JSON)" } } }
     };
     let path = format!("equipment/{}", encoded(&serial));
-    Page::new(&path, &title, main).json(&json).answer(&scene)
+    PageContent::new(&path, &title, main).json(&json).answer(&scene)
 }
 
 /// Renders a station's equipment. Empty if none is known.
-pub(super) fn of_station<'a>(scene: &Scene, station: u32, units: impl Iterator<Item = &'a UnitView>) -> Markup {
+pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<Item = &'a UnitView>) -> Markup {
     let all = scene.view().equipment.iter().map(|piece| &**piece);
     let here: Vec<&PieceView> = all.filter(|piece| piece.about.station == Some(station)).collect();
     let units: Vec<&UnitView> = units.filter(|unit| unit.equipment != Default::default()).collect();
@@ -61,7 +61,7 @@ pub(super) fn of_station<'a>(scene: &Scene, station: u32, units: impl Iterator<I
 
 fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
     let found = &unit.equipment;
-    let named = |word: Word, serials: &[String]| {
+    let named = |word: Phrase, serials: &[String]| {
         html! {
             @if !serials.is_empty() {
                 li.flag { (scene.t(word)) " " @for (place, serial) in serials.iter().enumerate() {
@@ -94,7 +94,7 @@ fn card(scene: &Scene, piece: &PieceView) -> Markup {
         dl {
             dt { (scene.column(words::SERIAL)) } dd { code { (piece.serial) } }
             dt { (scene.column(words::ITEM)) } dd { (scene.t(words::item(piece.item))) }
-            dt { (scene.column(words::STATUS)) } dd { (stand(scene, piece)) }
+            dt { (scene.column(words::STATUS)) } dd { (custody_status(scene, piece)) }
             dt { (scene.column(words::PLACE)) }
             dd {
                 @match piece.about.station {
@@ -103,12 +103,12 @@ fn card(scene: &Scene, piece: &PieceView) -> Markup {
                 }
             }
             dt { (scene.column(words::SEALED)) } dd { (scene.t(if piece.sealed { words::YES } else { words::NO })) }
-            dt { (scene.column(words::READY)) } dd { (ready(scene, piece)) (missing(scene, piece)) }
+            dt { (scene.column(words::READY)) } dd { (ready(scene, piece)) (failed_checks(scene, piece)) }
         }
     }
 }
 
-fn stand(scene: &Scene, piece: &PieceView) -> Markup {
+fn custody_status(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         (scene.t(words::stand(piece.stand)))
         @if piece.key_valid == Some(false) { ", " (scene.say("its key is revoked")) }
@@ -132,11 +132,11 @@ fn place(scene: &Scene, piece: &PieceView) -> String {
             constituency.map_or_else(String::new, |found| scene.constituency_name(found))
         }
     };
-    listed(&about, &piece.place)
+    join_location(&about, &piece.place)
 }
 
 /// Joins the non-empty place and store names.
-fn listed(place: &str, store: &str) -> String {
+fn join_location(place: &str, store: &str) -> String {
     let known: Vec<&str> = [place, store].into_iter().filter(|one| !one.is_empty()).collect();
     if known.is_empty() { "–".to_owned() } else { known.join(", ") }
 }
@@ -161,7 +161,7 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
                             a href=(scene.link(&format!("equipment/{}", encoded(&piece.serial)))) { (piece.serial) }
                         }
                         td { (scene.t(words::item(piece.item))) }
-                        td { (stand(scene, piece)) }
+                        td { (custody_status(scene, piece)) }
                         td { (place(scene, piece)) }
                         td { (scene.t(if piece.sealed { words::YES } else { words::NO })) }
                         td { (ready(scene, piece)) }
@@ -192,7 +192,7 @@ fn is_unchecked(piece: &PieceView) -> bool {
 }
 
 /// Renders the names of the failed checks.
-fn missing(scene: &Scene, piece: &PieceView) -> Markup {
+fn failed_checks(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         @if !piece.ready && !is_unchecked(piece) && !matches!(piece.stand, Stand::Lost | Stand::Retired) {
             @for (place, point) in piece.missing.iter().enumerate() {
@@ -222,7 +222,7 @@ mod tests {
     use tamga_ledger::kinds::Item;
 
     use super::*;
-    use crate::view::About;
+    use crate::view::DecisionSubject;
 
     #[test]
     fn what_was_not_checked_is_not_called_broken() {
@@ -232,7 +232,7 @@ mod tests {
             serial: "S-1".to_owned(),
             item: Item::Scanner,
             stand: Stand::Held,
-            about: About::default(),
+            about: DecisionSubject::default(),
             place: String::new(),
             holder: String::new(),
             sealed: false,
@@ -247,9 +247,9 @@ mod tests {
 
     #[test]
     fn a_piece_outside_a_station_has_a_place_too() {
-        assert_eq!(listed("", "Склад 1, Ош"), "Склад 1, Ош");
-        assert_eq!(listed("15 Ноокен", "склад"), "15 Ноокен, склад");
-        assert_eq!(listed("УИК № 7", ""), "УИК № 7");
-        assert_eq!(listed("", ""), "–");
+        assert_eq!(join_location("", "Склад 1, Ош"), "Склад 1, Ош");
+        assert_eq!(join_location("15 Ноокен", "склад"), "15 Ноокен, склад");
+        assert_eq!(join_location("УИК № 7", ""), "УИК № 7");
+        assert_eq!(join_location("", ""), "–");
     }
 }

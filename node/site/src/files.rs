@@ -23,21 +23,24 @@ use http::{StatusCode, header};
 use serde::{Deserialize, Serialize};
 
 use super::moments::{DAY_MS, clock};
-use super::stale_pages::{Changed, Drawn};
+use super::stale_pages::{ChangedStations, RenderedPages};
 use super::view::{ProtocolView, Supplement};
-use super::{Lang, OPENAPI, Page, Published, Request, Scene, Site, assets, find, frame, json, pages};
+use super::{Lang, OPENAPI, Page, PublishedState, Request, Scene, Site, assets, find, frame, json, pages};
+
+#[doc(hidden)]
+pub use crate::compat::files::*;
 
 /// Maximum number of pages written, so that the ledger remains the bulk of a mirror. A national election has about
 /// 25,000 pages of 12 KB.
 const FILES_MAX: usize = 40_000;
 /// Sections that are not written, by the first path segment after the language. See the table above.
-const ANSWERED: [&str; 2] = ["records", "equipment"];
+const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
 /// Sections that are also written for past moments, along with all tables except the large one of stations. Links to
 /// other pages lead to their current version.
-const CITED: [&str; 4] = ["", "results", "constituencies", "acts"];
+const PAST_SECTIONS: [&str; 4] = ["", "results", "constituencies", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
-const FOR_PROGRAMS: [&str; 13] = [
+const STATIC_API_PATHS: [&str; 13] = [
     "/checkpoint",
     "/checkpoints/{size}",
     "/history",
@@ -55,12 +58,12 @@ const FOR_PROGRAMS: [&str; 13] = [
 
 /// Returns whether this site serves an API path. A node serves all of them, a mirror only those above.
 pub(super) fn has_answer(site: &Site, address: &str) -> bool {
-    !site.is_mirror || FOR_PROGRAMS.contains(&address)
+    !site.is_mirror || STATIC_API_PATHS.contains(&address)
 }
 
 /// Returns whether a page (given by its path after the language) exists for past moments. On a node all do.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
-    !site.is_mirror || CITED.contains(&path.split(['/', '?']).next().unwrap_or_default())
+    !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
 
 /// Returns a record's path after the language. In a mirror, this is the page that reads it from the tiles.
@@ -69,18 +72,18 @@ pub(super) fn record(site: &Site, leaf: u64) -> String {
 }
 
 /// Maps the path of each written file to a digest of its content.
-type Written = BTreeMap<String, String>;
+type FileDigests = BTreeMap<String, String>;
 
 /// Tracks a mirror's files across updates.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Files {
-    written: Written,
+pub struct MirrorFiles {
+    written: FileDigests,
     #[serde(skip)]
-    drawn: Option<Drawn>,
+    rendered: Option<RenderedPages>,
 }
 
-impl Files {
+impl MirrorFiles {
     /// Writes the files that changed since the last call, and returns the total number of pages.
     ///
     /// `own` is the mirror's address (`https://HOST`), used in the commands shown on pages.
@@ -90,16 +93,16 @@ impl Files {
     pub fn write<E>(
         &mut self,
         site: &Arc<Site>,
-        latest: &Arc<Published>,
+        latest: &Arc<PublishedState>,
         own: &str,
         put: impl FnMut(&str, &[u8]) -> Result<(), E>,
     ) -> Result<u64, E> {
         // `take` leaves this empty after an error, so the next call renders everything.
-        let (known, changed) = self.drawn.take().map_or_else(Default::default, |drawn| {
-            let changed = Changed::since(&drawn, latest, site);
-            (drawn.known, changed)
+        let (known, changed) = self.rendered.take().map_or_else(Default::default, |rendered| {
+            let changed = ChangedStations::since(&rendered, latest, site);
+            (rendered.known, changed)
         });
-        let mut walk = Walk { written: self.written.clone(), known: BTreeSet::new(), queue: VecDeque::new() };
+        let mut walk = Crawler { written: self.written.clone(), known: BTreeSet::new(), queue: VecDeque::new() };
         // Queue known pages too, since some are only linked from pages that this run skips.
         for address in &known {
             walk.is_written(address);
@@ -107,20 +110,21 @@ impl Files {
         write(site, latest, own, &mut walk, changed.as_ref(), put)?;
         let files = walk.known.len() as u64;
         self.written = walk.written;
-        self.drawn = Some(Drawn { known: walk.known, shown: Arc::clone(latest), supplement: site.supplement(latest) });
+        self.rendered =
+            Some(RenderedPages { known: walk.known, shown: Arc::clone(latest), supplement: site.supplement(latest) });
         Ok(files)
     }
 }
 
 fn write<E>(
     site: &Arc<Site>,
-    latest: &Arc<Published>,
+    latest: &Arc<PublishedState>,
     own: &str,
-    walk: &mut Walk,
-    changed: Option<&Changed>,
+    walk: &mut Crawler,
+    changed: Option<&ChangedStations>,
     mut put: impl FnMut(&str, &[u8]) -> Result<(), E>,
 ) -> Result<(), E> {
-    let mut new = |walk: &mut Walk, file: String, bytes: &[u8], says: String| -> Result<(), E> {
+    let mut new = |walk: &mut Crawler, file: String, bytes: &[u8], says: String| -> Result<(), E> {
         if walk.written.get(&file) == Some(&says) {
             return Ok(());
         }
@@ -141,7 +145,7 @@ fn write<E>(
         // The target of links to endpoints that need a server.
         walk.is_written(&format!("/{}/api", lang.code()));
     }
-    let first = walk.of_mirror(&frame::languages(site), 0);
+    let first = walk.rewrite_links(&frame::languages(site), 0);
     new(walk, "index.html".to_owned(), first.as_bytes(), digest(first.as_bytes()))?;
     for lang in Lang::ALL {
         let places = find::places(site, lang);
@@ -161,8 +165,8 @@ fn write<E>(
     }
     let figures = figures(latest, &supplement);
     while let Some(address) = walk.queue.pop_front() {
-        let Some((page, request)) = asked(&address, own) else { continue };
-        if changed.is_some_and(|changed| changed.leaves(&address, &site.record_index.now())) {
+        let Some((page, request)) = resolve(&address, own) else { continue };
+        if changed.is_some_and(|changed| changed.is_unchanged(&address, &site.record_index.now())) {
             continue;
         }
         // Every table row names the checkpoint, and large tables are slow to build, so compare their inputs instead.
@@ -184,7 +188,7 @@ fn write<E>(
             continue;
         }
         let text = String::from_utf8_lossy(&body);
-        let says = digest(timeless(&text).as_bytes());
+        let says = digest(strip_timestamps(&text).as_bytes());
         let mut places = vec![file];
         // Also write the page at the path that older mirrors used.
         if let Some(number) = address.split_once("/constituencies/").map(|(_, number)| number)
@@ -195,7 +199,7 @@ fn write<E>(
         for file in places {
             let depth = file.matches('/').count();
             // Process the page even if it is unchanged, in order to follow its links.
-            let page = walk.of_mirror(&text, depth);
+            let page = walk.rewrite_links(&text, depth);
             new(walk, file, page.as_bytes(), says.clone())?;
         }
     }
@@ -203,14 +207,14 @@ fn write<E>(
 }
 
 /// Returns the official hours of the last 24 hours as they appear in URLs, such as `21-00`.
-fn hours(latest: &Published) -> Vec<String> {
+fn hours(latest: &PublishedState) -> Vec<String> {
     let now_ms = latest.sequenced_ms;
     let hours = latest.view.turnout.hours.iter().filter(|hour| (hour.at_ms..hour.at_ms + DAY_MS).contains(&now_ms));
     hours.map(|hour| clock(hour.at_ms)).collect()
 }
 
 /// Returns a digest of the data that tables are built from.
-fn figures(latest: &Published, supplement: &Supplement) -> String {
+fn figures(latest: &PublishedState, supplement: &Supplement) -> String {
     let view = &latest.view;
     // The table of stations also includes protocols that are not part of any result.
     let leaf = |protocol: &Option<ProtocolView>| protocol.as_ref().map(|protocol| protocol.leaf);
@@ -226,7 +230,7 @@ fn figures(latest: &Published, supplement: &Supplement) -> String {
 }
 
 /// Resolves a URL to its page handler and request.
-pub(super) fn asked(address: &str, own: &str) -> Option<(Page, Request)> {
+pub(super) fn resolve(address: &str, own: &str) -> Option<(Page, Request)> {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parts: Vec<&str> = path.split('/').collect();
     let (page, segments) = pages().find_map(|(pattern, page)| {
@@ -250,20 +254,20 @@ pub(super) fn asked(address: &str, own: &str) -> Option<(Page, Request)> {
 }
 
 /// The state of the crawl.
-struct Walk {
-    written: Written,
+struct Crawler {
+    written: FileDigests,
     /// URLs that have been written or are queued.
     known: BTreeSet<String>,
     queue: VecDeque<String>,
 }
 
-impl Walk {
+impl Crawler {
     /// Returns whether a URL is part of the mirror, adding it if it is new and the file limit allows.
     fn is_written(&mut self, address: &str) -> bool {
         if self.known.contains(address) {
             return true;
         }
-        if self.known.len() >= FILES_MAX || asked(address, "").is_none() {
+        if self.known.len() >= FILES_MAX || resolve(address, "").is_none() {
             return false;
         }
         self.known.insert(address.to_owned());
@@ -276,7 +280,7 @@ impl Walk {
     }
 
     /// Maps a link on a node's page to a path relative to the mirror's root.
-    fn place(&mut self, link: &str) -> String {
+    fn mirror_path(&mut self, link: &str) -> String {
         let lang = link.get(1..3).and_then(Lang::parse).filter(|_| link.get(3..4) == Some("/"));
         let Some(lang) = lang else { return link.trim_start_matches('/').to_owned() };
         let rest = &link[4..];
@@ -289,12 +293,12 @@ impl Walk {
         let past = format!("/{}/{rest}", lang.code());
         let now = now.join("&");
         let small = first == "tables" && !second.is_empty() && !second.starts_with("stations");
-        let address = match (small || CITED.contains(&first), now.as_str()) {
+        let address = match (small || PAST_SECTIONS.contains(&first), now.as_str()) {
             (true, _) => past,
             (false, "") => format!("/{}/{path}", lang.code()),
             (false, query) => format!("/{}/{path}?{query}", lang.code()),
         };
-        if ANSWERED.contains(&first) || !self.is_written(&address) {
+        if SERVER_ONLY_SECTIONS.contains(&first) || !self.is_written(&address) {
             return format!("{}/api", lang.code());
         }
         let file = file_of(&address);
@@ -307,7 +311,7 @@ impl Walk {
     }
 
     /// Rewrites a node's page for a mirror, at `depth` folders below the root.
-    fn of_mirror(&mut self, page: &str, depth: usize) -> String {
+    fn rewrite_links(&mut self, page: &str, depth: usize) -> String {
         let up = if depth == 0 { "./".to_owned() } else { "../".repeat(depth) };
         let mut made = String::with_capacity(page.len());
         let mut rest = page;
@@ -321,10 +325,10 @@ impl Walk {
             let name = before[..at].rsplit([' ', '<', '\n']).next().unwrap_or_default();
             match name {
                 "href" | "src" | "action" if value.starts_with('/') => {
-                    let place = if value.starts_with("/api/") && !FOR_PROGRAMS.contains(&value) {
+                    let place = if value.starts_with("/api/") && !STATIC_API_PATHS.contains(&value) {
                         format!("{}/api", own.code())
                     } else {
-                        self.place(&value.replace("&amp;", "&"))
+                        self.mirror_path(&value.replace("&amp;", "&"))
                     };
                     made.push_str(before);
                     made.push_str(&up);
@@ -377,7 +381,7 @@ pub fn at_node(address: &str) -> Option<String> {
 }
 
 /// Strips a page's time and checkpoint, including the share text that mentions them.
-fn timeless(page: &str) -> String {
+fn strip_timestamps(page: &str) -> String {
     let mut page = page.to_owned();
     for (start, end) in [
         ("<span id=\"updated\">", "</span>"),
@@ -420,7 +424,7 @@ mod tests {
 
     #[test]
     fn links_lead_to_files_or_say_who_answers() {
-        let mut walk = Walk { written: Written::new(), known: BTreeSet::new(), queue: VecDeque::new() };
+        let mut walk = Crawler { written: FileDigests::new(), known: BTreeSet::new(), queue: VecDeque::new() };
         let page = "<html lang=\"ru\"><head><script src=\"/site/a.js?1\" integrity=\"sha384-x\" defer></script></head>\
                     <body data-events=\"/api/v1/events\"><a href=\"/ru/stations?constituency=3&amp;from=60\" id=\"x\">=&quot;/ru</a>\
                     <a href=\"/ru/records/7\"></a><a href=\"/ru/stations/7?at=9\"></a><a href=\"/ru/results?at=9\"></a>\
@@ -430,13 +434,13 @@ mod tests {
                     <body data-events=\"\"><a href=\"../ru/stations/constituency=3&amp;from=60\" id=\"x\">=&quot;/ru</a>\
                     <a href=\"../ru/verify#7\"></a><a href=\"../ru/stations/7\"></a><a href=\"../ru/results/at=9\"></a>\
                     <a href=\"../ru/api\"></a><a href=\"../checkpoint\"></a><a href=\"#main\"></a><a href=\"../ru/\"></a>";
-        assert_eq!(walk.of_mirror(page, 1), made);
+        assert_eq!(walk.rewrite_links(page, 1), made);
         let found: Vec<&str> = walk.queue.iter().map(String::as_str).collect();
         assert_eq!(found, ["/ru/stations?constituency=3&from=60", "/ru/stations/7", "/ru/results?at=9", "/ru/"]);
         // Once the file limit is reached, links lead to the page that says where to find them.
         let full = (0..FILES_MAX).map(|number| number.to_string()).collect();
-        let mut walk = Walk { written: Written::new(), known: full, queue: VecDeque::new() };
-        assert_eq!(walk.place("/ru/stations/8"), "ru/api");
+        let mut walk = Crawler { written: FileDigests::new(), known: full, queue: VecDeque::new() };
+        assert_eq!(walk.mirror_path("/ru/stations/8"), "ru/api");
     }
 
     #[test]
@@ -446,7 +450,7 @@ mod tests {
                 "<span id=\"updated\">{time}</span>A<section class=\"checkpoint\" id=\"checkpoint\">{time}</section>B"
             )
         };
-        assert_eq!(timeless(&page("1")), timeless(&page("22")));
-        assert!(timeless(&page("1")).contains('A') && timeless(&page("1")).contains('B'));
+        assert_eq!(strip_timestamps(&page("1")), strip_timestamps(&page("22")));
+        assert!(strip_timestamps(&page("1")).contains('A') && strip_timestamps(&page("1")).contains('B'));
     }
 }

@@ -9,9 +9,9 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
 
 use super::answer::{Response, respond};
-use super::frame::{Page, not_read};
+use super::frame::{PageContent, still_indexing};
 use super::lang::Lang;
-use super::names::{folded, has_number, latin};
+use super::names::{has_number, normalise_for_search, transliterate};
 use super::{Scene, Site, constituency, is_single_office, paper, territories, words};
 
 /// Queries are truncated to this many characters.
@@ -42,7 +42,7 @@ pub(super) fn station(scene: &Scene, number: u32) -> String {
 
 /// The results of a search.
 #[derive(Debug, Default)]
-struct Found<'a> {
+struct SearchResults<'a> {
     constituencies: Vec<&'a Constituency>,
     candidates: Vec<(&'a Constituency, &'a Candidate)>,
     stations: Vec<&'a Station>,
@@ -51,11 +51,11 @@ struct Found<'a> {
 
 /// `GET /{lang}/find?q=`.
 pub(super) fn page(scene: Scene) -> Response {
-    let asked: String = scene.asked("q").unwrap_or_default().trim().chars().take(LETTERS_MAX).collect();
+    let asked: String = scene.parameter("q").unwrap_or_default().trim().chars().take(LETTERS_MAX).collect();
     if let Some(code) = paper::code_in(&asked).filter(|code| paper::is_known(&scene, code)) {
-        return there(&scene.link(&format!("p/{code}")));
+        return redirect(&scene.link(&format!("p/{code}")));
     }
-    let found = look(&scene, &asked);
+    let found = search(&scene, &asked);
     let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..], &found.territories[..]) {
         ([one], [], [], []) | ([], [(one, _)], [], []) => Some(constituency::path(&scene.definition, one.number)),
         ([], [], [one], []) => Some(format!("stations/{}", one.number)),
@@ -63,7 +63,7 @@ pub(super) fn page(scene: Scene) -> Response {
         _ => None,
     };
     if let Some(place) = place {
-        return there(&scene.link(&place));
+        return redirect(&scene.link(&place));
     }
     let is_nothing = found.constituencies.is_empty()
         && found.candidates.is_empty()
@@ -71,7 +71,7 @@ pub(super) fn page(scene: Scene) -> Response {
         && found.territories.is_empty();
     // Names are indexed early, but protocol codes may not be indexed yet.
     if is_nothing && !scene.has_read && paper::code_in(&asked).is_some() {
-        return not_read(&scene.site, scene.lang);
+        return still_indexing(&scene.site, scene.lang);
     }
     let main = html! {
         (field(&scene, &asked))
@@ -82,14 +82,14 @@ pub(super) fn page(scene: Scene) -> Response {
             p { a href=(scene.link("stations")) { (scene.t(words::STATIONS)) " →" } }
         }
         @else if is_nothing {
-            p.note { (nothing(scene.lang, scene.is_single_office())) }
+            p.note { (no_results_message(scene.lang, scene.is_single_office())) }
             (browse(&scene))
-        } @else { (answers(&scene, &found)) }
+        } @else { (render_results(&scene, &found)) }
     };
-    Page::new("find", scene.t(words::FIND), main).answer(&scene)
+    PageContent::new("find", scene.t(words::FIND), main).answer(&scene)
 }
 
-fn there(place: &str) -> Response {
+fn redirect(place: &str) -> Response {
     let mut answer = respond([(header::LOCATION, place), (header::CACHE_CONTROL, "no-cache")], "");
     *answer.status_mut() = StatusCode::SEE_OTHER;
     answer
@@ -107,7 +107,7 @@ fn browse(scene: &Scene) -> Markup {
     }
 }
 
-fn nothing(lang: Lang, is_single_office: bool) -> &'static str {
+fn no_results_message(lang: Lang, is_single_office: bool) -> &'static str {
     if is_single_office {
         return lang
             .language()
@@ -126,9 +126,9 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
     let address = |rest: String| format!("{}/{rest}", lang.code());
     let mut places: Vec<(String, String, String)> = Vec::new();
     let mut add = |texts: &[&str], shown: String, rest: String| {
-        places.push((format!(" {} ", folded(&texts.join(" "))), shown, address(rest)));
+        places.push((format!(" {} ", normalise_for_search(&texts.join(" "))), shown, address(rest)));
     };
-    let called = called();
+    let called = station_terms();
     for station in definition.stations().values() {
         let number = station.number.to_string();
         let shown = lang.station(station);
@@ -151,39 +151,41 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
         let title = &one.title;
         add(&[&title.ky, &title.ru, &title.en], lang.title(title).to_owned(), format!("territories/{}", one.number));
     }
-    let letters = ('а'..='я').chain(['ё', 'ң', 'ө', 'ү']).map(|sign| (sign.to_string(), latin(&sign.to_string())));
+    let letters =
+        ('а'..='я').chain(['ё', 'ң', 'ө', 'ү']).map(|sign| (sign.to_string(), transliterate(&sign.to_string())));
     let letters: BTreeMap<String, String> = letters.collect();
-    json!({ "letters": letters, "nothing": nothing(lang, is_single_office(definition)), "places": places }).to_string()
+    json!({ "letters": letters, "nothing": no_results_message(lang, is_single_office(definition)), "places": places })
+        .to_string()
 }
 
 /// Finds everything whose name contains every word of the query. A numeric query matches place numbers.
-fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
+fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     let definition = &scene.definition;
     let number = asked.trim_start_matches(|sign: char| sign == '№' || sign.is_whitespace()).parse::<u32>();
     if let Ok(number) = number {
         // People know the number in a station's name, which may differ from its number in the ledger.
         let named = |station: &&Station| station.number == number || has_number(&station.title, number);
-        return Found {
+        return SearchResults {
             constituencies: definition.constituency(number).into_iter().filter(|_| !scene.is_single_office()).collect(),
             candidates: Vec::new(),
             territories: Vec::new(),
             stations: definition.stations().values().filter(named).collect(),
         };
     }
-    let simple = folded(asked);
+    let simple = normalise_for_search(asked);
     // Numbers must match in full, so that 7 does not match 17.
     let is_number = |word: &str| word.bytes().all(|sign| sign.is_ascii_digit());
     let whole = |word: &str| if is_number(word) { format!(" {word} ") } else { word.to_owned() };
     let words: Vec<String> = simple.split(' ').filter(|word| !word.is_empty()).map(whole).collect();
     if words.is_empty() {
-        return Found::default();
+        return SearchResults::default();
     }
     let has = |texts: &[&str]| {
-        let text = format!(" {} ", folded(&texts.join(" ")));
+        let text = format!(" {} ", normalise_for_search(&texts.join(" ")));
         words.iter().all(|word| text.contains(word.as_str()))
     };
     // Match the words for "station" only in full, because they contain names such as `Ли` and `Ток`.
-    let called = folded(&called());
+    let called = normalise_for_search(&station_terms());
     let called = called.split(' ').filter(|one| words.iter().any(|word| word == one)).collect::<Vec<_>>().join(" ");
     let is_meant = |one: &&Station| has(&[&one.number.to_string(), &one.title, &scene.lang.station(one), &called]);
     let constituencies = definition.constituencies();
@@ -193,10 +195,10 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
     };
     // List exact spellings first, since there may be many approximate matches.
     let mut candidates: Vec<_> = constituencies.iter().flat_map(in_one).collect();
-    candidates.sort_by_key(|(_, one)| !is_spelled(asked, &[&one.name_ky, &one.name_ru, &latin(&one.name_ky)]));
+    candidates.sort_by_key(|(_, one)| !is_spelled(asked, &[&one.name_ky, &one.name_ru, &transliterate(&one.name_ky)]));
     let is_territory = |one: &&Territory| has(&[&one.title.ky, &one.title.ru, &one.title.en]);
     let titles = |one: &&Constituency| !scene.is_single_office() && has(&[&one.title.ky, &one.title.ru, &one.title.en]);
-    Found {
+    SearchResults {
         constituencies: constituencies.iter().filter(titles).collect(),
         candidates,
         territories: definition.territories().iter().filter(is_territory).collect(),
@@ -205,8 +207,8 @@ fn look<'a>(scene: &'a Scene, asked: &str) -> Found<'a> {
 }
 
 /// Returns the word for a polling station in every language.
-fn called() -> String {
-    Lang::ALL.map(|lang| lang.of(words::STATION)).join(" ")
+fn station_terms() -> String {
+    Lang::ALL.map(|lang| lang.phrase(words::STATION)).join(" ")
 }
 
 /// Returns whether any name contains the query exactly, ignoring case.
@@ -215,7 +217,7 @@ fn is_spelled(asked: &str, names: &[&str]) -> bool {
     names.iter().any(|name| name.to_lowercase().contains(&asked))
 }
 
-fn answers(scene: &Scene, found: &Found<'_>) -> Markup {
+fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
     let lang = scene.lang;
     let constituency = |one: &Constituency| scene.constituency_link(one.number);
     let more = |all: usize| {

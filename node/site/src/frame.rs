@@ -5,28 +5,28 @@ use std::sync::Arc;
 use http::{HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
-use super::answer::{Response, respond, tag_of, tagged};
+use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
-use super::lang::{Lang, Word};
+use super::lang::{Lang, Phrase};
 use super::{Scene, Site, check, encoded, files, guarded, has_rules_4, is_single_office, words};
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 /// The policy for verification pages, which connect to the nodes that the reader specifies.
-const POLICY_ASKING: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; \
+const VERIFIER_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; \
                              form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 /// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
 const CACHE: &str = "public, max-age=2";
 
 /// The main navigation. The remaining sections are linked from the footer.
-const SECTIONS: [(&str, Word); 4] = [
+const SECTIONS: [(&str, Phrase); 4] = [
     ("results", words::RESULTS),
     ("stations", words::MY_STATION),
     ("irregularities", words::IRREGULARITIES),
     ("verify", words::VERIFY),
 ];
-const MORE: [(&str, Word); 6] = [
+const MORE: [(&str, Phrase); 6] = [
     ("changes", words::CHANGES),
     ("acts", words::ACTS),
     ("how", words::HOW),
@@ -36,7 +36,7 @@ const MORE: [(&str, Word); 6] = [
 ];
 
 /// A page's own content, without the shared layout.
-pub(super) struct Page<'a> {
+pub(super) struct PageContent<'a> {
     path: &'a str,
     title: &'a str,
     main: Markup,
@@ -47,7 +47,7 @@ pub(super) struct Page<'a> {
     status: StatusCode,
 }
 
-impl<'a> Page<'a> {
+impl<'a> PageContent<'a> {
     /// Creates a page from its path after the language, its heading and its content.
     pub(super) const fn new(path: &'a str, title: &'a str, main: Markup) -> Self {
         Self { path, title, main, about: None, json: None, scripts: &[], status: StatusCode::OK }
@@ -76,7 +76,7 @@ impl<'a> Page<'a> {
     /// Renders the complete page as a response.
     pub(super) fn answer(self, scene: &Scene) -> Response {
         let lang = scene.lang;
-        let policy = if self.scripts.is_empty() { POLICY } else { POLICY_ASKING };
+        let policy = if self.scripts.is_empty() { POLICY } else { VERIFIER_POLICY };
         let main = html! {
             h1 { (self.title) }
             @if scene.at.is_some() {
@@ -100,10 +100,10 @@ impl<'a> Page<'a> {
             || self.path.to_owned(),
             |at| format!("{}{}at={}", self.path, if self.path.contains('?') { '&' } else { '?' }, encoded(at)),
         );
-        let frame = Frame { path: &path, title: self.title, about, time_ms };
+        let frame = PageLayout { path: &path, title: self.title, about, time_ms };
         let whole = document(&scene.site, lang, &frame, &main, self.scripts).into_string();
         let tag = tag_of(whole.as_bytes());
-        let mut answer = guarded(tagged(html_answer(lang, whole), tag, CACHE), policy);
+        let mut answer = guarded(with_etag(html_response(lang, whole), tag, CACHE), policy);
         *answer.status_mut() = self.status;
         answer
     }
@@ -132,28 +132,28 @@ fn share(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
     }
 }
 
-fn html_answer(lang: Lang, whole: String) -> Response {
+fn html_response(lang: Lang, whole: String) -> Response {
     let fields = [(header::CONTENT_TYPE, "text/html; charset=utf-8"), (header::CONTENT_LANGUAGE, lang.code())];
     respond(fields, whole)
 }
 
 /// Renders an error page, which has no checkpoint.
-fn bare(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Word, text: Word) -> Response {
+fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, text: Phrase) -> Response {
     let main = html! {
-        h1 { (lang.of(title)) }
-        p { (lang.of(text)) }
+        h1 { (lang.phrase(title)) }
+        p { (lang.phrase(text)) }
         @if status == StatusCode::NOT_FOUND {
             ul.plain {
                 li { a href=(format!("/{}/", lang.code())) { (lang.language().say("First page")) } }
                 @for (section, word) in SECTIONS {
-                    li { a href=(format!("/{}/{section}", lang.code())) { (lang.of(word)) } }
+                    li { a href=(format!("/{}/{section}", lang.code())) { (lang.phrase(word)) } }
                 }
             }
         }
     };
-    let frame = Frame { path: "", title: lang.of(title), about: None, time_ms: None };
+    let frame = PageLayout { path: "", title: lang.phrase(title), about: None, time_ms: None };
     let whole = document(site, lang, &frame, &main, &[]).into_string();
-    let mut response = html_answer(lang, whole);
+    let mut response = html_response(lang, whole);
     *response.status_mut() = status;
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     guarded(response, POLICY)
@@ -161,40 +161,40 @@ fn bare(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Word, text: Wor
 
 /// Returns the page shown before the first checkpoint is published.
 pub fn nothing_yet(site: &Arc<Site>, lang: Lang) -> Response {
-    bare(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOTHING_YET, words::NOTHING_YET_TEXT)
+    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOTHING_YET, words::NOTHING_YET_TEXT)
 }
 
 /// Returns a 404 page, or a 503 page if this node is still indexing its ledger.
 pub(super) fn not_found(scene: &Scene) -> Response {
     if !scene.has_read {
-        return not_read(&scene.site, scene.lang);
+        return still_indexing(&scene.site, scene.lang);
     }
-    bare(&scene.site, scene.lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
+    error_page(&scene.site, scene.lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
 /// Returns the page shown while a freshly started node cannot tell yet whether it has the requested item.
-pub(super) fn not_read(site: &Arc<Site>, lang: Lang) -> Response {
-    bare(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOT_READ, words::NOT_READ_TEXT)
+pub(super) fn still_indexing(site: &Arc<Site>, lang: Lang) -> Response {
+    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOT_READ, words::NOT_READ_TEXT)
 }
 
 /// Returns the 404 page for an unknown URL.
 pub fn lost(site: &Arc<Site>, lang: Lang) -> Response {
-    bare(site, lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
+    error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
 /// Returns the 404 page for a past moment whose figures were not saved.
 pub fn not_kept(site: &Arc<Site>, lang: Lang) -> Response {
-    bare(site, lang, StatusCode::NOT_FOUND, words::NOT_KEPT, words::NOT_KEPT_TEXT)
+    error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_KEPT, words::NOT_KEPT_TEXT)
 }
 
-pub(super) fn trouble(scene: &Scene) -> Response {
+pub(super) fn server_error(scene: &Scene) -> Response {
     let status = StatusCode::INTERNAL_SERVER_ERROR;
-    bare(&scene.site, scene.lang, status, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
+    error_page(&scene.site, scene.lang, status, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
 }
 
 /// Returns the page shown while this node's data is damaged.
 pub fn damaged(site: &Arc<Site>, lang: Lang) -> Response {
-    bare(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
+    error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NODE_TROUBLE, words::NODE_TROUBLE_TEXT)
 }
 
 /// Renders a mirror's home page, a language chooser, because a static server cannot negotiate the language.
@@ -204,11 +204,11 @@ pub(super) fn languages(site: &Site) -> String {
         h1 { (title) }
         ul.plain { @for lang in Lang::ALL { li { a href=(format!("/{}/", lang.code())) lang=(lang.code()) { (lang.name()) } } } }
     };
-    document(site, Lang::Ky, &Frame { path: "", title, about: None, time_ms: None }, &main, &[]).into_string()
+    document(site, Lang::Ky, &PageLayout { path: "", title, about: None, time_ms: None }, &main, &[]).into_string()
 }
 
 /// The page details that the shared layout needs.
-struct Frame<'a> {
+struct PageLayout<'a> {
     path: &'a str,
     title: &'a str,
     about: Option<&'a str>,
@@ -216,8 +216,8 @@ struct Frame<'a> {
     time_ms: Option<u64>,
 }
 
-fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: &[Asset]) -> Markup {
-    let Frame { path, title, about, time_ms } = frame;
+fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scripts: &[Asset]) -> Markup {
+    let PageLayout { path, title, about, time_ms } = frame;
     let election = site.core.trust().election();
     let name = lang.title(&election.title);
     let roll_due = site.core.is_roll_due();
@@ -237,7 +237,7 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
                 meta property="og:site_name" content=(name);
                 meta property="og:description" content=(about.unwrap_or(name));
                 (assets::stylesheet())
-                link rel="alternate" type="application/atom+xml" href=(address("feed.xml")) title=(lang.of(words::FEED));
+                link rel="alternate" type="application/atom+xml" href=(address("feed.xml")) title=(lang.phrase(words::FEED));
                 link rel="icon" href="/site/icon.svg" type="image/svg+xml";
                 (assets::script(&assets::LIVE))
                 @for script in scripts { (assets::script(script)) }
@@ -254,32 +254,32 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
                         }
                     }
                     p.name { a href=(address("")) { (name) } }
-                    nav.sections aria-label=(lang.of(words::SECTIONS)) {
+                    nav.sections aria-label=(lang.phrase(words::SECTIONS)) {
                         ul {
                             @for (section, word) in SECTIONS {
-                                li { a href=(address(section)) aria-current=[current(section)] { (lang.of(word)) } }
+                                li { a href=(address(section)) aria-current=[current(section)] { (lang.phrase(word)) } }
                             }
                         }
                     }
                 }
                 p.news {
                     span #updated {
-                        @if let Some(time_ms) = time_ms { (lang.of(words::UPDATED)) " " (lang.time(*time_ms)) }
+                        @if let Some(time_ms) = time_ms { (lang.phrase(words::UPDATED)) " " (lang.time(*time_ms)) }
                     }
                     // A script fills this with updates that arrive while the page is open.
-                    " " span #news data-protocol=(lang.of(words::PROTOCOL)) data-station=(lang.of(words::STATION))
-                        data-machine=(lang.of(words::MACHINE)) data-hand=(lang.of(words::HAND))
-                        data-recount=(lang.of(words::RECOUNT)) data-transcribed=(lang.of(words::TRANSCRIBED))
+                    " " span #news data-protocol=(lang.phrase(words::PROTOCOL)) data-station=(lang.phrase(words::STATION))
+                        data-machine=(lang.phrase(words::MACHINE)) data-hand=(lang.phrase(words::HAND))
+                        data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED))
                         data-lost=(say("No connection: the figures are those of the time shown.")) {}
                 }
                 // The same updates for screen readers, at most once a minute.
                 p.unseen #spoken role="status" data-text=(say("New protocols: {0}")) {}
                 main #main tabindex="-1" { (main) }
                 footer {
-                    nav aria-label=(lang.of(words::MORE)) {
+                    nav aria-label=(lang.phrase(words::MORE)) {
                         ul {
                             @for (section, word) in footer_sections(site) {
-                                li { a href=(address(section)) { (lang.of(word)) } }
+                                li { a href=(address(section)) { (lang.phrase(word)) } }
                             }
                         }
                     }
@@ -292,7 +292,7 @@ fn document(site: &Site, lang: Lang, frame: &Frame<'_>, main: &Markup, scripts: 
 }
 
 /// Returns the sections that the footer links to, leaving out those that this election does not have.
-fn footer_sections(site: &Site) -> impl Iterator<Item = (&'static str, Word)> + use<> {
+fn footer_sections(site: &Site) -> impl Iterator<Item = (&'static str, Phrase)> + use<> {
     let definition = Arc::clone(site.record_index.now().definition());
     let optional = [
         (!is_single_office(&definition)).then_some(("constituencies", words::CONSTITUENCIES)),

@@ -4,14 +4,14 @@ use serde_json::{Value, json};
 use tamga_ledger::definition::{Definition, Territory};
 
 use crate::view::Supplement;
-use crate::{Published, Source};
+use crate::{CheckpointInfo, PublishedState};
 
 /// Returns the response of `/api/v1/results`.
 #[must_use]
-pub fn results(published: &Published, supplement: &Supplement) -> Value {
+pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
     let view = &published.view;
     json!({
-        "checkpoint": Source::of(published),
+        "checkpoint": CheckpointInfo::new(published),
         // Machine counts are always preliminary. The overall result is too, while any hand count is missing or being
         // recounted.
         "preliminary": !supplement.is_counted(view),
@@ -23,7 +23,7 @@ pub fn results(published: &Published, supplement: &Supplement) -> Value {
 /// Returns the response of `/api/v1/territories`: all territories, or only territory `within` and its districts.
 #[must_use]
 pub fn territories(
-    published: &Published,
+    published: &PublishedState,
     supplement: &Supplement,
     definition: &Definition,
     within: Option<u32>,
@@ -39,14 +39,14 @@ pub fn territories(
         })
     };
     let items: Vec<Value> = definition.territories().iter().filter(is_wanted).map(item).collect();
-    json!({ "checkpoint": Source::of(published), "items": items })
+    json!({ "checkpoint": CheckpointInfo::new(published), "items": items })
 }
 
 /// Returns the response of `/api/v1/totals`: the holders and the releases of each total of hidden cells.
 #[must_use]
-pub fn totals(published: &Published, supplement: &Supplement) -> Value {
+pub fn totals(published: &PublishedState, supplement: &Supplement) -> Value {
     json!({
-        "checkpoint": Source::of(published),
+        "checkpoint": CheckpointInfo::new(published),
         "holders": supplement.holders,
         "last_embargo_ms": supplement.last_embargo_ms,
         "totals": supplement.totals,

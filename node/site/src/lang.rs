@@ -24,11 +24,11 @@ pub enum Lang {
 
 /// A phrase in all three languages, translated at compile time.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Word([&'static str; 3]);
+pub(super) struct Phrase([&'static str; 3]);
 
-impl Word {
+impl Phrase {
     /// Translates `[english]` or `[context, english]`.
-    pub(super) const fn said(text: &[&'static str]) -> Self {
+    pub(super) const fn new(text: &[&'static str]) -> Self {
         let (context, english) = match text {
             [context, english] => (*context, *english),
             [english] => ("", *english),
@@ -85,8 +85,8 @@ impl Lang {
     }
 
     /// The phrase in this language.
-    pub(super) const fn of(self, word: Word) -> &'static str {
-        let Word([ky, ru, en]) = word;
+    pub(super) const fn phrase(self, word: Phrase) -> &'static str {
+        let Phrase([ky, ru, en]) = word;
         match self {
             Self::Ky => ky,
             Self::Ru => ru,

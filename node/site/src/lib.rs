@@ -49,6 +49,7 @@ mod changes;
 mod chart;
 mod check;
 mod codes;
+mod compat;
 mod constituency;
 mod decisions;
 pub mod download;
@@ -92,6 +93,9 @@ pub use frame::{damaged, lost, not_kept, nothing_yet};
 pub use lang::Lang;
 pub use record::qr_svg;
 
+#[doc(hidden)]
+pub use compat::root::*;
+
 use std::fmt::Debug;
 use std::sync::Arc;
 
@@ -106,8 +110,8 @@ use tamga_ledger::tree::{Hash, LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::calendar::iso_utc;
 
-use self::frame::not_read;
-use self::lang::Word;
+use self::frame::still_indexing;
+use self::lang::Phrase;
 use self::moments::Moments;
 use self::record_index::RecordIndex;
 use self::view::{Supplement, View};
@@ -141,7 +145,7 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/feed.xml", tables::feed),
     ("/{lang}/how", check::how),
     ("/{lang}/verify", check::verify),
-    ("/{lang}/verify.html", check::saved),
+    ("/{lang}/verify.html", check::offline_page),
     ("/{lang}/api", check::api),
 ];
 
@@ -159,7 +163,7 @@ pub fn pages() -> impl Iterator<Item = (&'static str, Page)> {
 
 /// A published checkpoint and the public figures at its size.
 #[derive(Debug, Clone)]
-pub struct Published {
+pub struct PublishedState {
     /// The signed note with all cosignatures known.
     pub note: String,
     /// The parsed checkpoint.
@@ -176,7 +180,7 @@ pub struct Published {
     pub view: Arc<View>,
 }
 
-impl Published {
+impl PublishedState {
     /// Builds the published form of a verified checkpoint. The publication time is set to the time of its last entry,
     /// which is the best estimate available afterwards.
     #[must_use]
@@ -211,7 +215,7 @@ pub struct Cosigner {
 
 /// The identity of a checkpoint, which accompanies every figure.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct Source {
+pub struct CheckpointInfo {
     origin: String,
     /// The number of entries that it covers.
     pub size: u64,
@@ -226,10 +230,10 @@ pub struct Source {
     figures_size: Option<u64>,
 }
 
-impl Source {
+impl CheckpointInfo {
     /// Returns the identity of a published checkpoint.
     #[must_use]
-    pub fn of(published: &Published) -> Self {
+    pub fn new(published: &PublishedState) -> Self {
         let checkpoint = &published.checkpoint;
         Self {
             origin: checkpoint.origin.to_string(),
@@ -296,13 +300,13 @@ pub struct Site {
 impl Site {
     /// Returns the saved past state with this size. Blocks.
     #[must_use]
-    pub fn moment(&self, size: u64) -> Option<Arc<Published>> {
+    pub fn moment(&self, size: u64) -> Option<Arc<PublishedState>> {
         self.moments.read(size, &*self.core)
     }
 
     /// Returns the supplement of a published view.
     #[must_use]
-    pub fn supplement(&self, published: &Published) -> Arc<Supplement> {
+    pub fn supplement(&self, published: &PublishedState) -> Arc<Supplement> {
         self.moments.supplements().get(&published.view)
     }
 }
@@ -333,7 +337,7 @@ impl Request {
 pub struct Scene {
     site: Arc<Site>,
     lang: Lang,
-    published: Arc<Published>,
+    published: Arc<PublishedState>,
     supplement: Arc<Supplement>,
     definition: Arc<Definition>,
     /// The origin at which the page was requested.
@@ -353,7 +357,7 @@ impl Scene {
     ///
     /// # Errors
     /// Returns an error page if that moment is not saved, or if the node has only just started reading its ledger.
-    pub fn new(site: &Arc<Site>, latest: Arc<Published>, request: Request) -> Result<Self, Box<Response>> {
+    pub fn new(site: &Arc<Site>, latest: Arc<PublishedState>, request: Request) -> Result<Self, Box<Response>> {
         let at = request.parameter("at").map(str::to_owned);
         let Request { lang, segments, query, own } = request;
         let (definition, has_read, has_begun) = {
@@ -362,7 +366,7 @@ impl Scene {
         };
         // The definition is among the first entries. Without it a page would say that there are no stations.
         if !has_read && !has_begun {
-            return Err(Box::new(not_read(site, lang)));
+            return Err(Box::new(still_indexing(site, lang)));
         }
         let published = match &at {
             None => latest,
@@ -376,8 +380,8 @@ impl Scene {
         Ok(Self { site: Arc::clone(site), lang, published, supplement, definition, own, segments, query, at, has_read })
     }
 
-    fn t(&self, word: Word) -> &'static str {
-        self.lang.of(word)
+    fn t(&self, word: Phrase) -> &'static str {
+        self.lang.phrase(word)
     }
 
     /// Translates an English text into the page's language. `say!` uses this too.
@@ -386,7 +390,7 @@ impl Scene {
     }
 
     /// Translates a column heading or label, adding soft hyphens because it may be narrower than its longest word.
-    fn column(&self, word: Word) -> String {
+    fn column(&self, word: Phrase) -> String {
         self.hyphenate(self.t(word))
     }
 
@@ -446,12 +450,12 @@ impl Scene {
     }
 
     /// Returns the first value of a query parameter.
-    fn asked(&self, name: &str) -> Option<&str> {
+    fn parameter(&self, name: &str) -> Option<&str> {
         self.query.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
-    fn asked_number(&self, name: &str) -> Option<u64> {
-        self.asked(name)?.parse().ok()
+    fn number_parameter(&self, name: &str) -> Option<u64> {
+        self.parameter(name)?.parse().ok()
     }
 }
 
@@ -472,7 +476,7 @@ pub fn encoded(text: &str) -> String {
 }
 
 /// Adds the security headers that every response of the site has.
-fn guarded(mut response: Response, policy: &'static str) -> Response {
+fn with_security_headers(mut response: Response, policy: &'static str) -> Response {
     let fields = response.headers_mut();
     for (name, value) in [
         (header::CONTENT_SECURITY_POLICY, policy),

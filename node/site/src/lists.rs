@@ -6,8 +6,8 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage};
 use tamga_ledger::verdict::{FlagCode, Refusal};
 
-use super::frame::Page;
-use super::lang::{Lang, Word};
+use super::frame::PageContent;
+use super::lang::{Lang, Phrase};
 use super::{Response, Scene, codes, words};
 use crate::record_index::{self, Line, Lists};
 
@@ -39,8 +39,8 @@ fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
 
 /// `GET /{lang}/irregularities?from=`.
 pub(super) fn irregularities(scene: Scene) -> Response {
-    let from = scene.asked_number("from").unwrap_or(0);
-    let only = scene.asked_number("what").and_then(|code| u16::try_from(code).ok());
+    let from = scene.number_parameter("from").unwrap_or(0);
+    let only = scene.number_parameter("what").and_then(|code| u16::try_from(code).ok());
     let title = scene.t(words::IRREGULARITIES);
     let (lines, next, covered) = {
         let lists = scene.site.record_index.now();
@@ -65,7 +65,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
             None => (kinds(&scene)),
         }
         (table(&scene, &lines, title))
-        (behind(&scene, covered))
+        (lag_notice(&scene, covered))
         p.pages {
             @if from > 0 { a href=(scene.link(&format!("irregularities?{same}"))) { (scene.t(words::FIRST)) } " " }
             @if let Some(next) = next {
@@ -73,11 +73,11 @@ pub(super) fn irregularities(scene: Scene) -> Response {
             }
         }
     };
-    Page::new("irregularities", title, main).json("/api/v1/irregularities").answer(&scene)
+    PageContent::new("irregularities", title, main).json("/api/v1/irregularities").answer(&scene)
 }
 
 /// Counts the voters who were identified outside their station's opening hours.
-pub(super) fn late(scene: &Scene) -> u64 {
+pub(super) fn count_after_hours(scene: &Scene) -> u64 {
     let lists = scene.site.record_index.now();
     remarks(scene, &lists).remove(&(Kind::Identification as u16, FlagCode::OutsideHours as u16)).unwrap_or(0)
 }
@@ -134,12 +134,12 @@ pub(super) fn seals(scene: &Scene) -> Markup {
     lines.sort_by_key(|line| line.leaf);
     html! {
         (records(scene, &lines, scene.t(words::ACTS_SEALS), false))
-        (behind(scene, covered))
+        (lag_notice(scene, covered))
     }
 }
 
 /// A station's own records.
-pub(super) fn of_station(scene: &Scene, station: u32) -> Markup {
+pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
     let (lines, more, covered) = {
         let lists = scene.site.record_index.now();
         let (here, next) = record_index::page(up_to(scene, lists.station(station)), 0, PAGE);
@@ -151,7 +151,7 @@ pub(super) fn of_station(scene: &Scene, station: u32) -> Markup {
             h2 #records { (scene.t(words::RECORDS)) }
             p.aside { (scene.say("Identifications are not listed on this page. The time and polling station of each one are public in the ledger, without the voter's name.")) }
             (records(scene, &lines, scene.t(words::RECORDS), has_parts))
-            (behind(scene, covered))
+            (lag_notice(scene, covered))
             @if let Some(next) = more {
                 p { a href=(format!("/api/v1/stations/{station}/records?from={next}")) { (scene.t(words::NEXT)) " (JSON)" } }
             }
@@ -160,7 +160,7 @@ pub(super) fn of_station(scene: &Scene, station: u32) -> Markup {
 }
 
 /// Renders a notice if the lists, which are built in the background, lag behind the page's checkpoint.
-pub(super) fn behind(scene: &Scene, covered: u64) -> Markup {
+pub(super) fn lag_notice(scene: &Scene, covered: u64) -> Markup {
     html! {
         @if covered < scene.published.checkpoint.size.get() {
             p.aside { (scene.say("The list covers so far this many entries:")) " " (scene.lang.number(covered)) }
@@ -216,7 +216,7 @@ fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
     }
 }
 
-pub(super) const fn verdict_word(number: u8) -> Word {
+pub(super) const fn verdict_word(number: u8) -> Phrase {
     match number {
         0 => words::ACCEPTED,
         1 => words::FLAGGED,
@@ -237,11 +237,11 @@ fn kind(scene: &Scene, line: &Line) -> String {
 }
 
 /// Returns the name of a record kind. An unknown kind from a later version is shown as "another record".
-pub(super) fn kind_word(number: u16) -> Word {
+pub(super) fn kind_word(number: u16) -> Phrase {
     Kind::from_number(number).map_or(words::KIND_OTHER, words::kind)
 }
 
-pub(super) const fn basis_word(basis: ProtocolBasis) -> Word {
+pub(super) const fn basis_word(basis: ProtocolBasis) -> Phrase {
     match basis {
         ProtocolBasis::Machine => words::MACHINE,
         ProtocolBasis::Hand => words::HAND,
@@ -251,7 +251,7 @@ pub(super) const fn basis_word(basis: ProtocolBasis) -> Word {
 }
 
 /// Returns the phrase for a protocol's basis within a sentence, such as "counted by hand".
-pub(super) const fn counted_word(basis: ProtocolBasis) -> Word {
+pub(super) const fn counted_word(basis: ProtocolBasis) -> Phrase {
     match basis {
         ProtocolBasis::Machine => words::COUNTED_MACHINE,
         ProtocolBasis::Hand => words::COUNTED_HAND,

@@ -21,7 +21,7 @@ use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_platform::disk::{Disk, Open};
 
 use crate::view::{Supplement, Supplements, View};
-use crate::{Cosigner, Published, Source};
+use crate::{CheckpointInfo, Cosigner, PublishedState};
 
 /// The file format version. Files with a different version are deleted.
 const LAYOUT: u32 = 1;
@@ -37,18 +37,18 @@ pub(super) enum MomentFiles {
     /// A folder of files named by tree size.
     Folder(Arc<dyn Disk>, PathBuf),
     /// In memory, where snapshots share their unchanged parts.
-    Memory(Mutex<BTreeMap<u64, Arc<Published>>>),
+    Memory(Mutex<BTreeMap<u64, Arc<PublishedState>>>),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-struct Head {
+struct SnapshotHeader {
     layout: u32,
-    source: Source,
+    source: CheckpointInfo,
 }
 
-/// The fields of [`Published`] that cannot be derived from the others.
+/// The fields of [`PublishedState`] that cannot be derived from the others.
 #[derive(Debug, Serialize, Deserialize)]
-struct State {
+struct Snapshot {
     note: String,
     organisations: Vec<String>,
     cosigners: Vec<Cosigner>,
@@ -66,7 +66,7 @@ impl Default for MomentFiles {
 
 impl MomentFiles {
     /// Lists the saved snapshots in ascending order of size, deleting unreadable files.
-    pub(super) fn open(&self) -> std::io::Result<Vec<Source>> {
+    pub(super) fn open(&self) -> std::io::Result<Vec<CheckpointInfo>> {
         let Self::Folder(disk, folder) = self else { return Ok(Vec::new()) };
         disk.create_dir_all(folder)?;
         let mut found = Vec::new();
@@ -77,7 +77,7 @@ impl MomentFiles {
                 let mut bytes = vec![0; HEAD_BYTES_MAX];
                 let read = file.read_at(&mut bytes, 0).ok()?;
                 let line = bytes.get(..read)?.split(|byte| *byte == b'\n').next()?;
-                let head: Head = serde_json::from_slice(line).ok()?;
+                let head: SnapshotHeader = serde_json::from_slice(line).ok()?;
                 (head.layout == LAYOUT && name == head.source.size.to_string()).then_some(head.source)
             };
             match head() {
@@ -90,7 +90,7 @@ impl MomentFiles {
     }
 
     /// Writes a state. Blocks.
-    pub(super) fn put(&self, published: &Arc<Published>, supplements: &Supplements) -> std::io::Result<()> {
+    pub(super) fn put(&self, published: &Arc<PublishedState>, supplements: &Supplements) -> std::io::Result<()> {
         let size = published.checkpoint.size.get();
         let (disk, folder) = match self {
             Self::Folder(disk, folder) => (disk, folder),
@@ -99,8 +99,8 @@ impl MomentFiles {
                 return Ok(());
             }
         };
-        let head = Head { layout: LAYOUT, source: Source::of(published) };
-        let state = State {
+        let head = SnapshotHeader { layout: LAYOUT, source: CheckpointInfo::new(published) };
+        let state = Snapshot {
             note: published.note.clone(),
             organisations: published.organisations.clone(),
             cosigners: published.cosigners.clone(),
@@ -118,7 +118,7 @@ impl MomentFiles {
     }
 
     /// Loads the snapshot for `size`, if it exists and is intact, and registers its supplement. Blocks.
-    pub(super) fn get(&self, size: u64, supplements: &Supplements) -> Option<Arc<Published>> {
+    pub(super) fn get(&self, size: u64, supplements: &Supplements) -> Option<Arc<PublishedState>> {
         let bytes = match self {
             Self::Folder(disk, folder) => disk.read(&folder.join(size.to_string()), FILE_BYTES_MAX).ok()?,
             Self::Memory(kept) => return kept.lock().get(&size).cloned(),
@@ -126,14 +126,14 @@ impl MomentFiles {
         let line = bytes.iter().position(|byte| *byte == b'\n')?;
         let mut text = Vec::new();
         GzDecoder::new(bytes.get(line + 1..)?).take(STATE_BYTES_MAX).read_to_end(&mut text).ok()?;
-        let State { note, organisations, cosigners, published_ms, view, supplement } =
+        let Snapshot { note, organisations, cosigners, published_ms, view, supplement } =
             serde_json::from_slice(&text).ok()?;
         let checkpoint = UnverifiedCheckpoint::from_bytes(note.as_bytes()).ok()?.claimed().clone();
         let whole = checkpoint.size.get() == size && view.head.size == checkpoint.size;
         let sequenced_ms = view.time_ms;
         whole.then(|| {
             supplements.attach(&view, supplement);
-            Arc::new(Published { note, checkpoint, organisations, cosigners, published_ms, sequenced_ms, view })
+            Arc::new(PublishedState { note, checkpoint, organisations, cosigners, published_ms, sequenced_ms, view })
         })
     }
 
@@ -164,7 +164,7 @@ mod tests {
     use crate::view::{ProtocolView, UnitView, Views};
 
     /// Builds a published state with `stations` stations, each with two protocols of 17 candidates.
-    fn state(stations: u32) -> Arc<Published> {
+    fn state(stations: u32) -> Arc<PublishedState> {
         let world = World::open();
         let trust = Trust::from_submission(sign_genesis(&election()), None).unwrap();
         let note = publish(&trust, &world, 3);
@@ -201,7 +201,7 @@ mod tests {
         let cosigners = Vec::new();
         let sequenced_ms = view.time_ms;
         let view = Arc::new(view);
-        Arc::new(Published { note, checkpoint, organisations, cosigners, published_ms: 7, sequenced_ms, view })
+        Arc::new(PublishedState { note, checkpoint, organisations, cosigners, published_ms: 7, sequenced_ms, view })
     }
 
     #[test]

@@ -20,7 +20,7 @@ use tamga_platform::disk::Disk;
 use crate::moment_files::MomentFiles;
 use crate::record_index::{Line, Lists};
 use crate::view::{ActView, Supplements};
-use crate::{Ledger, Published, Source};
+use crate::{CheckpointInfo, Ledger, PublishedState};
 
 /// The maximum number of moments on disk. The oldest are removed first.
 const KEPT_MAX: usize = 256;
@@ -38,22 +38,22 @@ pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 #[derive(Debug)]
 pub struct Moments {
     files: MomentFiles,
-    kept: RwLock<Kept>,
-    open: Mutex<LruCache<u64, Arc<Published>>>,
+    kept: RwLock<MomentIndex>,
+    open: Mutex<LruCache<u64, Arc<PublishedState>>>,
     /// Held while a state is read from disk, which takes several times the memory of the state itself.
     loading: Mutex<()>,
     supplements: Arc<Supplements>,
 }
 
 #[derive(Debug, Default)]
-struct Kept {
-    last: Option<Arc<Published>>,
+struct MomentIndex {
+    last: Option<Arc<PublishedState>>,
     /// Ascending by size.
-    moments: Vec<Source>,
+    moments: Vec<CheckpointInfo>,
 }
 
 /// Counts the acts and seals that a checkpoint covers. These are the records that can change results abruptly.
-fn decisions(published: &Published) -> u64 {
+fn decisions(published: &PublishedState) -> u64 {
     let by_kind = &published.view.counts.by_kind;
     [Kind::LegalAct, Kind::Seal].iter().filter_map(|kind| by_kind.get(kind)).flatten().sum()
 }
@@ -100,20 +100,20 @@ impl Moments {
     }
 
     /// Records a newly published checkpoint, and returns the states that should now be passed to [`keep`](Self::keep).
-    pub fn follow(&self, next: &Arc<Published>) -> Vec<Arc<Published>> {
+    pub fn follow(&self, next: &Arc<PublishedState>) -> Vec<Arc<PublishedState>> {
         let mut kept = self.kept.write();
         if kept.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
             return Vec::new();
         }
         let Some(last) = kept.last.replace(Arc::clone(next)) else { return Vec::new() };
-        let hour = |published: &Published| published.sequenced_ms / HOUR_MS;
+        let hour = |published: &PublishedState| published.sequenced_ms / HOUR_MS;
         let decided = decisions(&last) != decisions(next);
         let before = (decided || hour(&last) != hour(next)).then_some(last);
         before.into_iter().chain(decided.then(|| Arc::clone(next))).collect()
     }
 
     /// Saves a moment. Blocks.
-    pub fn keep(&self, published: &Arc<Published>) {
+    pub fn keep(&self, published: &Arc<PublishedState>) {
         let size = published.checkpoint.size.get();
         if self.kept.read().moments.iter().any(|moment| moment.size == size) {
             return;
@@ -124,7 +124,7 @@ impl Moments {
         }
         let mut kept = self.kept.write();
         let place = kept.moments.partition_point(|moment| moment.size < size);
-        kept.moments.insert(place, Source::of(published));
+        kept.moments.insert(place, CheckpointInfo::new(published));
         let most = if matches!(self.files, MomentFiles::Memory(_)) { KEPT_IN_MEMORY_MAX } else { KEPT_MAX };
         let oldest = (kept.moments.len() > most).then(|| kept.moments.remove(0));
         drop(kept);
@@ -134,7 +134,7 @@ impl Moments {
     }
 
     /// Sets the newest checkpoint, relative to which times of day are resolved.
-    pub fn reach(&self, latest: &Arc<Published>) {
+    pub fn reach(&self, latest: &Arc<PublishedState>) {
         self.kept.write().last = Some(Arc::clone(latest));
     }
 
@@ -145,7 +145,7 @@ impl Moments {
     pub fn find(&self, asked: &str) -> Option<u64> {
         let kept = self.kept.read();
         let now = kept.last.as_ref()?;
-        let until_ms = match hour_of(asked) {
+        let until_ms = match parse_time_of_day(asked) {
             Some(of_day_ms) => {
                 let local = now.sequenced_ms + BISHKEK_MS;
                 let today = local - local % DAY_MS + of_day_ms;
@@ -167,13 +167,13 @@ impl Moments {
     }
 
     /// Returns the state of a moment if it is in memory.
-    pub fn loaded(&self, size: u64) -> Option<Arc<Published>> {
+    pub fn loaded(&self, size: u64) -> Option<Arc<PublishedState>> {
         let latest = self.kept.read().last.clone().filter(|latest| latest.checkpoint.size.get() == size);
         latest.or_else(|| self.open.lock().get(&size).cloned())
     }
 
     /// The state of a moment, if the ledger still has the same roots there. Loads one moment at a time. Blocks.
-    pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<Published>> {
+    pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<PublishedState>> {
         if let Some(loaded) = self.loaded(size) {
             return Some(loaded);
         }
@@ -191,7 +191,7 @@ impl Moments {
     }
 
     /// All moments kept, ascending.
-    pub fn all(&self) -> Vec<Source> {
+    pub fn all(&self) -> Vec<CheckpointInfo> {
         self.kept.read().moments.clone()
     }
 }
@@ -203,7 +203,7 @@ pub(crate) fn clock(ms: u64) -> String {
 }
 
 /// Parses `21:00` or `21-00` as milliseconds since midnight.
-fn hour_of(text: &str) -> Option<u64> {
+fn parse_time_of_day(text: &str) -> Option<u64> {
     let (hours, minutes) = text.split_once([':', '-'])?;
     let (hours, minutes): (u64, u64) = (hours.parse().ok()?, minutes.parse().ok()?);
     (hours < 24 && minutes < 60).then_some(hours * HOUR_MS + minutes * 60_000)
@@ -225,7 +225,7 @@ pub struct Changes<'a> {
 impl<'a> Changes<'a> {
     /// Computes the changes from `then` to `now`.
     #[must_use]
-    pub fn between(then: &'a Published, now: &'a Published, lists: &Lists) -> Self {
+    pub fn between(then: &'a PublishedState, now: &'a PublishedState, lists: &Lists) -> Self {
         let range = then.checkpoint.size.get()..now.checkpoint.size.get();
         let corrects = |line: &&Line| {
             let recount =

@@ -16,7 +16,7 @@ impl Lang {
         let own = |word: &&str| {
             let word = word.trim_matches(|sign: char| !sign.is_alphanumeric() && sign != '№');
             let small = word.to_lowercase();
-            word != number && word != "№" && !self.of(words::TITLE_WORDS).split(' ').any(|common| common == small)
+            word != number && word != "№" && !self.phrase(words::TITLE_WORDS).split(' ').any(|common| common == small)
         };
         let name = title.split_whitespace().filter(own).collect::<Vec<_>>().join(" ");
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
@@ -36,31 +36,31 @@ impl Lang {
         match self {
             Self::Ky => Cow::Borrowed(&candidate.name_ky),
             Self::Ru => Cow::Borrowed(&candidate.name_ru),
-            Self::En => Cow::Owned(latin(&candidate.name_ky)),
+            Self::En => Cow::Owned(transliterate(&candidate.name_ky)),
         }
     }
 
     /// Returns the labels of a protocol's counts, in order: each candidate with their ballot position, then "against
     /// all" and invalid ballots.
-    pub(super) fn counted(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)> {
+    pub(super) fn count_labels(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)> {
         let names = candidates.iter().map(move |one| (Some(one.position), self.candidate(one).into_owned()));
-        names.chain([words::AGAINST_ALL, words::INVALID].map(|word| (None, self.of(word).to_owned())))
+        names.chain([words::AGAINST_ALL, words::INVALID].map(|word| (None, self.phrase(word).to_owned())))
     }
 
     /// Returns a station's title, with the station's number in front unless the title contains it.
     ///
-    /// Only a [`Label`] is shortened or translated. Any other title names a place, such as "Бишкек, школа № 5", and is
+    /// Only a [`StationLabel`] is shortened or translated. Any other title names a place, such as "Бишкек, школа № 5", and is
     /// shown whole: its number is the school's.
     pub(super) fn station(self, station: &Station) -> String {
-        let title = match (self, Label::parse(&station.title)) {
+        let title = match (self, StationLabel::parse(&station.title)) {
             (Self::Ky, Some(label)) => format!("{} № {}", label.ky, label.rest),
-            (Self::Ru, Some(label)) => format!("{} № {}", capital(label.ru), label.rest),
+            (Self::Ru, Some(label)) => format!("{} № {}", capitalise(label.ru), label.rest),
             (Self::En, Some(label)) => {
                 let kind = ["Polling station", "Remote voting station", "Polling station abroad"];
                 let kind = kind.get(usize::from(station.station_kind)).unwrap_or(&kind[0]);
-                format!("{kind} {}", latin(label.rest))
+                format!("{kind} {}", transliterate(label.rest))
             }
-            (Self::En, None) => latin(&station.title),
+            (Self::En, None) => transliterate(&station.title),
             (Self::Ky | Self::Ru, None) => station.title.clone(),
         };
         if has_number(&title, station.number) { title } else { format!("{}. {title}", station.number) }
@@ -73,14 +73,14 @@ const STATION_WORDS: &str = "уик ушк участок участогу уч�
 
 /// A title that begins with the words for a polling station and its number: "УИК № 7", or in both languages
 /// "Чет өлкө / за рубежом № 2520 (Токио)".
-struct Label<'a> {
+struct StationLabel<'a> {
     ky: &'a str,
     ru: &'a str,
     /// The number and whatever follows it.
     rest: &'a str,
 }
 
-impl<'a> Label<'a> {
+impl<'a> StationLabel<'a> {
     fn parse(title: &'a str) -> Option<Self> {
         let (words, rest) = title.split_once('№')?;
         let (ky, ru) = words.split_once(" / ").unwrap_or((words, words));
@@ -97,13 +97,13 @@ pub(super) fn has_number(text: &str, number: u32) -> bool {
     text.split(|sign: char| !sign.is_ascii_digit()).any(|digits| digits.parse() == Ok(number))
 }
 
-fn capital(text: &str) -> String {
+fn capitalise(text: &str) -> String {
     let mut letters = text.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
 
 /// Transliterates Kyrgyz and Russian into Latin letters, as in passports and newspapers.
-pub(super) fn latin(text: &str) -> String {
+pub(super) fn transliterate(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {
         let small = letter.to_lowercase().next().unwrap_or(letter);
@@ -144,14 +144,15 @@ pub(super) fn latin(text: &str) -> String {
                 continue;
             }
         };
-        if small == letter { out.push_str(written) } else { out.push_str(&capital(written)) }
+        if small == letter { out.push_str(written) } else { out.push_str(&capitalise(written)) }
     }
     out
 }
 
 /// Normalises text for searching: lower-case Latin letters and digits, with common spelling variants merged.
-pub(super) fn folded(text: &str) -> String {
-    let small = latin(text).to_lowercase().replace("zh", "j").replace("kh", "h").replace("yo", "e").replace('y', "i");
+pub(super) fn normalise_for_search(text: &str) -> String {
+    let small =
+        transliterate(text).to_lowercase().replace("zh", "j").replace("kh", "h").replace("yo", "e").replace('y', "i");
     let plain: String = small.chars().map(|sign| if sign.is_alphanumeric() { sign } else { ' ' }).collect();
     plain.split_whitespace().collect::<Vec<_>>().join(" ")
 }
@@ -203,8 +204,8 @@ mod tests {
 
     #[test]
     fn one_spelling_finds_the_others() {
-        assert_eq!(folded("Жумабаев  Өмүрбек"), folded("zhumabaev OMURBEK"));
-        assert_eq!(folded("Шералиева Айгуль"), "sheralieva aigul");
-        assert_eq!(latin("Жээнбаева Салтанат"), "Jeenbaeva Saltanat");
+        assert_eq!(normalise_for_search("Жумабаев  Өмүрбек"), normalise_for_search("zhumabaev OMURBEK"));
+        assert_eq!(normalise_for_search("Шералиева Айгуль"), "sheralieva aigul");
+        assert_eq!(transliterate("Жээнбаева Салтанат"), "Jeenbaeva Saltanat");
     }
 }

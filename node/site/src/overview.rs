@@ -8,7 +8,7 @@ use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::{CertainResult, Coverage};
 use tamga_words::say;
 
-use super::frame::Page;
+use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
 use super::{Response, Scene, certain, chart, embargo, find, lists, ranking, tables, territories, words};
 
@@ -24,20 +24,20 @@ pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         @if counting {
             @if let [only] = &races[..] { @if scene.is_single_office() { (single_office(&scene, only)) } }
-            (standing(&scene, &races))
+            (count_progress(&scene, &races))
         }
         (find::field(&scene, ""))
         @if counting {
             (country(&scene, &races))
-            @if let [only] = &races[..] { @if !scene.is_single_office() { (race::first(&scene, only)) } }
+            @if let [only] = &races[..] { @if !scene.is_single_office() { (race::leaders(&scene, only)) } }
             (newest(&scene))
         }
         (turnout(&scene))
         (territories::overview_section(&scene))
-        @if !counting { (not_yet(&scene)) }
+        @if !counting { (no_results_notice(&scene)) }
     };
-    let about = in_a_line(&scene, &races);
-    Page::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
+    let about = summary_line(&scene, &races);
+    PageContent::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
 /// Renders the race for one office: the outcome once it is known, and the candidates against the 50 % line.
@@ -45,8 +45,8 @@ fn single_office(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section aria-labelledby="votes" {
             h2.unseen #votes { (scene.t(words::RESULTS)) }
-            @if race.outlook != Outlook::Ahead { div.outcome { (race::first(scene, race)) } }
-            @for line in race::missing(scene, race) { p.why { (line) } }
+            @if race.outlook != Outlook::Ahead { div.outcome { (race::leaders(scene, race)) } }
+            @for line in race::open_questions(scene, race) { p.why { (line) } }
             @if race.outlook != Outlook::Nothing { (ranking::for_race(scene, race)) }
             (certain::folded_causes(scene, race))
             p { a href=(scene.link("results")) { (scene.say("Full results")) " →" } }
@@ -61,7 +61,7 @@ pub(super) fn is_counting(scene: &Scene) -> bool {
 }
 
 /// Renders the notice that is shown until there are results.
-pub(super) fn not_yet(scene: &Scene) -> Markup {
+pub(super) fn no_results_notice(scene: &Scene) -> Markup {
     html! {
         @if is_over(scene) {
             p.note { (scene.say("No count has been published yet.")) }
@@ -77,7 +77,7 @@ fn is_over(scene: &Scene) -> bool {
     let hours = scene.definition.stations().values().map(|station| station.closes_ms);
     let longer = scene.view().decisions.acts.iter().filter(|act| act.in_force).filter_map(|act| act.until_ms);
     let all_passed = have_passed(hours.chain(longer), scene.published.sequenced_ms);
-    scene.view().voting_sealed || closed(scene) || all_passed
+    scene.view().voting_sealed || have_all_closed(scene) || all_passed
 }
 
 /// Returns whether `times_ms` is not empty and all its times have passed at `now_ms`.
@@ -93,7 +93,7 @@ fn heading(scene: &Scene) -> String {
     if scene.is_counted() {
         scene.say("All votes are counted").to_owned()
     } else if hand.n > 0 {
-        counted(scene, hand)
+        describe_coverage(scene, hand)
     } else if results.machine_protocols.n > 0 {
         scene.say("Votes are being counted").to_owned()
     } else if has_begun && is_over(scene) {
@@ -106,14 +106,14 @@ fn heading(scene: &Scene) -> String {
 }
 
 /// Describes how many protocols have been counted. A station has one for its hall and one for each mobile box.
-pub(super) fn counted(scene: &Scene, coverage: Coverage) -> String {
+pub(super) fn describe_coverage(scene: &Scene, coverage: Coverage) -> String {
     let n = scene.lang.number(coverage.n.into());
     let of = scene.lang.number(coverage.of.into());
     say!(scene, "Counted: {n} of {of} protocols", n, of)
 }
 
 /// Summarises seats and turnout in one line, for sharing.
-pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
+pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let lang = scene.lang;
     let turnout = &scene.view().turnout;
     let figure = |count: u32| lang.number(count.into());
@@ -126,7 +126,7 @@ pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
         && is_counting(scene)
     {
         let turnout = say!(scene, "Turnout: {share} of the voters on the roll.", share);
-        format!("{} {turnout}", race::in_a_line(scene, only))
+        format!("{} {turnout}", race::summary_line(scene, only))
     } else if is_counting(scene) {
         say!(
             scene,
@@ -141,7 +141,7 @@ pub(super) fn in_a_line(scene: &Scene, races: &[Race<'_>]) -> String {
 }
 
 /// Renders the progress of the count, the number of decided seats, and how final they are.
-pub(super) fn standing(scene: &Scene, races: &[Race<'_>]) -> Markup {
+pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let lang = scene.lang;
     let results = &scene.view().results;
     let figure = |count: u32| lang.number(count.into());
@@ -246,7 +246,7 @@ fn newest(scene: &Scene) -> Markup {
                     }
                 }
                 // After a restart, the list may not have reached the newest protocols yet.
-                (lists::behind(scene, covered))
+                (lists::lag_notice(scene, covered))
             }
         }
     }
@@ -258,7 +258,7 @@ fn turnout(scene: &Scene) -> Markup {
     let points = chart::points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
     let now = points.last();
     let (total, remote) = now.map_or((0, 0), |now| (now.total(), now.remote));
-    let late = lists::late(scene);
+    let late = lists::count_after_hours(scene);
     html! {
         section aria-labelledby="turnout" {
             h2 #turnout { (scene.t(words::TURNOUT)) }
@@ -272,7 +272,7 @@ fn turnout(scene: &Scene) -> Markup {
                 @if scene.is_single_office() { (scene.say("Voted away from their own polling station:")) }
                 @else { (scene.say("Of them outside their own constituency:")) }
                 " " (lang.number(remote)) ". "
-                (scene.say("Polling stations opened:")) " " (lang.coverage(opened(scene))) "."
+                (scene.say("Polling stations opened:")) " " (lang.coverage(opened_stations(scene))) "."
             }
             (legal_turnout(scene, &scene.supplement.certain))
             @if late > 0 {
@@ -326,7 +326,7 @@ pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup 
 }
 
 /// Counts the polling stations whose hall has opened. Mobile boxes go out the day before and do not count as stations.
-fn opened(scene: &Scene) -> Coverage {
+fn opened_stations(scene: &Scene) -> Coverage {
     let mut opened = Coverage::default();
     for hall in scene.view().units.iter().filter(|unit| !unit.unit.is_mobile()) {
         opened.of += 1;
@@ -341,7 +341,7 @@ fn has_begun(scene: &Scene) -> bool {
 }
 
 /// Whether all stations have closed, with their mobile boxes.
-pub(super) fn closed(scene: &Scene) -> bool {
+pub(super) fn have_all_closed(scene: &Scene) -> bool {
     let units = &scene.view().units;
     !units.is_empty() && units.iter().all(|unit| unit.status == UnitStatus::Closed)
 }

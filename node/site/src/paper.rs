@@ -11,7 +11,7 @@ use tamga_ledger::summary::paper_code;
 use tamga_words::say;
 
 use super::answer::{Response, respond};
-use super::frame::{Page, not_read};
+use super::frame::{PageContent, still_indexing};
 use super::{Scene, check, decisions, embargo, find, guarded, lists, station, unit_notes, words};
 use crate::record_index::check_leaf;
 
@@ -52,17 +52,17 @@ pub(super) fn code_in(text: &str) -> Option<String> {
 }
 
 /// Leaf of the protocol with this code.
-pub(super) fn place(scene: &Scene, code: &str) -> Option<u64> {
+pub(super) fn find_leaf(scene: &Scene, code: &str) -> Option<u64> {
     scene.site.record_index.now().coded(code)
 }
 
 /// Returns whether a protocol with this code is published or announced.
 pub(super) fn is_known(scene: &Scene, code: &str) -> bool {
-    place(scene, code).is_some() || embargo::find_notice(&scene.supplement, code).is_some()
+    find_leaf(scene, code).is_some() || embargo::find_notice(&scene.supplement, code).is_some()
 }
 
 /// A published protocol.
-struct Found {
+struct PublishedProtocol {
     leaf: u64,
     /// Its record's id.
     id: String,
@@ -70,18 +70,23 @@ struct Found {
     protocol: Protocol,
 }
 
-fn read(scene: &Scene, code: &str) -> Option<Found> {
-    let leaf = check_leaf(place(scene, code)?, scene.published.checkpoint.size)?;
+fn read(scene: &Scene, code: &str) -> Option<PublishedProtocol> {
+    let leaf = check_leaf(find_leaf(scene, code)?, scene.published.checkpoint.size)?;
     let bytes = scene.site.core.entry(leaf)?;
     let entry = Entry::from_bytes(&bytes).ok()?;
     let id = entry.record_id();
     let record = record_of(&entry).filter(|record| record.kind == Kind::Protocol as u16 && paper_code(&id) == code)?;
     let Scope::Unit(unit) = record.scope else { return None };
-    Some(Found { leaf: leaf.get(), id: id.to_string(), unit, protocol: Protocol::from_bytes(&record.body).ok()? })
+    Some(PublishedProtocol {
+        leaf: leaf.get(),
+        id: id.to_string(),
+        unit,
+        protocol: Protocol::from_bytes(&record.body).ok()?,
+    })
 }
 
 /// One figure, with the ledger's value and the value typed from the paper, if any.
-struct Row {
+struct FigureRow {
     /// The form field's name: `l` (line) or `c` (count), followed by a number.
     field: String,
     name: String,
@@ -98,24 +103,24 @@ fn figure(text: &str) -> Option<u64> {
     (!digits.is_empty()).then(|| digits.parse().unwrap_or(u64::MAX))
 }
 
-fn rows(scene: &Scene, found: &Found) -> Vec<Row> {
+fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
     let form = station::form_of(scene, &found.protocol.lines);
-    let typed = |field: &str| scene.asked(field).and_then(figure);
+    let typed = |field: &str| scene.parameter(field).and_then(figure);
     let line = |(number, line): (usize, &tamga_ledger::kinds::LineValue)| {
         let title = form.and_then(|form| form.lines.iter().find(|one| one.code == line.code));
         let title = title.map_or("", |one| scene.lang.title(&one.title));
         let field = format!("l{number}");
         let name = format!("{} {title}", line.code);
-        Row { typed: typed(&field), field, name, code: Some(line.code.clone()), value: line.value }
+        FigureRow { typed: typed(&field), field, name, code: Some(line.code.clone()), value: line.value }
     };
     let home = scene.definition.shown_constituency(found.unit.station);
     let candidates = scene.definition.constituency(home).map_or(&[][..], |one| &one.candidates);
     let count = |(number, ((position, name), value)): (usize, ((Option<u32>, String), &u64))| {
         let field = format!("c{number}");
         let place = position.map_or_else(String::new, |place| format!("{place}. "));
-        Row { typed: typed(&field), field, name: place + &name, code: None, value: *value }
+        FigureRow { typed: typed(&field), field, name: place + &name, code: None, value: *value }
     };
-    let counts = scene.lang.counted(candidates).zip(&found.protocol.counts).enumerate().map(count);
+    let counts = scene.lang.count_labels(candidates).zip(&found.protocol.counts).enumerate().map(count);
     let told = |line: &&tamga_ledger::kinds::LineValue| !station::is_withheld(form, &found.protocol.counts, &line.code);
     counts.chain(found.protocol.lines.iter().filter(told).enumerate().map(line)).collect()
 }
@@ -124,17 +129,17 @@ fn rows(scene: &Scene, found: &Found) -> Vec<Row> {
 pub(super) fn page(scene: Scene) -> Response {
     let asked = scene.segment("code").to_owned();
     let found = code_in(&asked).and_then(|code| read(&scene, &code).map(|found| (code, found)));
-    let Some((code, found)) = found else { return unknown(&scene, &asked) };
+    let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
     let typed = rows.iter().filter(|row| row.typed.is_some()).count() as u64;
     let differ = rows.iter().filter(|row| row.typed.is_some_and(|typed| typed != row.value)).count() as u64;
     let main = html! {
-        (standing(&scene, &found))
+        (protocol_status(&scene, &found))
         @if typed > 0 { (verdict(&scene, &code, typed, differ)) }
         @if scene.site.is_mirror {
             // On a mirror, a script does the comparison and fills in the placeholders.
-            p.note #compared role="status" data-kept hidden data-same=(same(&scene, "{all}"))
-                data-differ=(different(&scene, "{others}", "{all}")) {}
+            p.note #compared role="status" data-kept hidden data-same=(match_message(&scene, "{all}"))
+                data-differ=(mismatch_message(&scene, "{others}", "{all}")) {}
         }
         p {
             (scene.say("Compare these figures with the paper. To be sure of each, type what stands on the paper; empty fields are not compared."))
@@ -172,11 +177,11 @@ pub(super) fn page(scene: Scene) -> Response {
         p { a href=(scene.link(&format!("records/{}", found.leaf))) { (scene.t(words::VERIFY_RECORD)) } }
     };
     let title = format!("{} {code}", scene.t(words::PROTOCOL));
-    Page::new(&format!("p/{code}"), &title, main).answer(&scene)
+    PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
 /// Renders the protocol's station, and whether the protocol is in force.
-fn standing(scene: &Scene, found: &Found) -> Markup {
+fn protocol_status(scene: &Scene, found: &PublishedProtocol) -> Markup {
     let basis = ProtocolBasis::from_number(found.protocol.basis);
     // The protocol currently in force, which is either this one or its replacement.
     let in_force = scene.view().unit(found.unit).and_then(|unit| unit.protocol(basis != Some(ProtocolBasis::Machine)));
@@ -185,9 +190,9 @@ fn standing(scene: &Scene, found: &Found) -> Markup {
             a href=(scene.link(&format!("stations/{}", found.unit.station))) { (find::station(scene, found.unit.station)) }
             @if let Some(basis) = basis { ", " (scene.t(lists::counted_word(basis))) }
         }
-        @let void = scene.view().unit(found.unit).and_then(|unit| station::void(scene, unit));
+        @let void = scene.view().unit(found.unit).and_then(|unit| station::annulment_reason(scene, unit));
         @if let Some(why) = void {
-            div.band { p { strong { (why) } " " (decisions::annulling(scene, found.unit)) } }
+            div.band { p { strong { (why) } " " (decisions::annulment_citations(scene, found.unit)) } }
         }
         @match in_force.filter(|protocol| protocol.leaf == found.leaf) {
             Some(protocol) if protocol.blocked => p.flag { (unit_notes::describe_block(scene, found.unit)) },
@@ -204,11 +209,11 @@ fn standing(scene: &Scene, found: &Found) -> Markup {
     }
 }
 
-fn same(scene: &Scene, all: &str) -> String {
+fn match_message(scene: &Scene, all: &str) -> String {
     say!(scene, "The same: {all} of {all} figures agree with the ledger.", all)
 }
 
-fn different(scene: &Scene, others: &str, all: &str) -> String {
+fn mismatch_message(scene: &Scene, others: &str, all: &str) -> String {
     say!(scene, "Different: {others} of {all} figures do not agree with the ledger.", others, all)
 }
 
@@ -221,9 +226,9 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
     let file = scene.link(&format!("p/{code}/copy.txt?{}", pairs.join("&")));
     html! {
         div.note.good[differ == 0].preliminary[differ > 0] role="status" {
-            @if differ == 0 { p { strong { "✓ " (same(scene, &all)) } } }
+            @if differ == 0 { p { strong { "✓ " (match_message(scene, &all)) } } }
             @else {
-                p { strong { "✗ " (different(scene, &others, &all)) } }
+                p { strong { "✗ " (mismatch_message(scene, &others, &all)) } }
                 p {
                     (scene.say(
                         "Look at the paper again. If it does say so, photograph the whole protocol with its stamp and signatures, \
@@ -237,9 +242,9 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
 }
 
 /// Renders the page for a code that no published protocol has. A notice may have announced it.
-fn unknown(scene: &Scene, asked: &str) -> Response {
+fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
     if !scene.has_read {
-        return not_read(&scene.site, scene.lang);
+        return still_indexing(&scene.site, scene.lang);
     }
     if let Some((unit, notice)) = code_in(asked).and_then(|code| embargo::find_notice(&scene.supplement, &code)) {
         return embargo::notice_page(scene, unit, notice);
@@ -253,7 +258,7 @@ fn unknown(scene: &Scene, asked: &str) -> Response {
         }
         (find::field(scene, asked))
     };
-    Page::new("find", scene.say("Unknown code"), main).missing().answer(scene)
+    PageContent::new("find", scene.say("Unknown code"), main).missing().answer(scene)
 }
 
 /// Returns a complaint template for a person without a signing key.
@@ -274,7 +279,7 @@ fn complaint(scene: &Scene, code: &str, station: u32) -> String {
 pub(super) fn copy(scene: Scene) -> Response {
     let asked = scene.segment("code").to_owned();
     let found = code_in(&asked).and_then(|code| read(&scene, &code).map(|found| (code, found)));
-    let Some((code, found)) = found else { return unknown(&scene, &asked) };
+    let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
     let mut text = format!("{} {code}\n{}\n\n", scene.t(words::PROTOCOL), find::station(&scene, found.unit.station));
     let mut arguments = String::new();
@@ -332,7 +337,7 @@ mod tests {
         assert_eq!(["", " ", "–", "000"].map(figure), [None, None, None, Some(0)]);
         assert_eq!(figure(&"9".repeat(30)), Some(u64::MAX), "it is compared, too");
         // Mirrors do the comparison in the browser.
-        crate::tests::runs("paper.mjs");
+        crate::tests::run_script("paper.mjs");
     }
 
     #[test]
@@ -352,6 +357,6 @@ mod tests {
             assert_eq!(code_in(text), None, "{text}");
         }
         // Mirrors do the search in the browser.
-        crate::tests::runs("search.mjs");
+        crate::tests::run_script("search.mjs");
     }
 }

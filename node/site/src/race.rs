@@ -175,7 +175,8 @@ impl<'a> Race<'a> {
     pub(super) fn taken_out(&self, view: &View) -> Vec<u64> {
         let mut sum = vec![0; self.constituency.candidates.len()];
         for id in &self.row.standing.annulled_units {
-            for (sum, count) in sum.iter_mut().zip(counted(view, *id, self.by_hand).map_or(&[][..], |one| &one.counts))
+            for (sum, count) in
+                sum.iter_mut().zip(counting_protocol(view, *id, self.by_hand).map_or(&[][..], |one| &one.counts))
             {
                 *sum += count;
             }
@@ -201,13 +202,13 @@ fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<Elected>)> {
 }
 
 /// Returns the ballot positions of a constituency's candidates who were struck off.
-pub(super) fn struck(view: &View, constituency: u32) -> &[u32] {
+pub(super) fn struck_positions(view: &View, constituency: u32) -> &[u32] {
     let row = view.results.constituencies.iter().find(|row| row.constituency == constituency);
     row.map_or(&[][..], |row| &row.standing.struck)
 }
 
 /// Returns the unit's protocol that would count, unless it is blocked.
-fn counted(view: &View, id: UnitId, by_hand: bool) -> Option<&ProtocolView> {
+fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&ProtocolView> {
     view.unit(id)?.protocol(by_hand).filter(|protocol| !protocol.blocked)
 }
 
@@ -225,11 +226,16 @@ fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<Elected>) -> Ve
 /// Evaluates the race in every constituency, in order.
 pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
     let rows = scene.view().results.constituencies.iter();
-    rows.filter_map(|row| Some(of(scene, scene.definition.constituency(row.constituency)?, row))).collect()
+    rows.filter_map(|row| Some(evaluate_current(scene, scene.definition.constituency(row.constituency)?, row)))
+        .collect()
 }
 
 /// Evaluates the race in one constituency, at the page's checkpoint.
-pub(super) fn of<'a>(scene: &'a Scene, constituency: &'a Constituency, row: &'a ConstituencyResult) -> Race<'a> {
+pub(super) fn evaluate_current<'a>(
+    scene: &'a Scene,
+    constituency: &'a Constituency,
+    row: &'a ConstituencyResult,
+) -> Race<'a> {
     evaluate(scene, &scene.supplement, constituency, row)
 }
 
@@ -274,7 +280,7 @@ pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
 }
 
 /// Summarises a race in one line: the heading, then each leading candidate's name and votes.
-pub(super) fn in_a_line(scene: &Scene, race: &Race<'_>) -> String {
+pub(super) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
     let one = |one: &Elected| {
         let name = race.candidate(one.position).map(|candidate| scene.lang.candidate(candidate)).unwrap_or_default();
         format!("{name} {}", scene.lang.number(one.votes))
@@ -289,8 +295,8 @@ pub(super) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         li.race id=(format!("c{}", race.constituency.number)) {
             h3 { (link(scene, race)) }
-            (first(scene, race))
-            @for line in missing(scene, race) { p.why { (line) } }
+            (leaders(scene, race))
+            @for line in open_questions(scene, race) { p.why { (line) } }
             (folded_causes(scene, race))
         }
     }
@@ -304,7 +310,7 @@ pub(super) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders the heading and the list of leading candidates.
-pub(super) fn first(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     html! {
         p.state.sure[race.outlook == Outlook::Elected].flag[race.outlook == Outlook::Annulled] { (heading(scene, race)) }
@@ -346,7 +352,7 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
 }
 
 /// Returns one sentence for each thing that is still unknown, with the reason.
-pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
+pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let lang = scene.lang;
     let row = race.row;
     let mut said = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
@@ -410,7 +416,7 @@ pub(super) fn missing(scene: &Scene, race: &Race<'_>) -> Vec<String> {
 
 /// Explains why a candidate with fewer votes has a seat, or would have one on the current count. Renders nothing if
 /// there is no such candidate.
-pub(super) fn rule(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let named = |positions: &[u32]| {
         let one = |position: &u32| {
@@ -422,7 +428,9 @@ pub(super) fn rule(scene: &Scene, race: &Race<'_>) -> Markup {
     let most = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
     html! {
         @if !race.by_rule.is_empty() {
-            @let (seats, by_rule, over) = (race.constituency.seats, named(&race.by_rule), named(&race.passed_over));
+            @let seats = race.constituency.seats;
+            @let by_rule = named(&race.by_rule);
+            @let over = named(&race.passed_over);
             p.why.strong {
                 @if race.outlook == Outlook::Elected {
                     (say!(

@@ -23,7 +23,7 @@ pub(super) struct RankingTable<'a> {
 /// Renders the ranking of a whole constituency.
 pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Markup {
     let ranking = RankingTable {
-        caption: constituency::counted(scene, race.by_hand),
+        caption: constituency::count_caption(scene, race.by_hand),
         constituency: race.constituency,
         counts: &race.basis().counts,
         shares: ShareColumn::for_race(scene, race, race.by_hand),
@@ -102,7 +102,7 @@ impl RankingTable<'_> {
                     " " small { (passed_over(scene, candidate.sex)) }
                 }
             }
-            @if race::struck(scene.view(), self.constituency.number).contains(&position) {
+            @if race::struck_positions(scene.view(), self.constituency.number).contains(&position) {
                 " " small { (constituency::struck_out(scene)) }
             }
         }

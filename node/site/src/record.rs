@@ -11,7 +11,7 @@ use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Verdict;
 
-use super::frame::{Page, not_found, trouble};
+use super::frame::{PageContent, not_found, server_error};
 use super::{Response, Scene, assets, check, codes, decisions, find, lists, station, words};
 use crate::body;
 use crate::record_index::check_leaf;
@@ -22,8 +22,8 @@ pub(super) fn page(scene: Scene) -> Response {
     let Some(leaf) = scene.segment("leaf").parse().ok().and_then(|leaf: u64| check_leaf(leaf, size)) else {
         return not_found(&scene);
     };
-    let Some(bytes) = scene.site.core.entry(leaf) else { return trouble(&scene) };
-    let Ok(entry) = Entry::from_bytes(&bytes) else { return trouble(&scene) };
+    let Some(bytes) = scene.site.core.entry(leaf) else { return server_error(&scene) };
+    let Ok(entry) = Entry::from_bytes(&bytes) else { return server_error(&scene) };
     let record = record_of(&entry);
     let earlier = match record.as_ref().and_then(|record| record.supersedes.0) {
         Some(id) => earlier(&scene, &id),
@@ -33,7 +33,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         (about(&scene, &entry, record.as_ref()))
         (remarks(&scene, &entry.verdict))
-        (decisions::recorded(&scene, leaf.get()))
+        (decisions::record_effect(&scene, leaf.get()))
         @if let Some(record) = &record { (on_paper(&scene, &entry, record)) }
         @if let (Some((place, before)), Some(record)) = (&earlier, &record) { (difference(&scene, *place, before, record)) }
         (verification(&scene, leaf))
@@ -43,7 +43,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let path = format!("records/{leaf}");
     let json = format!("/api/v1/entries/{leaf}");
     let scripts = [assets::BLAKE3, assets::VERIFY, assets::VERIFY_PAGE];
-    Page::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
+    PageContent::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
 }
 
 /// The protocol that this one replaces, if it is published.
@@ -179,7 +179,7 @@ fn verification(scene: &Scene, leaf: LeafIndex) -> Markup {
     html! {
         section.verify aria-labelledby="verify" data-leaf=(leaf) {
             h2 #verify { (scene.t(words::VERIFY)) }
-            (check::words_for_script(scene.lang))
+            (check::embed_script_messages(scene.lang))
             p.script-only hidden { button #verify-record type="button" { (scene.t(words::VERIFY_RECORD)) } }
             div #verify-result data-kept role="status" aria-live="polite" {}
             p {

@@ -4,8 +4,8 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{ConstituencyResult, Seats, SecondRound};
 
-use super::frame::Page;
-use super::lang::Word;
+use super::frame::PageContent;
+use super::lang::Phrase;
 use super::{Response, Scene, constituency, decisions, find, overview, race, tables, territories, words};
 
 /// `GET /{lang}/results`.
@@ -17,7 +17,7 @@ pub(super) fn page(scene: Scene) -> Response {
         return single_office(&scene, only);
     }
     let main = html! {
-        @if overview::is_counting(&scene) { (overview::standing(&scene, &races)) } @else { (overview::not_yet(&scene)) }
+        @if overview::is_counting(&scene) { (overview::count_progress(&scene, &races)) } @else { (overview::no_results_notice(&scene)) }
         (find::field(&scene, ""))
         section aria-labelledby="seats" {
             h2 #seats { (scene.t(words::CONSTITUENCIES)) }
@@ -30,8 +30,8 @@ pub(super) fn page(scene: Scene) -> Response {
             }
         }
     };
-    let about = overview::in_a_line(&scene, &races);
-    Page::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(&scene)
+    let about = overview::summary_line(&scene, &races);
+    PageContent::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
 /// Renders the results page of an election for one office, which has no pages for constituencies.
@@ -39,31 +39,33 @@ fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     let races = std::slice::from_ref(race);
     let main = html! {
         @if overview::is_counting(scene) {
-            (overview::standing(scene, races))
+            (overview::count_progress(scene, races))
             (constituency::votes(scene, race))
         } @else {
-            (overview::not_yet(scene))
+            (overview::no_results_notice(scene))
             h2 { (scene.say("Candidates")) }
             ol { @for candidate in &race.constituency.candidates { li { (scene.lang.candidate(candidate)) } } }
         }
         (territories::overview_section(scene))
         (find::field(scene, ""))
-        (decisions::of_constituency(scene, race.constituency.number))
+        (decisions::for_constituency(scene, race.constituency.number))
     };
-    let about = overview::in_a_line(scene, races);
-    Page::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(scene)
+    let about = overview::summary_line(scene, races);
+    PageContent::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(scene)
 }
 
 /// Renders what decides a seat besides the vote count: a second round, a lot or the majority requirement.
-pub(super) fn decided(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
+pub(super) fn seat_rules(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
     if let Some(SecondRound { tied, took_part, .. }) = &row.standing.second_round {
         return html! {
-            (why(scene, words::NO_MAJORITY, *took_part))
+            (explain_majority(scene, words::NO_MAJORITY, *took_part))
             @if !tied.is_empty() { (lot(scene, constituency, tied)) }
         };
     }
     match &row.seats {
-        Seats::Filled { .. } if scene.definition.needs_majority() => why(scene, words::MAJORITY, row.took_part()),
+        Seats::Filled { .. } if scene.definition.needs_majority() => {
+            explain_majority(scene, words::MAJORITY, row.took_part())
+        }
         Seats::NeedsLot { tied, .. } => lot(scene, constituency, tied),
         _ => html! {},
     }
@@ -80,7 +82,7 @@ fn lot(scene: &Scene, constituency: &Constituency, tied: &[u32]) -> Markup {
 }
 
 /// Explains why a seat that requires a majority was or was not awarded.
-fn why(scene: &Scene, word: Word, took_part: u64) -> Markup {
+fn explain_majority(scene: &Scene, word: Phrase, took_part: u64) -> Markup {
     html! {
         p { (scene.t(word)) " (" (scene.say("took part")) ": " (scene.lang.number(took_part)) ")" }
     }

@@ -11,29 +11,29 @@ use tamga_ledger::kinds::Kind;
 
 use crate::record_index::Lists;
 use crate::view::{CaseView, Supplement, View};
-use crate::{Published, Site};
+use crate::{PublishedState, Site};
 
 /// The URLs that were written and the state they show. This is only kept in memory, because another software version
 /// may render the same state differently.
 #[derive(Debug)]
-pub(super) struct Drawn {
+pub(super) struct RenderedPages {
     pub(super) known: BTreeSet<String>,
-    pub(super) shown: Arc<Published>,
+    pub(super) shown: Arc<PublishedState>,
     pub(super) supplement: Arc<Supplement>,
 }
 
 /// The stations whose data has changed.
 #[derive(Debug)]
-pub(super) struct Changed {
+pub(super) struct ChangedStations {
     stations: BTreeSet<u32>,
     /// The station of each announced protocol, by the protocol's short code.
     announced: BTreeMap<String, u32>,
 }
 
-impl Changed {
+impl ChangedStations {
     /// Returns the stations that differ between what was drawn and `now`, or `None` if any page may have changed.
-    pub(super) fn since(drawn: &Drawn, now: &Published, site: &Site) -> Option<Self> {
-        let before = &*drawn.shown;
+    pub(super) fn since(rendered: &RenderedPages, now: &PublishedState, site: &Site) -> Option<Self> {
+        let before = &*rendered.shown;
         let supplement = site.supplement(now);
         let lists = site.record_index.now();
         let old = &*before.view;
@@ -41,9 +41,9 @@ impl Changed {
         let first_new = before.checkpoint.size.get();
         let embargo_ms = site.core.trust().election().embargo_ms;
         // These can change with the passage of time alone.
-        let is_embargoed = |one: &Published| one.sequenced_ms < embargo_ms;
-        let is_roll_due = |one: &Published| one.view.is_roll_due(one.sequenced_ms);
-        let late = |one: &Published| one.view.decisions.cases.iter().filter(|case| is_late(case, one)).count();
+        let is_embargoed = |one: &PublishedState| one.sequenced_ms < embargo_ms;
+        let is_roll_due = |one: &PublishedState| one.view.is_roll_due(one.sequenced_ms);
+        let late = |one: &PublishedState| one.view.decisions.cases.iter().filter(|case| is_late(case, one)).count();
         let is_defined = lists.kind(Kind::DefinitionPart as u16).last().is_none_or(|last| last.leaf < first_new);
         let is_same = is_defined
             && lists.size() >= now.checkpoint.size.get()
@@ -51,17 +51,17 @@ impl Changed {
             && old.decisions.cases == new.decisions.cases
             && old.results.annulled == new.results.annulled
             && old.units.len() == new.units.len()
-            && drawn.supplement.units.len() == supplement.units.len()
+            && rendered.supplement.units.len() == supplement.units.len()
             && is_embargoed(before) == is_embargoed(now)
             && is_roll_due(before) == is_roll_due(now)
             && late(before) == late(now);
         if !is_same {
             return None;
         }
-        let mut stations = of_stations(old, new, first_new, &lists);
+        let mut stations = changed_stations(old, new, first_new, &lists);
         let mut announced = BTreeMap::new();
         // The details include each unit's own embargo, which can end with the passage of time alone.
-        for (old, new) in drawn.supplement.units.iter().zip(&supplement.units) {
+        for (old, new) in rendered.supplement.units.iter().zip(&supplement.units) {
             stations.extend((old != new).then_some(new.unit.station));
             announced.extend(new.notices.iter().map(|notice| (notice.code.clone(), new.unit.station)));
         }
@@ -69,7 +69,7 @@ impl Changed {
     }
 
     /// Returns whether the page at `address` is unchanged.
-    pub(super) fn leaves(&self, address: &str, lists: &Lists) -> bool {
+    pub(super) fn is_unchanged(&self, address: &str, lists: &Lists) -> bool {
         let page = address.get(4..).and_then(|rest| rest.split_once('/'));
         let station = match page {
             Some(("stations", number)) => number.parse().ok(),
@@ -88,11 +88,11 @@ impl Changed {
 }
 
 /// Returns whether a case is still open past its deadline, as of the given state.
-pub(super) fn is_late(case: &CaseView, at: &Published) -> bool {
+pub(super) fn is_late(case: &CaseView, at: &PublishedState) -> bool {
     case.open && (1..at.sequenced_ms).contains(&case.deadline_ms)
 }
 
-fn of_stations(old: &View, new: &View, first_new: u64, lists: &Lists) -> BTreeSet<u32> {
+fn changed_stations(old: &View, new: &View, first_new: u64, lists: &Lists) -> BTreeSet<u32> {
     // Views share unchanged units, so compare pointers first.
     let units = old.units.iter().zip(&new.units).filter(|(old, new)| !Arc::ptr_eq(old, new) && old != new);
     let units = units.flat_map(|(old, new)| [old.unit.station, new.unit.station]);

@@ -8,8 +8,8 @@ use tamga_ledger::kinds::{Candidate, Form, LineValue, Station};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::ConstituencyResult;
 
-use super::frame::{Page, not_found};
-use super::lang::{Lang, Word};
+use super::frame::{PageContent, not_found};
+use super::lang::{Lang, Phrase};
 use super::{
     Response, Scene, constituency, decisions, embargo, equipment, find, hyphens, lists, race, tables, territories,
     unit_notes, words,
@@ -23,7 +23,7 @@ const MOST: usize = 3;
 
 /// `GET /{lang}/stations?constituency=&territory=&from=&number=`.
 pub(super) fn list(scene: Scene) -> Response {
-    let number = |name| scene.asked_number(name).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
+    let number = |name| scene.number_parameter(name).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
     let constituency = number("constituency").and_then(|number| scene.definition.constituency(number));
     let constituency = constituency.filter(|_| !scene.is_single_office());
     let territory = number("territory").and_then(|number| scene.definition.territory(number));
@@ -62,7 +62,7 @@ pub(super) fn list(scene: Scene) -> Response {
     let stations = scene.t(words::STATIONS);
     let title = place.map_or_else(|| stations.to_owned(), |place| format!("{stations}: {place}"));
     let path = format!("stations?{of_same}").trim_end_matches(['&', '?']).to_owned();
-    Page::new(&path, &title, main).json("/api/v1/stations").answer(&scene)
+    PageContent::new(&path, &title, main).json("/api/v1/stations").answer(&scene)
 }
 
 fn units_of(scene: &Scene, station: u32) -> impl Iterator<Item = &UnitView> {
@@ -95,7 +95,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
             tbody {
                 @for station in stations {
                     @for unit in units_of(scene, station.number) {
-                        @let annulled = void(scene, unit).is_some();
+                        @let annulled = annulment_reason(scene, unit).is_some();
                         tr {
                             th scope="row" {
                                 a href=(scene.link(&format!("stations/{}", station.number))) { (lang.station(station)) }
@@ -108,8 +108,8 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                                 (lang.number(u64::from(unit.identified_local) + u64::from(unit.identified_remote)))
                             }
                             td data-of=(scene.say("Counted")) {
-                                (counted(scene, unit))
-                                @if is_kept_out(unit) { br; small.flag { (scene.say("the count by hand is in no sum")) } }
+                                (describe_counts(scene, unit))
+                                @if is_excluded(unit) { br; small.flag { (scene.say("the count by hand is in no sum")) } }
                             }
                         }
                     }
@@ -120,7 +120,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
 }
 
 /// Describes which counts the unit has reported so far.
-fn counted(scene: &Scene, unit: &UnitView) -> &'static str {
+fn describe_counts(scene: &Scene, unit: &UnitView) -> &'static str {
     let language = scene.lang.language();
     match (&unit.hand, &unit.machine) {
         (Some(_), Some(_)) => language.say("by hand and by machine"),
@@ -131,7 +131,7 @@ fn counted(scene: &Scene, unit: &UnitView) -> &'static str {
 }
 
 /// Explains why this unit's votes for its own constituency are annulled. Returns `None` if they count.
-pub(super) fn void(scene: &Scene, unit: &UnitView) -> Option<&'static str> {
+pub(super) fn annulment_reason(scene: &Scene, unit: &UnitView) -> Option<&'static str> {
     let results = &scene.view().results;
     // When only the constituency is annulled, the station's ballots for other constituencies still count, so the ledger
     // does not list the station as annulled.
@@ -151,7 +151,7 @@ pub(super) fn void(scene: &Scene, unit: &UnitView) -> Option<&'static str> {
 }
 
 /// Returns whether the hand protocol is blocked, which keeps it out of every sum.
-pub(super) fn is_kept_out(unit: &UnitView) -> bool {
+pub(super) fn is_excluded(unit: &UnitView) -> bool {
     unit.hand.as_ref().is_some_and(|hand| hand.blocked)
 }
 
@@ -166,31 +166,31 @@ pub(super) fn page(scene: Scene) -> Response {
         @for (place, unit) in units_of(&scene, number).enumerate() {
             @let is_own = scene.view().results.annulled.contains(&unit.unit);
             // Show a constituency-wide annulment only once.
-            @if let Some(why) = void(&scene, unit).filter(|_| is_own || place == 0) {
+            @if let Some(why) = annulment_reason(&scene, unit).filter(|_| is_own || place == 0) {
                 div.band {
                     p {
                         strong { (why) }
                         @if is_own && station.units.len() > 1 { " (" (scene.t(words::PART)) " " (unit.unit.unit) ")" }
-                        " " (decisions::annulling(&scene, unit.unit))
+                        " " (decisions::annulment_citations(&scene, unit.unit))
                     }
                 }
             }
         }
         (about(&scene, station))
         @for unit in units_of(&scene, number) { (unit_section(&scene, station, unit)) }
-        (equipment::of_station(&scene, number, units_of(&scene, number)))
-        (decisions::of_station(&scene, number, scene.definition.shown_constituency(number)))
-        (lists::of_station(&scene, number))
+        (equipment::for_station(&scene, number, units_of(&scene, number)))
+        (decisions::for_station(&scene, number, scene.definition.shown_constituency(number)))
+        (lists::for_station(&scene, number))
     };
     let path = format!("stations/{number}");
     let json = format!("/api/v1/stations/{number}");
-    let said: Vec<String> = units_of(&scene, number).map(|unit| in_a_line(&scene, station, unit)).collect();
-    Page::new(&path, &title, main).about(said.join(" ")).json(&json).answer(&scene)
+    let said: Vec<String> = units_of(&scene, number).map(|unit| summary_line(&scene, station, unit)).collect();
+    PageContent::new(&path, &title, main).about(said.join(" ")).json(&json).answer(&scene)
 }
 
 /// Returns a one-line summary for sharing: the leading candidates, or else the unit's status.
-fn in_a_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
-    if let Some(why) = void(scene, unit) {
+fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
+    if let Some(why) = annulment_reason(scene, unit) {
         return why.to_owned();
     }
     let Some((by_hand, order)) = by_votes(scene, station, unit) else {
@@ -198,7 +198,7 @@ fn in_a_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
     };
     let names = order.into_iter().take(MOST);
     let names = names.map(|(one, votes)| format!("{} {}", scene.lang.candidate(one), scene.lang.number(votes)));
-    format!("{}: {}.", constituency::counted(scene, by_hand), names.collect::<Vec<_>>().join(", "))
+    format!("{}: {}.", constituency::count_caption(scene, by_hand), names.collect::<Vec<_>>().join(", "))
 }
 
 /// Returns the station's closing time and the acts in force that extend it. A mobile box has no opening hours.
@@ -246,7 +246,7 @@ fn about(scene: &Scene, station: &Station) -> Markup {
             dt { (scene.column(words::HOURS)) }
             dd {
                 (scene.lang.clock_text(station.opens_ms)) " – " (scene.lang.clock_text(closes_ms)) " (UTC+6)"
-                @for act in longer { ". " (decisions::effect(scene, &act.effect)) ": " (decisions::cited(scene, act)) }
+                @for act in longer { ". " (decisions::effect(scene, &act.effect)) ": " (decisions::citation(scene, act)) }
             }
         }
     }
@@ -268,13 +268,13 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 p { (scene.say("No protocol yet.")) }
                 (embargo::for_unit(scene, unit.unit))
             } @else {
-                (most(scene, station, unit))
-                @if is_kept_out(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
-                (differing(scene, unit))
+                (leaders(scene, station, unit))
+                @if is_excluded(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
+                (difference_note(scene, unit))
                 div.wide tabindex="0" role="region" aria-labelledby=(id) { (protocols(scene, station, unit)) }
                 @for protocol in [&unit.hand, &unit.machine].into_iter().flatten() { (paper(scene, protocol)) }
                 (unit_notes::hidden_ballots(scene, unit.unit))
-                (countersigned(scene, unit))
+                (countersignatures(scene, unit))
             }
             h3 id=(format!("balance-{number}")) { (scene.t(words::BALANCE)) }
             p.aside { (scene.say("These are counted independently of each other and have to agree.")) }
@@ -292,14 +292,14 @@ fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<
     let protocol = hand.or_else(|| unit.machine.as_ref().filter(shown))?;
     let constituency = scene.definition.shown_constituency(station.number);
     let candidates = &scene.definition.constituency(constituency)?.candidates;
-    let struck = race::struck(scene.view(), constituency);
+    let struck = race::struck_positions(scene.view(), constituency);
     let counted = candidates.iter().zip(protocol.counts.iter().copied());
     let mut order: Vec<_> = counted.filter(|(candidate, _)| !struck.contains(&candidate.position)).collect();
     order.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
     Some((hand.is_some(), order))
 }
 
-fn most(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
+fn leaders(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     html! {
         @if let Some((by_hand, order)) = by_votes(scene, station, unit) {
             @let basis = if by_hand { words::COUNTED_HAND } else { words::COUNTED_MACHINE };
@@ -314,7 +314,7 @@ fn most(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
 }
 
 /// Renders a note that the hand count prevails, if it differs from the machine count.
-fn differing(scene: &Scene, unit: &UnitView) -> Markup {
+fn difference_note(scene: &Scene, unit: &UnitView) -> Markup {
     let differ = unit.machine.as_ref().zip(unit.hand.as_ref()).is_some_and(|(machine, hand)| {
         let is_other = |line: &LineValue| hand.lines.iter().any(|one| one.code == line.code && one.value != line.value);
         // Counts are hidden if there are too few ballots.
@@ -322,7 +322,7 @@ fn differing(scene: &Scene, unit: &UnitView) -> Markup {
         (are_shown && machine.counts != hand.counts) || machine.lines.iter().any(is_other)
     });
     html! {
-        @if differ && void(scene, unit).is_none() {
+        @if differ && annulment_reason(scene, unit).is_none() {
             p.why.strong { (scene.say("The machine and people have counted differently here. The count by hand decides.")) }
         }
     }
@@ -337,7 +337,7 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
     } else {
         [words::IDENTIFIED_LOCAL, words::IDENTIFIED_REMOTE, words::PRINTED_OWN, words::PRINTED_OTHER]
     };
-    let rows: [(Word, Option<u64>, Option<u32>); 12] = [
+    let rows: [(Phrase, Option<u64>, Option<u32>); 12] = [
         (words::ON_ROLL, Some(unit.roll), None),
         (local, Some(unit.identified_local.into()), report(|c| c.identified_local)),
         (remote, Some(unit.identified_remote.into()), report(|c| c.identified_remote)),
@@ -420,7 +420,7 @@ pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
 }
 
 /// Renders the statements of observers and others about the unit's protocols.
-fn countersigned(scene: &Scene, unit: &UnitView) -> Markup {
+fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
     let said = &unit.countersigned;
     let rows = [
         (words::ASSENTS, said.assents),
@@ -521,7 +521,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                         }
                     } }
                     @if shown(machine) || shown(hand) {
-                        @let struck = race::struck(scene.view(), constituency.number);
+                        @let struck = race::struck_positions(scene.view(), constituency.number);
                         @for (place, candidate) in constituency.candidates.iter().enumerate() {
                             @let name = format!("{}. {}", candidate.position, scene.lang.candidate(candidate));
                             @let is_struck = struck.contains(&candidate.position);

@@ -9,9 +9,9 @@ use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::iso_utc;
 use tamga_tables::write::{Cell, Column, Table};
 
-use super::answer::{Response, respond, tag_of, tagged};
+use super::answer::{Response, respond, tag_of, with_etag};
 use super::download::TableFile;
-use super::frame::{Page, not_found, trouble};
+use super::frame::{PageContent, not_found, server_error};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{Scene, certain, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
@@ -73,7 +73,7 @@ pub(super) fn page(scene: Scene) -> Response {
         }
         pre tabindex="0" { "<img src=\"" (check::own_address(&scene)) (scene.link("chart/turnout.svg")) "\" alt=\"" (scene.t(words::TURNOUT_CHART)) "\">" }
     };
-    Page::new("tables", scene.t(words::TABLES), main).answer(&scene)
+    PageContent::new("tables", scene.t(words::TABLES), main).answer(&scene)
 }
 
 /// `GET /{lang}/tables/{file}`.
@@ -91,12 +91,12 @@ pub(super) fn file(scene: Scene) -> Response {
         "acts" => acts(&scene).write(form),
         _ => return not_found(&scene),
     };
-    let Ok(bytes) = written else { return trouble(&scene) };
+    let Ok(bytes) = written else { return server_error(&scene) };
     let size = scene.published.checkpoint.size;
     let tag = file.tag(size.get());
     let disposition = format!("attachment; filename=\"{name}-{size}.{}\"", form.ending());
     let fields = [(header::CONTENT_TYPE, form.media_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)];
-    guarded(tagged(respond(fields, bytes), tag, "no-cache"), "default-src 'none'")
+    guarded(with_etag(respond(fields, bytes), tag, "no-cache"), "default-src 'none'")
 }
 
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
@@ -154,7 +154,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene)].concat());
     for race in races {
         let parts = ShareColumn::for_race(scene, race, true);
-        for (place, (position, name)) in scene.lang.counted(&race.constituency.candidates).enumerate() {
+        for (place, (position, name)) in scene.lang.count_labels(&race.constituency.candidates).enumerate() {
             let votes = |basis| race::votes_at(basis, place).map_or(Cell::Empty, number);
             table.push(
                 [
@@ -213,13 +213,13 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
         Some((unit, station, scene.definition.constituency(scene.definition.shown_constituency(station.number))?))
     });
     units.flat_map(move |(unit, station, constituency)| {
-        let annulled = station::void(scene, unit).is_some();
-        let blocked = station::is_kept_out(unit);
-        let struck = race::struck(scene.view(), constituency.number);
+        let annulled = station::annulment_reason(scene, unit).is_some();
+        let blocked = station::is_excluded(unit);
+        let struck = race::struck_positions(scene.view(), constituency.number);
         let station_title = scene.lang.station(station);
         let constituency_title = scene.constituency_name(constituency);
         let territories = station_territories(scene, station.number);
-        scene.lang.counted(&constituency.candidates).enumerate().map(move |(place, (position, name))| {
+        scene.lang.count_labels(&constituency.candidates).enumerate().map(move |(place, (position, name))| {
             let at = |protocol: &Option<crate::view::ProtocolView>| {
                 protocol.as_ref().and_then(|one| one.counts.get(place)).map_or(Cell::Empty, |count| number(*count))
             };
@@ -378,5 +378,5 @@ pub(super) fn feed(scene: Scene) -> Response {
     .into_string();
     let tag = tag_of(feed.as_bytes());
     let answer = respond([(header::CONTENT_TYPE, "application/atom+xml; charset=utf-8")], feed);
-    guarded(tagged(answer, tag, "public, max-age=30"), "default-src 'none'")
+    guarded(with_etag(answer, tag, "public, max-age=30"), "default-src 'none'")
 }

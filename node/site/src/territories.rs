@@ -8,7 +8,7 @@ use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::{TerritoryCounts, TerritoryResult};
 use tamga_words::say;
 
-use super::frame::{Page, not_found};
+use super::frame::{PageContent, not_found};
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::{Response, Scene, decisions, embargo, overview, race, tables, words};
@@ -23,7 +23,7 @@ pub(super) fn list(scene: Scene) -> Response {
         (notes(&scene))
         (downloads(&scene))
     };
-    Page::new("territories", scene.t(words::TERRITORIES), main).json("/api/v1/territories").answer(&scene)
+    PageContent::new("territories", scene.t(words::TERRITORIES), main).json("/api/v1/territories").answer(&scene)
 }
 
 /// `GET /{lang}/territories/{number}`.
@@ -54,7 +54,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let path = format!("territories/{number}");
     let json = if scene.site.is_mirror { String::new() } else { format!("?territory={number}") };
     let json = format!("/api/v1/territories{json}");
-    Page::new(&path, scene.lang.title(&territory.title), main).json(&json).answer(&scene)
+    PageContent::new(&path, scene.lang.title(&territory.title), main).json(&json).answer(&scene)
 }
 
 /// Renders the table of regions for the home page. It is empty if the definition has no territories.
@@ -118,7 +118,7 @@ fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
                 roll = lang.number(result.turnout.roll)
             ))
             br;
-            (overview::counted(scene, result.protocols))
+            (overview::describe_coverage(scene, result.protocols))
         }
         @if counted.is_empty() {
             p.note { (scene.say("No count has been published yet.")) }
@@ -161,7 +161,7 @@ fn ranking(scene: &Scene, shown: &TerritoryCounts) -> Markup {
 /// Names the candidates with the most shown votes, and that number. Struck candidates are left out.
 fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
     let [shown] = &result.constituencies[..] else { return None };
-    let struck = race::struck(scene.view(), shown.constituency);
+    let struck = race::struck_positions(scene.view(), shown.constituency);
     let candidates = scene.definition.constituency(shown.constituency)?.candidates.iter();
     let running: Vec<(&Candidate, &u64)> =
         candidates.zip(&shown.counts).filter(|(candidate, _)| !struck.contains(&candidate.position)).collect();

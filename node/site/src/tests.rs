@@ -22,14 +22,14 @@ use tamga_test_election::counted::hand_protocol;
 use tamga_test_election::version_2::election_under;
 use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election, member_key, record_key, sign_genesis, unit};
 
-use super::files::Files;
+use super::files::MirrorFiles;
 use super::moments::Moments;
 use super::record_index::RecordIndex;
 use super::view::{UnitView, Views};
-use super::{Ledger, Published, Response, Scene, SeenNode, Site, files};
+use super::{Ledger, PublishedState, Response, Scene, SeenNode, Site, files};
 
 /// Runs a script of `tests/browser` in Node.js.
-pub(super) fn runs(script: &str) {
+pub(super) fn run_script(script: &str) {
     let path = format!("{}/../../tests/browser/{script}", env!("CARGO_MANIFEST_DIR"));
     match std::process::Command::new("node").arg(path).output() {
         Ok(output) => assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr)),
@@ -42,12 +42,12 @@ pub(super) fn runs(script: &str) {
 
 /// A ledger in memory.
 #[derive(Debug)]
-struct Copy {
+struct MemoryLedger {
     trust: Arc<Trust>,
     entries: Vec<Vec<u8>>,
 }
 
-impl Ledger for Copy {
+impl Ledger for MemoryLedger {
     fn trust(&self) -> &Trust {
         &self.trust
     }
@@ -82,32 +82,32 @@ impl Ledger for Copy {
 }
 
 /// Builds the site for all entries of `world`, and its published checkpoint.
-fn site_of(world: &World) -> (Arc<Site>, Arc<Published>) {
+fn site_for(world: &World) -> (Arc<Site>, Arc<PublishedState>) {
     build_site(&election(), world, &Views::default())
 }
 
 /// Like [`site_of`], for any election. `views` may have computed earlier views of the same world.
-fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, Arc<Published>) {
+fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, Arc<PublishedState>) {
     let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
     let checkpoint = trust.verify_checkpoint(publish(&trust, world, 3).as_bytes()).unwrap();
-    let latest = Arc::new(Published::new(&checkpoint, views.compute(&world.state)));
+    let latest = Arc::new(PublishedState::new(&checkpoint, views.compute(&world.state)));
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     let record_index = RecordIndex::default();
     record_index.take(0, &entries, |_, _| {});
-    let core = Arc::new(Copy { trust: Arc::new(trust), entries });
+    let core = Arc::new(MemoryLedger { trust: Arc::new(trust), entries });
     let moments = Arc::new(Moments::default().with_supplements(Arc::clone(views.supplements())));
     let site = Site { core, record_index: Arc::new(record_index), moments, is_mirror: false };
     (Arc::new(site), latest)
 }
 
 /// Renders the page at `address`, relative to `/en/`.
-fn ask(site: &Arc<Site>, latest: Arc<Published>, address: &str) -> Response {
-    let (page, request) = files::asked(&format!("/en/{address}"), "https://site.example").unwrap();
+fn ask(site: &Arc<Site>, latest: Arc<PublishedState>, address: &str) -> Response {
+    let (page, request) = files::resolve(&format!("/en/{address}"), "https://site.example").unwrap();
     Scene::new(site, latest, request).map_or_else(|refused| *refused, page)
 }
 
 /// Renders a page, asserts that it succeeds, and returns its text.
-fn read(site: &Arc<Site>, latest: Arc<Published>, address: &str) -> String {
+fn read(site: &Arc<Site>, latest: Arc<PublishedState>, address: &str) -> String {
     let answer = ask(site, latest, address);
     assert_eq!(answer.status(), StatusCode::OK, "{address}");
     String::from_utf8(answer.into_body()).unwrap()
@@ -115,8 +115,8 @@ fn read(site: &Arc<Site>, latest: Arc<Published>, address: &str) -> String {
 
 #[test]
 fn what_a_node_has_not_read_yet_is_not_said_to_be_missing() {
-    let (site, mut latest) = site_of(&World::open());
-    let status = |site: &Arc<Site>, latest: &Arc<Published>, address: &str| {
+    let (site, mut latest) = site_for(&World::open());
+    let status = |site: &Arc<Site>, latest: &Arc<PublishedState>, address: &str| {
         ask(site, Arc::clone(latest), address).status().as_u16()
     };
     let unknown = ["p/AAAAA-AAAAA", "p/AAAAA-AAAAA/copy.txt", "find?q=AAAAA-AAAAA", "stations/99"];
@@ -131,7 +131,7 @@ fn what_a_node_has_not_read_yet_is_not_said_to_be_missing() {
 
 #[test]
 fn a_mobile_box_has_a_protocol_and_is_no_polling_station() {
-    let (site, mut latest) = site_of(&World::open());
+    let (site, mut latest) = site_for(&World::open());
     let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
     let with_box = |hall: &Arc<UnitView>| {
         let unit = UnitId { unit: 2, ..hall.unit };
@@ -180,7 +180,7 @@ fn annulment() -> LegalAct {
 
 #[test]
 fn every_share_names_its_base() {
-    let (site, latest) = site_of(&counted());
+    let (site, latest) = site_for(&counted());
     for (address, base) in [
         ("", "of the voters on the roll"),
         ("constituencies", "Share of the voters on the roll"),
@@ -196,13 +196,13 @@ fn every_share_names_its_base() {
 
 #[test]
 fn a_station_says_that_the_time_and_place_of_identifications_are_public() {
-    let (site, latest) = site_of(&World::open());
+    let (site, latest) = site_for(&World::open());
     assert!(read(&site, latest, "stations/1").contains("The time and polling station of each one are public"));
 }
 
 #[test]
 fn a_count_that_is_in_no_sum_says_so_in_lists_and_tables() {
-    let (site, latest) = site_of(&counted());
+    let (site, latest) = site_for(&counted());
     let list = read(&site, Arc::clone(&latest), "stations");
     assert_eq!(list.matches("the count by hand is in no sum").count(), 1, "{list}");
     let table = read(&site, latest, "tables/stations.csv");
@@ -215,7 +215,7 @@ fn votes_of_an_annulled_constituency_are_void_at_its_stations() {
     let mut world = counted();
     let code = paper_code(&world.leaves.last().unwrap().id);
     assert!(world.record(Scope::Constituency(1), &[&record_key(1)], &annulment()).is_accepted());
-    let (site, latest) = site_of(&world);
+    let (site, latest) = site_for(&world);
     let page = |address: &str| read(&site, Arc::clone(&latest), address);
     let void = "The vote in this constituency is annulled.";
     assert!(page("stations/2").contains(void) && !page("stations/3").contains(void));
@@ -227,12 +227,12 @@ fn votes_of_an_annulled_constituency_are_void_at_its_stations() {
 #[test]
 fn a_mirrors_table_has_the_corrected_protocol_that_is_in_no_sum() {
     let mut world = World::open();
-    let mut files = Files::default();
+    let mut files = MirrorFiles::default();
     let mut tables = Vec::new();
     world.time_ms = EMBARGO_MS;
     for first in [12, 11] {
         protocol(&mut world, 1, 21, first);
-        let (site, latest) = site_of(&world);
+        let (site, latest) = site_for(&world);
         let written = files.write(&site, &latest, "https://site.example", |file, bytes| {
             if file == "en/tables/stations.csv" {
                 tables.push(String::from_utf8(bytes.to_vec()).unwrap());
@@ -247,7 +247,7 @@ fn a_mirrors_table_has_the_corrected_protocol_that_is_in_no_sum() {
 #[test]
 fn a_station_says_until_when_voting_goes_on() {
     let page = |world: &World| {
-        let (site, latest) = site_of(world);
+        let (site, latest) = site_for(world);
         read(&site, latest, "stations/1")
     };
     let mut world = World::open();
@@ -262,12 +262,12 @@ fn links_of_a_mirrors_feed_lead_to_its_own_pages() {
     let mut world = World::open();
     assert!(world.act(1, "7", ActEffect::Recount).is_accepted());
     let act = world.leaves.len() - 1;
-    let (site, latest) = site_of(&world);
+    let (site, latest) = site_for(&world);
     assert!(read(&site, Arc::clone(&latest), "feed.xml").contains(&format!("/en/records/{act}\"")));
     let mirror = Arc::new(Site { is_mirror: true, ..Arc::into_inner(site).unwrap() });
     for (own, folder) in [("https://mirror.example/kg", "https://mirror.example/kg/en/"), ("URL", "")] {
         let mut feed = String::new();
-        let written = Files::default().write(&mirror, &latest, own, |file, bytes| {
+        let written = MirrorFiles::default().write(&mirror, &latest, own, |file, bytes| {
             if file == "en/feed.xml" {
                 feed = String::from_utf8(bytes.to_vec()).unwrap();
             }
@@ -284,7 +284,7 @@ fn votes_of_a_candidate_who_is_struck_out_are_marked_wherever_they_stand() {
     let mut world = counted();
     let strike = LegalAct { effect: ActEffect::Strike { position: 1 }, ..annulment() };
     assert!(world.record(Scope::Constituency(1), &[&record_key(1)], &strike).is_accepted());
-    let (site, latest) = site_of(&world);
+    let (site, latest) = site_for(&world);
     let mark = "struck out: votes do not count";
     let marked = |address: &str| read(&site, Arc::clone(&latest), address).matches(mark).count();
     assert_eq!(marked("chart/1.svg"), 1);

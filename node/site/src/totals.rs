@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use tamga_ledger::tally::{Effect, Outcome, Reason};
 use tamga_words::{results as sentences, say};
 
-use super::frame::{Page, not_found, organisation};
+use super::frame::{PageContent, not_found, organisation};
 use super::{Response, Scene, embargo, words};
 use crate::view::{HoldersView, ReleaseStage, ReleaseView, TotalView};
 
@@ -37,7 +37,7 @@ pub(super) fn page(scene: Scene) -> Response {
             ol.races { @for total in &supplement.totals { (card(&scene, total)) } }
         }
     };
-    Page::new("totals", scene.t(words::TOTALS), main).json("/api/v1/totals").answer(&scene)
+    PageContent::new("totals", scene.t(words::TOTALS), main).json("/api/v1/totals").answer(&scene)
 }
 
 fn holders(scene: &Scene, appointed: &HoldersView) -> Markup {

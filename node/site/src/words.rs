@@ -5,21 +5,21 @@ use tamga_ledger::balance::Term;
 use tamga_ledger::kinds::{CaseState, CustodyEvent, Issuer, Item, Kind, Phase, Stage};
 use tamga_ledger::state::Stand;
 
-use super::lang::Word;
+use super::lang::Phrase;
 
 /// Defines phrase constants. If an English text has several meanings, the string before the arrow gives its context.
 macro_rules! words {
     ($($name:ident: $($text:literal)=>+;)*) => {
-        $(pub(super) const $name: Word = Word::said(&[$($text),+]);)*
+        $(pub(super) const $name: Phrase = Phrase::new(&[$($text),+]);)*
     };
 }
 
 /// Defines functions that return the display name of each variant of an enum.
 macro_rules! named {
     ($($function:ident($type:ident) { $($variant:ident: $($text:literal)=>+;)* })*) => {
-        $(pub(super) const fn $function(one: $type) -> Word {
+        $(pub(super) const fn $function(one: $type) -> Phrase {
             match one {
-                $($type::$variant => const { Word::said(&[$($text),+]) },)*
+                $($type::$variant => const { Phrase::new(&[$($text),+]) },)*
             }
         })*
     };
@@ -28,7 +28,7 @@ macro_rules! named {
 /// Defines the messages of the verification script, by the names that it uses.
 macro_rules! script {
     ($($name:ident: $($text:literal)=>+;)*) => {
-        pub(super) const SCRIPT: &[(&str, Word)] = &[$((stringify!($name), Word::said(&[$($text),+]))),*];
+        pub(super) const SCRIPT: &[(&str, Phrase)] = &[$((stringify!($name), Phrase::new(&[$($text),+]))),*];
     };
 }
 

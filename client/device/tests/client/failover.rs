@@ -2,7 +2,7 @@
 
 use super::common::{ORGANISATIONS, World, key};
 use super::mirror::StoreSource;
-use super::node::{Manner, PlayedNode};
+use super::node::{MockNode, NodeBehaviour};
 use super::records;
 use std::future::pending;
 use std::path::Path;
@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_client::station::PATIENCE;
 use tamga_device::{
-    Connection, Device, DeviceClient, DeviceError, DeviceOptions, Dial, Dialing, NodeEndpoint, Outcome, Question,
+    Connection, Device, DeviceClient, DeviceError, DeviceOptions, Dial, Dialing, NodeEndpoint, Question, SubmitOutcome,
     Transport,
 };
 use tamga_ledger::ids::{ElectionId, RecordId, Tag};
@@ -45,7 +45,7 @@ impl Dial for MemoryDial {
 }
 
 struct Cluster {
-    nodes: Vec<PlayedNode>,
+    nodes: Vec<MockNode>,
     client: DeviceClient,
     began: Instant,
 }
@@ -59,15 +59,15 @@ impl Cluster {
         let mut connectors = Vec::new();
         let mut endpoints = Vec::new();
         for (place, letter) in letters.chars().enumerate() {
-            let manner = match letter {
-                'H' => Manner::DecidesAt(began + outage),
-                'C' => Manner::DecidesAt(began + NEVER),
-                'F' => Manner::Fails,
-                _ => Manner::HangsOnReadsToo,
+            let behaviour = match letter {
+                'H' => NodeBehaviour::DecidesAt(began + outage),
+                'C' => NodeBehaviour::DecidesAt(began + NEVER),
+                'F' => NodeBehaviour::Fails,
+                _ => NodeBehaviour::HangsOnReadsToo,
             };
             // The test election has three nodes. The client treats each endpoint as a node of its own.
             let id = place as u32 % 3 + 1;
-            let (node, connector) = PlayedNode::start_in_memory(id, election, manner);
+            let (node, connector) = MockNode::start_in_memory(id, election, behaviour);
             nodes.push(node);
             connectors.push((letter != 'U').then_some(connector));
             endpoints.push(NodeEndpoint {
@@ -159,9 +159,9 @@ async fn without_a_majority_the_promise_is_kept_and_no_node_becomes_preferred() 
     assert!(promises.contains(&format!("{}-2.promise", first.signed.id())), "{promises:?}");
 
     let answered = cluster.client.submit(&second).await.unwrap();
-    assert!(matches!(answered.outcome, Outcome::Promised { promise, .. } if promise.judged.is_none()));
+    assert!(matches!(answered.outcome, SubmitOutcome::Promised { promise, .. } if promise.judged.is_none()));
 
-    cluster.nodes[0].behave(Manner::Honest);
+    cluster.nodes[0].behave(NodeBehaviour::Honest);
     let answered = cluster.client.submit_for_verdict(&third).await.unwrap();
     assert_eq!((answered.node, answered.sent), (1, 1));
 }
@@ -172,7 +172,7 @@ async fn a_refusal_does_not_override_another_nodes_promise() {
     let record = records(&world, 1).remove(0);
     for code in ["embargo", "unknown-key"] {
         let cluster = Cluster::start(&world.trust, "CHH", Duration::ZERO, PATIENCE);
-        cluster.nodes[1..].iter().for_each(|node| node.behave(Manner::Refuses(code)));
+        cluster.nodes[1..].iter().for_each(|node| node.behave(NodeBehaviour::Refuses(code)));
         let answered = cluster.client.submit_for_verdict(&record).await;
         assert!(matches!(answered, Err(DeviceError::Deadline { .. })), "{answered:?}");
     }
@@ -195,7 +195,7 @@ async fn a_backlog_is_sent_in_order_within_the_same_ten_seconds() {
 async fn receipts_arrive_within_ten_seconds_whichever_nodes_are_sick() {
     let world = World::prepared();
     let id = world.ids[1];
-    let receipt = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS)).receipt(1).to_bytes();
+    let receipt = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS)).receipt(1).to_bytes();
     let wait = Duration::from_secs(30);
     for letters in CLUSTERS {
         let cluster = Cluster::start(&world.trust, letters, Duration::ZERO, PATIENCE);
@@ -222,7 +222,7 @@ async fn an_inquiry_outlasts_a_leader_change_whichever_nodes_are_sick() {
         let healthy = cluster.nodes.iter().zip(letters.chars()).filter(|(_, letter)| *letter == 'H');
         for (node, _) in healthy {
             node.judge_in(&world);
-            node.behave(Manner::DecidesAt(cluster.began + LEADER_CHANGE));
+            node.behave(NodeBehaviour::DecidesAt(cluster.began + LEADER_CHANGE));
         }
         let answer = cluster.client.inquire(&question, &key("registry"), now_ms).await;
         assert!(answer.is_ok(), "{letters}: {answer:?}");

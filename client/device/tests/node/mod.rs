@@ -39,7 +39,7 @@ pub mod generated {
 
 /// How a node behaves.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Manner {
+pub enum NodeBehaviour {
     Honest,
     Pending,
     Refuses(&'static str),
@@ -64,10 +64,10 @@ pub enum Manner {
     DecidesAt(Instant),
 }
 
-struct Inner {
+struct MockState {
     node: u32,
     election: ElectionId,
-    manner: Mutex<Manner>,
+    behaviour: Mutex<NodeBehaviour>,
     /// How often each record came.
     seen: Mutex<BTreeMap<RecordId, u64>>,
     answered: AtomicU64,
@@ -81,20 +81,20 @@ struct Inner {
     verdicts: Mutex<BTreeMap<RecordId, Judged>>,
 }
 
-impl std::fmt::Debug for Inner {
+impl std::fmt::Debug for MockState {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "node {}", self.node)
     }
 }
 
 #[derive(Debug, Clone)]
-pub struct PlayedNode {
-    inner: Arc<Inner>,
+pub struct MockNode {
+    inner: Arc<MockState>,
     pub address: SocketAddr,
     task: Arc<JoinHandle<()>>,
 }
 
-impl Drop for PlayedNode {
+impl Drop for MockNode {
     fn drop(&mut self) {
         if Arc::strong_count(&self.task) == 1 {
             self.task.abort();
@@ -102,11 +102,11 @@ impl Drop for PlayedNode {
     }
 }
 
-impl PlayedNode {
-    pub async fn start(node: u32, election: ElectionId, manner: Manner) -> Self {
+impl MockNode {
+    pub async fn start(node: u32, election: ElectionId, behaviour: NodeBehaviour) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let inner = Self::inner(node, election, manner);
+        let inner = Self::inner(node, election, behaviour);
         let server = server(&inner).serve_with_incoming(TcpListenerStream::new(listener));
         let task = Arc::new(tokio::spawn(async move { server.await.unwrap() }));
         Self { inner, address, task }
@@ -116,9 +116,9 @@ impl PlayedNode {
     pub fn start_in_memory(
         node: u32,
         election: ElectionId,
-        manner: Manner,
+        behaviour: NodeBehaviour,
     ) -> (Self, mpsc::UnboundedSender<DuplexStream>) {
-        let inner = Self::inner(node, election, manner);
+        let inner = Self::inner(node, election, behaviour);
         let (connect, connections) = mpsc::unbounded_channel();
         let incoming = UnboundedReceiverStream::new(connections).map(Ok::<_, std::io::Error>);
         let server = server(&inner).serve_with_incoming(incoming);
@@ -130,7 +130,7 @@ impl PlayedNode {
     pub async fn start_tls(node: u32, election: ElectionId, tls: rustls::ServerConfig) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let inner = Self::inner(node, election, Manner::Honest);
+        let inner = Self::inner(node, election, NodeBehaviour::Honest);
         let acceptor = tokio_rustls::TlsAcceptor::from(Arc::new(tls));
         let (send, receive) = mpsc::unbounded_channel::<std::io::Result<TlsIo>>();
         let accepting = async move {
@@ -148,11 +148,11 @@ impl PlayedNode {
         Self { inner, address, task }
     }
 
-    fn inner(node: u32, election: ElectionId, manner: Manner) -> Arc<Inner> {
-        Arc::new(Inner {
+    fn inner(node: u32, election: ElectionId, behaviour: NodeBehaviour) -> Arc<MockState> {
+        Arc::new(MockState {
             node,
             election,
-            manner: Mutex::new(manner),
+            behaviour: Mutex::new(behaviour),
             seen: Mutex::default(),
             answered: AtomicU64::new(0),
             receipts: Mutex::default(),
@@ -169,14 +169,14 @@ impl PlayedNode {
         self.inner.order.lock().unwrap().clone()
     }
 
-    /// From now on this world's state judges ([`Manner::Judges`]) and gives receipts.
+    /// From now on this world's state judges ([`NodeBehaviour::Judges`]) and gives receipts.
     pub fn judge_in(&self, world: &Arc<Mutex<World>>) {
         *self.inner.world.lock().unwrap() = Some(Arc::clone(world));
-        self.behave(Manner::Judges);
+        self.behave(NodeBehaviour::Judges);
     }
 
-    pub fn behave(&self, manner: Manner) {
-        *self.inner.manner.lock().unwrap() = manner;
+    pub fn behave(&self, behaviour: NodeBehaviour) {
+        *self.inner.behaviour.lock().unwrap() = behaviour;
     }
 
     /// From now on it is of a version that gives out receipts one by one.
@@ -198,7 +198,7 @@ impl PlayedNode {
     }
 }
 
-fn server(inner: &Arc<Inner>) -> tonic::transport::server::Router {
+fn server(inner: &Arc<MockState>) -> tonic::transport::server::Router {
     let service = Service(Arc::clone(inner));
     tonic::transport::Server::builder()
         .add_service(generated::submission_server::SubmissionServer::new(service.clone()))
@@ -207,7 +207,7 @@ fn server(inner: &Arc<Inner>) -> tonic::transport::server::Router {
 }
 
 #[derive(Debug, Clone)]
-struct Service(Arc<Inner>);
+struct Service(Arc<MockState>);
 
 impl Service {
     fn receipt_of(&self, id: &[u8]) -> Option<Vec<u8>> {
@@ -221,19 +221,19 @@ impl Service {
     fn receipt_at(&self, leaf: u64) -> Option<Vec<u8>> {
         let world = self.0.world.lock().unwrap().clone()?;
         let world = world.lock().unwrap();
-        let source = StoreSource::of(&world, world.checkpoint(&ORGANISATIONS));
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
         Some(source.receipt(leaf).to_bytes())
     }
 
-    fn manner(&self) -> Manner {
-        self.0.manner.lock().unwrap().clone()
+    fn behaviour(&self) -> NodeBehaviour {
+        self.0.behaviour.lock().unwrap().clone()
     }
 
     /// Waits for the cluster to decide, for at most `wait_ms`, and returns whether it has.
     async fn wait_for_cluster(&self, wait_ms: u32) -> bool {
-        let at = match self.manner() {
-            Manner::DecidesAt(at) => at,
-            Manner::HangsOnReadsToo => std::future::pending().await,
+        let at = match self.behaviour() {
+            NodeBehaviour::DecidesAt(at) => at,
+            NodeBehaviour::HangsOnReadsToo => std::future::pending().await,
             _ => return true,
         };
         sleep_until(at.min(Instant::now() + Duration::from_millis(wait_ms.into()))).await;
@@ -249,9 +249,9 @@ impl Service {
             *seen += 1;
             *seen
         };
-        if matches!(self.manner(), Manner::Judges | Manner::JudgesUnheard) {
+        if matches!(self.behaviour(), NodeBehaviour::Judges | NodeBehaviour::JudgesUnheard) {
             let judged = self.judge(submission);
-            if self.manner() == Manner::JudgesUnheard {
+            if self.behaviour() == NodeBehaviour::JudgesUnheard {
                 return std::future::pending().await;
             }
             let election = self.0.election;
@@ -262,24 +262,26 @@ impl Service {
         let busy = || {
             Answer::Unavailable(Unavailable { text: "busy".to_owned(), retry_after_ms: 10, code: "busy".to_owned() })
         };
-        Ok(match self.manner() {
-            Manner::Honest | Manner::Drops(_) => self.promise(id, true, self.0.node, self.0.node),
-            Manner::Pending => self.promise(id, seen > 2, self.0.node, self.0.node),
-            Manner::DecidesAt(_) => self.promise(id, self.wait_for_cluster(wait_ms).await, self.0.node, self.0.node),
-            Manner::Refuses(code) => self.refusal(bytes, code),
-            Manner::SignsWithAnotherKey => self.promise(id, true, self.0.node, self.0.node % 3 + 1),
-            Manner::SpeaksForAnotherNode => {
+        Ok(match self.behaviour() {
+            NodeBehaviour::Honest | NodeBehaviour::Drops(_) => self.promise(id, true, self.0.node, self.0.node),
+            NodeBehaviour::Pending => self.promise(id, seen > 2, self.0.node, self.0.node),
+            NodeBehaviour::DecidesAt(_) => {
+                self.promise(id, self.wait_for_cluster(wait_ms).await, self.0.node, self.0.node)
+            }
+            NodeBehaviour::Refuses(code) => self.refusal(bytes, code),
+            NodeBehaviour::SignsWithAnotherKey => self.promise(id, true, self.0.node, self.0.node % 3 + 1),
+            NodeBehaviour::SpeaksForAnotherNode => {
                 let other = self.0.node % 3 + 1;
                 self.promise(id, true, other, other)
             }
-            Manner::AnswersForAnotherRecord => self.promise(RecordId([9; 32]), true, self.0.node, self.0.node),
-            Manner::RefusesOtherBytes => self.refusal(&Bytes::from_static(b"other"), "bad-signature"),
-            Manner::Busy => busy(),
-            Manner::OftenBusy if seen == 1 && id.0[0].is_multiple_of(2) => busy(),
-            Manner::OftenBusy => self.promise(id, true, self.0.node, self.0.node),
-            Manner::Hangs | Manner::HangsOnReadsToo => std::future::pending().await,
-            Manner::Judges | Manner::JudgesUnheard => unreachable!(),
-            Manner::Fails => return Err(Status::internal("broken")),
+            NodeBehaviour::AnswersForAnotherRecord => self.promise(RecordId([9; 32]), true, self.0.node, self.0.node),
+            NodeBehaviour::RefusesOtherBytes => self.refusal(&Bytes::from_static(b"other"), "bad-signature"),
+            NodeBehaviour::Busy => busy(),
+            NodeBehaviour::OftenBusy if seen == 1 && id.0[0].is_multiple_of(2) => busy(),
+            NodeBehaviour::OftenBusy => self.promise(id, true, self.0.node, self.0.node),
+            NodeBehaviour::Hangs | NodeBehaviour::HangsOnReadsToo => std::future::pending().await,
+            NodeBehaviour::Judges | NodeBehaviour::JudgesUnheard => unreachable!(),
+            NodeBehaviour::Fails => return Err(Status::internal("broken")),
         })
     }
 
@@ -420,7 +422,7 @@ impl generated::submission_server::Submission for Service {
                 }
                 answered += 1;
                 service.0.answered.fetch_add(1, Ordering::Relaxed);
-                if matches!(service.manner(), Manner::Drops(after) if answered >= after) {
+                if matches!(service.behaviour(), NodeBehaviour::Drops(after) if answered >= after) {
                     // Requests read ahead stay unanswered.
                     tokio::time::sleep(Duration::from_millis(5)).await;
                     return;

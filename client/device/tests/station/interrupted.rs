@@ -1,7 +1,7 @@
 //! Line and power break in the middle of an identification: the ledger has the voter once.
 
 use crate::common::unit;
-use crate::node::Manner;
+use crate::node::NodeBehaviour;
 use crate::town::{OWN, Town, ask, report};
 use tamga_client::author::{open_phase, phase};
 use tamga_client::station::{Answer, Desk, Reported};
@@ -34,10 +34,10 @@ async fn whichever_step_without_a_line_the_power_cut_hits_the_voter_is_identifie
 }
 
 /// The line breaks while the ledger is asked about a voter, who gets the ballot without it then.
-async fn broken(town: &Town, manner: Manner) -> Desk {
+async fn broken(town: &Town, behaviour: NodeBehaviour) -> Desk {
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
-    town.node.behave(manner);
+    town.node.behave(behaviour);
     assert_eq!(ask(&desk, "10000000000001").await, Answer::NoAnswer);
     report(&desk, &phase(Phase::OfflineStart)).await;
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
@@ -47,7 +47,7 @@ async fn broken(town: &Town, manner: Manner) -> Desk {
 #[tokio::test]
 async fn an_answer_that_is_lost_with_the_line_costs_no_second_admission() {
     let town = Town::new().await;
-    let desk = broken(&town, Manner::JudgesUnheard).await;
+    let desk = broken(&town, NodeBehaviour::JudgesUnheard).await;
     town.cut(false);
     assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, Reported::Recorded(vec![]));
     desk.deliver().await.unwrap();
@@ -61,7 +61,7 @@ async fn an_answer_that_is_lost_with_the_line_costs_no_second_admission() {
 async fn a_question_that_comes_too_late_becomes_the_fact_that_the_voter_was_here() {
     for delivers_first in [false, true] {
         let town = Town::new().await;
-        let desk = broken(&town, Manner::Hangs).await;
+        let desk = broken(&town, NodeBehaviour::Hangs).await;
         // The registry's word holds for ten minutes.
         town.world.lock().unwrap().time_ms += 700_000;
         town.cut(false);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tamga_client::registry::{FileRegistry, Registry, RegistryError};
 use tamga_client::station::line::{RegistryLine, RegistryServer, TlsIdentity};
 use tamga_client::station::{Asking, Attestor as _, LocalRegistry, RevokedKeys, StationCard};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::public_key;
 use tamga_platform::clock::ManualClock;
@@ -106,8 +106,8 @@ async fn a_revoked_device_is_refused_whether_it_signs_or_not() {
         let keys = [public_key(&key(device)).id()];
         let draft = world.scribe.revoke_keys(&[public_key(&key(signer))], &keys, RotationReason::Compromised).unwrap();
         assert_eq!(world.submit(draft.sign(&[&key(signer)]).unwrap()).is_accepted(), is_accepted);
-        let source = StoreSource::of(world, world.checkpoint(&ORGANISATIONS));
-        let opened = Opened::open(&source, world.scribe.election()).unwrap();
+        let source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
+        let opened = VerifiedSource::open(&source, world.scribe.election()).unwrap();
         next_leaf = revoked.update(&opened, next_leaf, |_, _| {}).unwrap();
     }
     for signer in [None, Some("device 1")] {

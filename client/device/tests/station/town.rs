@@ -1,7 +1,7 @@
 //! A station in a town, for the tests of its desk.
 
 use crate::common::{OPENS_MS, ROLL, World, key, unit};
-use crate::node::{Manner, PlayedNode};
+use crate::node::{MockNode, NodeBehaviour};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -59,7 +59,7 @@ pub(crate) fn tag_keys(election: ElectionId) -> TagKeys {
 /// Station 1 with its registry, and a node that judges by the rules.
 pub(crate) struct Town {
     pub(crate) world: Arc<Mutex<World>>,
-    pub(crate) node: PlayedNode,
+    pub(crate) node: MockNode,
     pub(crate) line: Arc<Line>,
     pub(crate) clock: Arc<ManualClock>,
     pub(crate) disk: MemDisk,
@@ -78,7 +78,7 @@ impl Town {
         world.seal_roll();
         world.time_ms = OPENS_MS;
         let election = *world.scribe.election();
-        let node = PlayedNode::start(1, election, Manner::Judges).await;
+        let node = MockNode::start(1, election, NodeBehaviour::Judges).await;
         let clock = Arc::new(ManualClock::at(OPENS_MS));
         let registry = Registry::new(election, key("registry"), Arc::new(SeededEntropy::new(5)));
         let voters = FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap();
@@ -135,7 +135,7 @@ impl Town {
 
     pub(crate) fn cut(&self, cut: bool) {
         self.line.cut.store(cut, Ordering::Relaxed);
-        self.node.behave(if cut { Manner::Hangs } else { Manner::Judges });
+        self.node.behave(if cut { NodeBehaviour::Hangs } else { NodeBehaviour::Judges });
     }
 
     pub(crate) fn admitted(&self) -> usize {

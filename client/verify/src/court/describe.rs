@@ -1,8 +1,10 @@
 //! Describes a court bundle in plain language. It states only facts and leaves the conclusions to the court.
 
-use super::figures::{place, told};
+use super::figures::{describe_location, describe_record};
 use crate::evidence::Language;
-use crate::report::sheet::{again, clock, details, head, list, local_time, rows, sheet, signed, without_ids};
+use crate::report::sheet::{
+    clock, details, head, list, local_time, rows, sheet, signers_table, verify_command, without_ids,
+};
 use crate::words::{class_word, place_in_words, record_in_words, rotation_word};
 use maud::{Markup, html};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +22,7 @@ use tamga_words::say;
 
 /// Renders a verified bundle as plain text.
 #[must_use]
-pub fn tell_court(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> String {
+pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> String {
     let mut text = format!("{}\n", subject(&bundle.subject, language));
     for line in facts(bundle, verified, language) {
         let _ = writeln!(text, "  {}: {}", line.0, line.1);
@@ -29,13 +31,13 @@ pub fn tell_court(bundle: &CourtBundle, verified: &VerifiedCourt, language: Lang
     for item in verified.items.iter().filter(|item| item.asked) {
         let _ = writeln!(text, "  {}", row(item, language).join(" · "));
     }
-    for (title, beside) in happened(verified, iso_utc, language) {
+    for (title, beside) in background_sections(verified, iso_utc, language) {
         let _ = writeln!(text, "\n{}", heading(title, language));
         beside.iter().for_each(|row| text += &format!("  {}\n", row.join(" · ")));
     }
     for (title, lines) in [
-        (Heading::Proven, proven(bundle, verified, language)),
-        (Heading::NotProven, not_proven(bundle, verified, language)),
+        (Heading::Proven, proven_statements(bundle, verified, language)),
+        (Heading::NotProven, unproven_statements(bundle, verified, language)),
     ] {
         let _ = writeln!(text, "\n{}", heading(title, language));
         lines.iter().for_each(|line| text += &format!("  - {line}\n"));
@@ -51,7 +53,7 @@ pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
 
 fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Markup {
     let election = verified.trust.election();
-    let signers = Signers::of(verified);
+    let signers = Signers::new(verified);
     // A station has hundreds of identifications, so count them here and list them at the end.
     let is_voter = |item: &&VerifiedItem| {
         item.record.as_ref().is_some_and(|record| record.kind == Kind::Identification as u16) && !item.body
@@ -69,7 +71,7 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
     ];
     html! {
         (head(&subject(&bundle.subject, language), &election.title, election.real == 0, language))
-        @if let Some(place) = place(&bundle.subject, &verified.definition, language) { p { (place) } }
+        @if let Some(place) = describe_location(&bundle.subject, &verified.definition, language) { p { (place) } }
         p.yes { (say!(language, "Verified: all {asked} entries below stand in the published ledger, unchanged.", asked = asked().count())) }
         @if !bundle.order.is_empty() {
             p { (language.say("By order of the court")) ": " (bundle.order) }
@@ -82,7 +84,7 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
                 (voters.iter().map(|(verdict, places)| format!("{verdict} – {}", places.len())).collect::<Vec<_>>().join("; "))
                 ". " (language.say("They are listed at the end of the page.")) }
         }
-        @for (title, beside) in happened(verified, local_time, language) {
+        @for (title, beside) in background_sections(verified, local_time, language) {
             h2 { (heading(title, language)) }
             (rows(&[
                 language.say_as("court", "Entry"),
@@ -91,14 +93,14 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
             ], &beside))
         }
         h2 { (heading(Heading::Proven, language)) }
-        (list(&proven(bundle, verified, language)))
+        (list(&proven_statements(bundle, verified, language)))
         h2 { (language.say("Who signed")) }
-        @if let Some(last) = verified.checkpoints.last() { (signed(last, &verified.trust, language)) }
+        @if let Some(last) = verified.checkpoints.last() { (signers_table(last, &verified.trust, language)) }
         h2 { (heading(Heading::NotProven, language)) }
-        (list(&not_proven(bundle, verified, language)))
+        (list(&unproven_statements(bundle, verified, language)))
         h2 { (language.say("For an expert")) }
         (details(&facts(bundle, verified, language)))
-        (again("tamga verify FILE --genesis DIGEST", language))
+        (verify_command("tamga verify FILE --genesis DIGEST", language))
         @for (verdict, places) in &voters {
             h2 { (language.say("Identifications")) ": " (verdict) }
             p.detail { (places.join(" · ")) }
@@ -128,7 +130,7 @@ struct Signers<'a> {
 }
 
 impl<'a> Signers<'a> {
-    fn of(verified: &'a VerifiedCourt) -> Self {
+    fn new(verified: &'a VerifiedCourt) -> Self {
         // Use only accepted registrations. A refused one could attribute a key to the wrong holder.
         let accepted = verified.items.iter().filter(|item| item.entry.verdict.is_accepted());
         let records = accepted.filter_map(|item| item.record.as_ref());
@@ -146,7 +148,7 @@ impl<'a> Signers<'a> {
     }
 
     /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
-    fn in_words(&self, record: &Record, language: Language) -> String {
+    fn describe(&self, record: &Record, language: Language) -> String {
         let mut counted: Vec<(String, usize)> = Vec::new();
         for key in &record.signers {
             let name = self.name(key, language);
@@ -190,7 +192,7 @@ fn describe_role(class: Option<HolderClass>, scope: Scope, language: Language) -
 /// Returns a row of the claims table: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
     let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
-    let words = item.record.as_ref().and_then(|record| told(record, &verified.definition, language));
+    let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
     let what = words.map_or_else(
         || {
             let place = item.record.as_ref().map(|record| place_in_words(record.scope, language));
@@ -201,11 +203,11 @@ fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, l
         },
         |words| without_ids(&words),
     );
-    let body = body_in_words(item, language).map(|body| format!("; {body}")).unwrap_or_default();
+    let body = describe_body(item, language).map(|body| format!("; {body}")).unwrap_or_default();
     vec![
         format!("№ {}, {}", item.leaf, local_time(item.entry.time_ms)),
         what + &body,
-        item.record.as_ref().map_or_else(|| "–".to_owned(), |record| signers.in_words(record, language)),
+        item.record.as_ref().map_or_else(|| "–".to_owned(), |record| signers.describe(record, language)),
         verdict_in_words(&item.entry.verdict, language),
     ]
 }
@@ -272,13 +274,13 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
 }
 
 /// Returns the non-empty background sections for a judge: equipment history and revoked keys.
-fn happened(
+fn background_sections(
     verified: &VerifiedCourt,
     time: fn(u64) -> String,
     language: Language,
 ) -> impl Iterator<Item = (Heading, Vec<Vec<String>>)> {
     let equipment = equipment(verified, time, language);
-    let revoked = revoked(verified, time, language);
+    let revoked = revocation_rows(verified, time, language);
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
 }
 
@@ -296,26 +298,26 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
 }
 
 /// Returns a row per revocation: leaf, time (formatted by `time`), and the key holders and reason.
-fn revoked(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
-    let signers = Signers::of(verified);
-    let told = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
+fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
+    let signers = Signers::new(verified);
+    let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
         let keys = revocation.keys.iter().map(|key| format!("{} ({key})", signers.name(key, language)));
         let why = rotation_word(RotationReason::from_number(revocation.reason), language);
         let what = format!("{}: {why}", keys.collect::<Vec<_>>().join("; "));
         vec![format!("№ {}", item.leaf), time(item.entry.time_ms), what]
     };
-    revocations(verified).into_iter().map(told).collect()
+    revocations(verified).into_iter().map(to_row).collect()
 }
 
 /// Returns a row per custody event elsewhere for the equipment that the requested entries name or were signed by: leaf,
 /// time (formatted by `time`) and description.
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
-    let told = |item: &VerifiedItem| {
+    let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
         let words = record_in_words(record, language).ok()??;
         Some(vec![format!("№ {}", item.leaf), time(item.entry.time_ms), words.replace("\n  ", "; ")])
     };
-    verified.items.iter().filter_map(told).collect()
+    verified.items.iter().filter_map(to_row).collect()
 }
 
 /// Returns a row of the text report: leaf, time, kind, place, verdict, checkpoint and any disclosed body.
@@ -337,12 +339,12 @@ fn row(item: &VerifiedItem, language: Language) -> Vec<String> {
         verdict,
         format!("{} {}", language.say("checkpoint"), item.covered_by),
     ];
-    cells.extend(body_in_words(item, language));
+    cells.extend(describe_body(item, language));
     cells
 }
 
 /// Describes the confidential body that was disclosed under a court order, if any.
-fn body_in_words(item: &VerifiedItem, language: Language) -> Option<String> {
+fn describe_body(item: &VerifiedItem, language: Language) -> Option<String> {
     if !item.body {
         return None;
     }
@@ -410,7 +412,7 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
     }
 }
 
-fn proven(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
+fn proven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
     // If a record has counts that must not be shown, the ledger has neither its contents nor its signatures.
     let signed = if verified.items.iter().all(|item| item.record.is_some()) {
         language.say("Each record was signed by those whom it names, and not a character of it was changed since.")
@@ -439,7 +441,7 @@ fn proven(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) ->
     lines
 }
 
-fn not_proven(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
+fn unproven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
     let mut lines = vec![
         language.say("That there are no other entries about this: only tamga audit over the whole ledger shows that."),
         language.say(

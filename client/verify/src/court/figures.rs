@@ -10,7 +10,7 @@ use tamga_ledger::kinds::{Body as _, Kind, Protocol, TotalOpening};
 use tamga_ledger::record::{Record, Scope};
 
 /// Describes a record with one line per figure. Returns `None` for kinds that have no description.
-pub(super) fn told(record: &Record, definition: &Definition, language: Language) -> Option<String> {
+pub(super) fn describe_record(record: &Record, definition: &Definition, language: Language) -> Option<String> {
     let words = record_in_words(record, language).ok().flatten()?;
     let Some(figures) = figures(record, definition, language) else {
         return Some(words.replace("\n  ", "; "));
@@ -56,7 +56,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
 }
 
 /// Describes the subject's location, if the definition has it.
-pub(super) fn place(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {
+pub(super) fn describe_location(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {
     let constituency = |number: u32| {
         if is_single_office(definition) {
             return None;

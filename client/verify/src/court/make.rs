@@ -1,7 +1,7 @@
 //! Builds a court bundle: every entry about its subject, plus the entries needed to verify and interpret them.
 
 use crate::source::{Archive, SourceError, Tree};
-use crate::verify::{Opened, VerifyError, extends_of, first_covering, over_entries};
+use crate::verify::{VerifiedSource, VerifyError, first_covering, over_entries, prove_heads_consistent};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::court::{
@@ -25,7 +25,7 @@ use tamga_ledger::tree::{
 const ITEMS_MAX: usize = 1 << 20;
 
 /// A request for a court bundle.
-pub struct Wanted<'a> {
+pub struct BundleRequest<'a> {
     /// The station, constituency or records that the bundle is about.
     pub subject: Subject,
     /// The court order that authorises disclosing confidential bodies. If it is empty, none are included.
@@ -61,7 +61,7 @@ impl From<SourceError> for MakeError {
 }
 
 /// An entry that may belong in the bundle.
-struct Found {
+struct GatheredEntry {
     entry: Vec<u8>,
     asked: bool,
     /// The keys needed to verify its signatures.
@@ -76,8 +76,8 @@ struct Found {
 /// Returns [`MakeError`] if the source is unreadable or fails verification, if there are no entries about the subject,
 /// or if the bundle would exceed a size limit.
 pub fn make(
-    opened: &Opened<'_>,
-    wanted: &Wanted<'_>,
+    ledger: &VerifiedSource<'_>,
+    wanted: &BundleRequest<'_>,
     progress: impl FnMut(u64, u64),
 ) -> Result<CourtBundle, MakeError> {
     // The bundle must stay within the reader's limits. Check the texts first, to avoid reading a whole ledger in vain.
@@ -85,67 +85,74 @@ pub fn make(
     if wanted.order.len().max(wanted.tool.len()) > TEXT_BYTES_MAX {
         return Err(unreadable(CourtFileError::Range("a text")));
     }
-    let Gathered { mut found, archived } = gather(opened, &wanted.subject, progress)?;
+    let GatheredEntries { mut found, archived } = gather(ledger, &wanted.subject, progress)?;
     let sealed = match archived {
-        Some(leaf) => as_of(opened, first_covering(opened, leaf)?),
-        None => as_of(opened, opened.checkpoint.clone()),
+        Some(leaf) => as_of(ledger, first_covering(ledger, leaf)?),
+        None => as_of(ledger, ledger.checkpoint.clone()),
     };
     // Decisions about nodes and keys made after the Archive seal are only covered by the latest checkpoint.
     let is_later = found.iter().any(|(leaf, found)| found.asked && *leaf >= sealed.size().get());
-    let opened = if is_later { opened } else { &sealed };
-    found.retain(|leaf, _| *leaf < opened.size().get());
-    let chosen = choose(found, !wanted.order.is_empty());
+    let ledger = if is_later { ledger } else { &sealed };
+    found.retain(|leaf, _| *leaf < ledger.size().get());
+    let chosen = select_needed(found, !wanted.order.is_empty());
     if !chosen.values().any(|found| found.asked) {
         return Err(MakeError::Nothing);
     }
     let leaves: Vec<LeafIndex> = chosen.keys().filter_map(|leaf| LeafIndex::new(*leaf).ok()).collect();
     let asked: Vec<u64> = chosen.iter().filter(|(_, found)| found.asked).map(|(leaf, _)| *leaf).collect();
-    let bodies = Bodies { opened, wanted };
+    let bodies = BodyLookup { ledger, wanted };
     let mut items = Vec::with_capacity(chosen.len());
     for (leaf, found) in leaves.iter().zip(chosen.into_values()) {
-        let body = if found.kind == Some(Kind::Identification) { bodies.of(leaf.get())? } else { Vec::new() };
+        let body = if found.kind == Some(Kind::Identification) { bodies.fetch(leaf.get())? } else { Vec::new() };
         items.push(Item { leaf: *leaf, asked: found.asked, entry: found.entry, body });
     }
     let bundle = CourtBundle {
         tool: wanted.tool.clone(),
         subject: wanted.subject.clone(),
         order: wanted.order.clone(),
-        history: opened.history.clone(),
-        checkpoints: checkpoints(opened, &wanted.subject, &asked)?,
+        history: ledger.history.clone(),
+        checkpoints: checkpoints(ledger, &wanted.subject, &asked)?,
         items,
-        sha256: several::<Sha256Tree>(opened, Tree::Sha256, &leaves)?,
-        blake3: several::<Blake3Tree>(opened, Tree::Blake3, &leaves)?,
+        sha256: prove_leaves::<Sha256Tree>(ledger, Tree::Sha256, &leaves)?,
+        blake3: prove_leaves::<Blake3Tree>(ledger, Tree::Blake3, &leaves)?,
     };
     let actual = bundle.to_bytes().len();
     if actual > COURT_BYTES_MAX {
         return Err(unreadable(CodecError::TooLong { actual, max: COURT_BYTES_MAX }.into()));
     }
-    bundle.verify(opened.trust.election_id())?;
+    bundle.verify(ledger.trust.election_id())?;
     Ok(bundle)
 }
 
 /// Returns the same source as of an earlier checkpoint.
-fn as_of<'a>(opened: &Opened<'a>, checkpoint: VerifiedCheckpoint) -> Opened<'a> {
-    let Opened { files, trust, history, genesis, .. } = opened;
+fn as_of<'a>(ledger: &VerifiedSource<'a>, checkpoint: VerifiedCheckpoint) -> VerifiedSource<'a> {
+    let VerifiedSource { files, trust, history, genesis, .. } = ledger;
     let trust = trust.clone();
     let history = history.clone();
     let genesis = genesis.clone();
-    Opened { files: files.having(opened.size()), trust, history, genesis, checkpoint, scratch: None }
+    VerifiedSource { files: files.with_latest(ledger.size()), trust, history, genesis, checkpoint, scratch: None }
 }
 
 /// The gathered entries by leaf, and the leaf of the Archive seal.
-struct Gathered {
-    found: BTreeMap<u64, Found>,
+struct GatheredEntries {
+    found: BTreeMap<u64, GatheredEntry>,
     archived: Option<u64>,
 }
 
 /// Gathers the entries that may belong in the bundle: those about the subject, keys, revocations, equipment, the
 /// definition and seals. All entries are verified against the checkpoint, so that a source cannot silently omit one.
-fn gather(opened: &Opened<'_>, subject: &Subject, progress: impl FnMut(u64, u64)) -> Result<Gathered, MakeError> {
-    over_entries(opened, progress, |entries| gather_of(entries, subject))?
+fn gather(
+    ledger: &VerifiedSource<'_>,
+    subject: &Subject,
+    progress: impl FnMut(u64, u64),
+) -> Result<GatheredEntries, MakeError> {
+    over_entries(ledger, progress, |entries| gather_entries(entries, subject))?
 }
 
-fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subject) -> Result<Gathered, MakeError> {
+fn gather_entries(
+    entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>,
+    subject: &Subject,
+) -> Result<GatheredEntries, MakeError> {
     let mut found = BTreeMap::new();
     let mut definition = Definition::default();
     let mut archived = None;
@@ -178,13 +185,13 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
         }
         if asked || context || leaf == 0 {
             let signers = record.map(|record| record.signers).unwrap_or_default();
-            found.insert(leaf, Found { entry: bytes, asked, signers, kind });
+            found.insert(leaf, GatheredEntry { entry: bytes, asked, signers, kind });
         }
         if found.len() > ITEMS_MAX {
             return Err(MakeError::TooMany);
         }
     }
-    Ok(Gathered { found, archived })
+    Ok(GatheredEntries { found, archived })
 }
 
 /// Narrows the gathered entries down to those that the requested entries need:
@@ -193,14 +200,15 @@ fn gather_of(entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>, subject: &Subjec
 /// - the same for the territorial keys that signed those registrations, and the records that name holders who signed;
 /// - the full custody history of the equipment involved;
 /// - the whole definition and all seals.
-fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, Found> {
+fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> BTreeMap<u64, GatheredEntry> {
     let asked = found.values().filter(|found| found.asked);
     let mut needed: BTreeSet<KeyId> = asked.flat_map(|found| found.signers.iter().copied()).collect();
-    let pieces = pieces(&found, &needed);
-    let piece =
-        |found: &Found| body::<Custody>(found, Kind::Custody).is_some_and(|custody| pieces.contains(&custody.serial));
+    let pieces = involved_serials(&found, &needed);
+    let piece = |found: &GatheredEntry| {
+        body::<Custody>(found, Kind::Custody).is_some_and(|custody| pieces.contains(&custody.serial))
+    };
     needed.extend(found.values().filter(|found| piece(found)).flat_map(|found| found.signers.iter().copied()));
-    let registers = |found: &Found, needed: &BTreeSet<KeyId>| {
+    let registers = |found: &GatheredEntry, needed: &BTreeSet<KeyId>| {
         body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
             let registry = |class: u8| with_bodies && class == HolderClass::Registry as u8;
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
@@ -212,7 +220,7 @@ fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, F
             needed.extend(&found.signers);
         }
     }
-    let stays = |found: &Found| match found.kind {
+    let stays = |found: &GatheredEntry| match found.kind {
         Some(Kind::Key) => registers(found, &needed),
         Some(Kind::Holders) => body::<Holders>(found, Kind::Holders)
             .is_some_and(|named| named.holders.iter().any(|holder| needed.contains(&holder.signing_key.id()))),
@@ -229,7 +237,7 @@ fn choose(mut found: BTreeMap<u64, Found>, with_bodies: bool) -> BTreeMap<u64, F
 /// Returns the serial numbers of equipment that the requested entries name in custody events or phase reports, or that
 /// holds a key which signed one of them. A piece's earlier history, or its loss, is recorded under other places and
 /// would otherwise be missed.
-fn pieces(found: &BTreeMap<u64, Found>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
+fn involved_serials(found: &BTreeMap<u64, GatheredEntry>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
     let mut serials = BTreeSet::new();
     for found in found.values() {
         if let Some(custody) = body::<Custody>(found, Kind::Custody)
@@ -243,7 +251,7 @@ fn pieces(found: &BTreeMap<u64, Found>, signers: &BTreeSet<KeyId>) -> BTreeSet<S
     serials
 }
 
-fn body<B: Body>(found: &Found, kind: Kind) -> Option<B> {
+fn body<B: Body>(found: &GatheredEntry, kind: Kind) -> Option<B> {
     // This is called for every gathered entry, so only decode those of the right kind.
     if found.kind != Some(kind) {
         return None;
@@ -253,20 +261,20 @@ fn body<B: Body>(found: &Found, kind: Kind) -> Option<B> {
 }
 
 /// Looks up the confidential bodies to disclose.
-struct Bodies<'a> {
-    opened: &'a Opened<'a>,
-    wanted: &'a Wanted<'a>,
+struct BodyLookup<'a> {
+    ledger: &'a VerifiedSource<'a>,
+    wanted: &'a BundleRequest<'a>,
 }
 
-impl Bodies<'_> {
-    fn of(&self, leaf: u64) -> Result<Vec<u8>, MakeError> {
+impl BodyLookup<'_> {
+    fn fetch(&self, leaf: u64) -> Result<Vec<u8>, MakeError> {
         if self.wanted.order.is_empty() {
             return Ok(Vec::new());
         }
         if let Some(body) = (self.wanted.body)(leaf) {
             return Ok(body);
         }
-        let bundle = self.opened.files.confidential(leaf / TILE_WIDTH, self.opened.size())?;
+        let bundle = self.ledger.files.confidential(leaf / TILE_WIDTH, self.ledger.size())?;
         let body = bundle.and_then(|bundle| bundle.entries.into_iter().nth((leaf % TILE_WIDTH) as usize));
         Ok(body.unwrap_or_default())
     }
@@ -276,7 +284,7 @@ impl Bodies<'_> {
 ///
 /// The chain ends with the latest checkpoint. If the source has an archive, it also has the first checkpoint to cover
 /// each requested record (up to 32) or, for a station or constituency, the last requested entry.
-fn checkpoints(opened: &Opened<'_>, subject: &Subject, asked: &[u64]) -> Result<Vec<Link>, MakeError> {
+fn checkpoints(ledger: &VerifiedSource<'_>, subject: &Subject, asked: &[u64]) -> Result<Vec<Link>, MakeError> {
     let leaves: Vec<u64> = match subject {
         Subject::Records(_) => asked.iter().copied().take(32).collect(),
         _ => asked.last().copied().into_iter().collect(),
@@ -284,19 +292,19 @@ fn checkpoints(opened: &Opened<'_>, subject: &Subject, asked: &[u64]) -> Result<
     let mut walked: BTreeMap<TreeSize, VerifiedCheckpoint> = BTreeMap::new();
     for leaf in leaves {
         let Ok(after) = TreeSize::new(leaf) else { continue };
-        let Some((_, page)) = Archive::open(opened.files, after, opened.size())? else { break };
+        let Some((_, page)) = Archive::open(ledger.files, after, ledger.size())? else { break };
         if let Some((_, note)) = page.notes.first() {
-            let verified = opened.trust.verify_checkpoint(note).map_err(VerifyError::from)?;
+            let verified = ledger.trust.verify_checkpoint(note).map_err(VerifyError::from)?;
             walked.insert(verified.checkpoint().size, verified);
         }
     }
-    walked.insert(opened.size(), opened.checkpoint.clone());
+    walked.insert(ledger.size(), ledger.checkpoint.clone());
     let mut links: Vec<Link> = Vec::new();
     let mut before: Option<VerifiedCheckpoint> = None;
     for next in walked.into_values() {
         let proof = match &before {
-            Some(before) => extends_of(opened, &before.checkpoint().head(), &next.checkpoint().head())?,
-            None => TwinConsistencyProof { sha256: empty()?, blake3: empty()? },
+            Some(before) => prove_heads_consistent(ledger, &before.checkpoint().head(), &next.checkpoint().head())?,
+            None => TwinConsistencyProof { sha256: empty_proof()?, blake3: empty_proof()? },
         };
         links.push(Link { note: next.note().to_string(), proof });
         before = Some(next);
@@ -304,15 +312,19 @@ fn checkpoints(opened: &Opened<'_>, subject: &Subject, asked: &[u64]) -> Result<
     Ok(links)
 }
 
-fn empty<H>() -> Result<tamga_ledger::tree::ConsistencyProof<H>, MakeError> {
+fn empty_proof<H>() -> Result<tamga_ledger::tree::ConsistencyProof<H>, MakeError> {
     tamga_ledger::tree::ConsistencyProof::new(Vec::new())
         .map_err(|error| MakeError::Verify(VerifyError::Tile(error.to_string())))
 }
 
-fn several<H: TreeHash>(opened: &Opened<'_>, tree: Tree, leaves: &[LeafIndex]) -> Result<SeveralProof<H>, MakeError> {
-    let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { opened.files.tile(tree, path) };
-    let mut reader = TileHashReader::<H, _>::new(opened.size(), read);
-    Ok(SeveralProof::prove(&mut reader, leaves, opened.size()).map_err(VerifyError::from)?)
+fn prove_leaves<H: TreeHash>(
+    ledger: &VerifiedSource<'_>,
+    tree: Tree,
+    leaves: &[LeafIndex],
+) -> Result<SeveralProof<H>, MakeError> {
+    let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { ledger.files.tile(tree, path) };
+    let mut reader = TileHashReader::<H, _>::new(ledger.size(), read);
+    Ok(SeveralProof::prove(&mut reader, leaves, ledger.size()).map_err(VerifyError::from)?)
 }
 
 #[cfg(test)]
@@ -374,8 +386,8 @@ mod tests {
     }
 
     fn leaves_for_station_1(entries: Vec<Vec<u8>>) -> Vec<u64> {
-        let gathered = gather_of(&mut (1..).zip(entries), &Subject::Station(1)).unwrap();
-        choose(gathered.found, false).into_keys().collect()
+        let gathered = gather_entries(&mut (1..).zip(entries), &Subject::Station(1)).unwrap();
+        select_needed(gathered.found, false).into_keys().collect()
     }
 
     #[test]

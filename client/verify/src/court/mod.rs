@@ -10,5 +10,8 @@ mod describe;
 mod figures;
 mod make;
 
-pub use describe::{court_page, kind_name, tell_court, verdict_in_words};
-pub use make::{MakeError, Wanted, make};
+pub use describe::{court_page, describe_court_bundle, kind_name, verdict_in_words};
+pub use make::{BundleRequest, MakeError, make};
+
+#[doc(hidden)]
+pub use crate::compat::court::*;

@@ -9,22 +9,22 @@ use tamga_words::say;
 
 /// Describes what verified evidence does and does not prove.
 #[must_use]
-pub fn tell(evidence: &VerifiedEvidence, language: Language) -> String {
+pub fn describe_evidence(evidence: &VerifiedEvidence, language: Language) -> String {
     let mut text = format!("{}\n\n", finding(evidence.kind(), language));
     let _ = writeln!(text, "{}", language.say("What was signed:"));
     for (number, statement) in (1..).zip(evidence.statements()) {
-        let _ = writeln!(text, "  {number}. {}", what(&statement.what, language));
+        let _ = writeln!(text, "  {number}. {}", describe_statement(&statement.what, language));
         for signer in &statement.signers {
-            let _ = writeln!(text, "     — {}", signed(signer, language));
+            let _ = writeln!(text, "     — {}", describe_signer(signer, language));
         }
     }
     let _ = writeln!(text, "\n{}", language.say("What follows:"));
-    for line in follows(evidence, language).into_iter().chain(replaced(evidence, language)) {
+    for line in conclusions(evidence, language).into_iter().chain(replaced_keys(evidence, language)) {
         let _ = writeln!(text, "  - {line}");
     }
     let heading = language.say("What does not follow:");
     let _ = writeln!(text, "\n{heading}");
-    for line in does_not_follow(evidence.kind(), language) {
+    for line in limitations(evidence.kind(), language) {
         let _ = writeln!(text, "  - {line}");
     }
     if evidence.is_confidential() {
@@ -64,7 +64,7 @@ const fn finding(kind: EvidenceKind, language: Language) -> &'static str {
     }
 }
 
-fn what(what: &What, language: Language) -> String {
+fn describe_statement(what: &What, language: Language) -> String {
     match what {
         What::Checkpoint { size, sha256, blake3, published } => {
             let words = language.say("a checkpoint, number of entries:");
@@ -110,7 +110,7 @@ fn what(what: &What, language: Language) -> String {
     }
 }
 
-fn signed(signer: &Signer, language: Language) -> String {
+fn describe_signer(signer: &Signer, language: Language) -> String {
     let time = signer.time_s.map(|time_s| format!(", {}", iso_utc(time_s.saturating_mul(1_000)))).unwrap_or_default();
     format!("{}{time}", holder(&signer.holder, language))
 }
@@ -144,7 +144,7 @@ const fn key_use(key_use: KeyUse, language: Language) -> &'static str {
     }
 }
 
-fn follows(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
+fn conclusions(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
     let both = |organisations: &[String]| {
         let words = language.say("organisations that signed both sides:");
         (!organisations.is_empty()).then(|| format!("{words} {}", organisations.join(", ")))
@@ -180,7 +180,7 @@ fn follows(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
 }
 
 /// Lists the keys in the evidence that were later replaced, since they may have been compromised.
-fn replaced(evidence: &VerifiedEvidence, language: Language) -> impl Iterator<Item = String> {
+fn replaced_keys(evidence: &VerifiedEvidence, language: Language) -> impl Iterator<Item = String> {
     evidence.replaced().iter().map(move |ReplacedKey { key, leaf, reason }| {
         let reason = rotation_word(*reason, language);
         say!(
@@ -193,7 +193,7 @@ fn replaced(evidence: &VerifiedEvidence, language: Language) -> impl Iterator<It
     })
 }
 
-fn does_not_follow(kind: EvidenceKind, language: Language) -> Vec<&'static str> {
+fn limitations(kind: EvidenceKind, language: Language) -> Vec<&'static str> {
     let mut lines =
         vec![language.say("who held the key: a stolen one signs as well; nor whether it was intent or a fault")];
     let own = match kind {

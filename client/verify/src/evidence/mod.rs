@@ -3,10 +3,13 @@
 //! | file | contents |
 //! |---|---|
 //! | `copy` | [`SourceCopy`]: entries for claims that refer to a whole ledger |
-//! | `describe` | [`tell`]: who signed what, and what that does and does not prove, in Kyrgyz, Russian and English |
+//! | `describe` | [`describe_evidence`]: who signed what, and what that does and does not prove, in Kyrgyz, Russian and English |
 
 mod copy;
 mod describe;
 
 pub use copy::SourceCopy;
-pub use describe::{Language, tell};
+pub use describe::{Language, describe_evidence};
+
+#[doc(hidden)]
+pub use crate::compat::evidence::*;

@@ -1,26 +1,26 @@
 //! A view of the mirror as it will be once the update is published.
 
-use crate::source::{DirectorySource, Fetched, Resource, Source, SourceError};
+use crate::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
 
-/// A source that combines the published folder (`verified`) with the newly downloaded files (`came`).
+/// A source that combines the published folder (`verified`) with the newly downloaded files (`staged`).
 ///
 /// Immutable files are read from the published folder if it has them, because those are the copies that will remain.
 /// Files that change with each checkpoint are read from the download first.
-pub(super) struct Layered<'a> {
+pub(super) struct LayeredSource<'a> {
     pub(super) verified: &'a DirectorySource,
-    pub(super) came: &'a DirectorySource,
+    pub(super) staged: &'a DirectorySource,
 }
 
-impl Source for Layered<'_> {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+impl Source for LayeredSource<'_> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let (first, then) = match resource {
-            Resource::Tile(..) | Resource::Entries(_) | Resource::Confidential(_) => (self.verified, self.came),
-            _ => (self.came, self.verified),
+            Resource::Tile(..) | Resource::Entries(_) | Resource::Confidential(_) => (self.verified, self.staged),
+            _ => (self.staged, self.verified),
         };
         match first.fetch(resource)? {
-            Fetched::Absent => then.fetch(resource),
+            FetchOutcome::Absent => then.fetch(resource),
             found => Ok(found),
         }
     }
@@ -30,6 +30,6 @@ impl Source for Layered<'_> {
     }
 
     fn name(&self) -> &str {
-        self.came.name()
+        self.staged.name()
     }
 }

@@ -6,8 +6,8 @@
 //! | `mod` | the steps of an update |
 //! | `layered` | a view of the published files together with the newly downloaded ones |
 //! | `publish` | moves files into place and cleans up |
-//! | `site` | [`Site`]: generates the HTML pages. The `tamga` program uses it to write the same site as nodes |
-//! | `pages` | simple default pages, for programs without a site of their own |
+//! | `site` | [`SiteGenerator`]: generates the HTML pages. The `tamga` program uses it to write the same site as nodes |
+//! | `pages` | superseded: the plain pages that [`Mirror::update`] still writes |
 //!
 //! ```text
 //! download into WORK/incoming ─► verify genesis, decisions and checkpoint ─► check that it extends the mirror
@@ -20,24 +20,28 @@
 //! bundle is never overwritten. Downloaded data that fails verification is discarded, except for its checkpoint.
 
 mod layered;
-mod pages;
+pub(crate) mod pages;
 mod publish;
 mod site;
 
 use pages::LANGUAGES;
-pub use pages::{About, pages};
-use site::Plain;
-pub use site::{Put, Site};
+use site::PlainSite;
+pub use site::{Put, SiteGenerator};
+
+#[doc(hidden)]
+pub use crate::compat::mirror::*;
 
 use crate::evidence::Language;
 use crate::report::{Stamp, WORKBOOK_FILE, all_result_tables};
 use crate::source::{
-    Base, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_beside, joined,
+    BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
+    merge_signatures,
 };
 use crate::verify::{
-    Audited, CertainView, Memory, Opened, VerifyError, Weight, audit_remembering, check_extends, cited, results,
+    AuditCache, AuditOutcome, CertainView, FailureKind, VerifiedSource, VerifyError, audit_with_cache, check_extends,
+    cited_checkpoint, results,
 };
-use layered::Layered;
+use layered::LayeredSource;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -52,7 +56,7 @@ use tamga_tables::write::{Form, workbook};
 
 /// The current stage of an update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Step {
+pub enum UpdateStep {
     /// Fetching files.
     Fetching,
     /// Auditing entries.
@@ -69,10 +73,10 @@ pub enum MirrorError {
     #[error(transparent)]
     Verify(#[from] VerifyError),
     /// The audit found violations, so the source's data was not published.
-    #[error("the audit found {} things that do not hold; the mirror stays as it was. The first: {}", .0.findings_total, first(.0))]
+    #[error("the audit found {} things that do not hold; the mirror stays as it was. The first: {}", .0.findings_total, first_finding(.0))]
     Refuted(Box<Report>),
     /// The source's files are missing or have extra data, but nothing contradicts what was signed.
-    #[error("not all could be checked, the mirror stays as it was. The first: {}", first(.0))]
+    #[error("not all could be checked, the mirror stays as it was. The first: {}", first_finding(.0))]
     Incomplete(Box<Report>),
     /// One of the source's files does not extend the published version of that file.
     #[error("{0} of the source does not begin with what is published; the mirror stays as it was")]
@@ -101,25 +105,25 @@ pub enum MirrorError {
     Tables(String),
 }
 
-fn first(report: &Report) -> &str {
+fn first_finding(report: &Report) -> &str {
     report.findings.first().map_or("", |finding| finding.text.as_str())
 }
 
 impl MirrorError {
     /// Returns what this error implies about the source.
     #[must_use]
-    pub const fn weight(&self) -> Weight {
+    pub const fn weight(&self) -> FailureKind {
         match self {
             Self::Verify(error) => error.weight(),
-            Self::Refuted(_) | Self::Rewritten(_) => Weight::Refuted,
+            Self::Refuted(_) | Self::Rewritten(_) => FailureKind::Refuted,
             Self::Incomplete(_) | Self::Behind { .. } | Self::Busy(_) | Self::Disk { .. } | Self::Tables(_) => {
-                Weight::Unchecked
+                FailureKind::Unchecked
             }
         }
     }
 
     /// Returns whether the downloaded files are unusable and must be fetched again.
-    const fn is_of_content(&self) -> bool {
+    const fn needs_new_download(&self) -> bool {
         match self {
             Self::Verify(error) => !error.is_out_of_reach(),
             Self::Refuted(_) | Self::Incomplete(_) | Self::Rewritten(_) => true,
@@ -135,12 +139,12 @@ impl From<SourceError> for MirrorError {
 }
 
 /// Audits the entries that are not yet in the audit cache. Any finding fails the update.
-fn judged(
-    opened: &Opened<'_>,
-    memory: &mut Memory,
-    progress: &mut (impl FnMut(Step, u64, u64) + Send),
-) -> Result<Audited, MirrorError> {
-    let audited = audit_remembering(opened, memory, |done, all| progress(Step::Auditing, done, all))?;
+fn audit_new_entries(
+    ledger: &VerifiedSource<'_>,
+    memory: &mut AuditCache,
+    progress: &mut (impl FnMut(UpdateStep, u64, u64) + Send),
+) -> Result<AuditOutcome, MirrorError> {
+    let audited = audit_with_cache(ledger, memory, |done, all| progress(UpdateStep::Auditing, done, all))?;
     if audited.report.ok {
         return Ok(audited);
     }
@@ -189,15 +193,18 @@ impl Mirror {
 
     /// Updates the mirror to the source's checkpoint. `progress` receives the stage, the work done and the total work.
     ///
+    /// This writes a superseded set of plain pages. To publish the same site as the nodes, call
+    /// [`update_with`](Self::update_with) with `tamga_client::site::MirrorSite`.
+    ///
     /// # Errors
     /// Returns [`MirrorError`] if the source is unreadable, lags or fails verification, or if the mirror is locked or
     /// cannot be written. The mirror then still shows its previous contents.
     pub fn update(
         &self,
         source: &dyn Source,
-        progress: impl FnMut(Step, u64, u64) + Send,
+        progress: impl FnMut(UpdateStep, u64, u64) + Send,
     ) -> Result<Update, MirrorError> {
-        self.update_with(source, &mut Plain, progress)
+        self.update_with(source, &mut PlainSite, progress)
     }
 
     /// Like [`Mirror::update`], but generates the pages with `site`.
@@ -207,11 +214,11 @@ impl Mirror {
     pub fn update_with(
         &self,
         source: &dyn Source,
-        site: &mut dyn Site,
-        mut progress: impl FnMut(Step, u64, u64) + Send,
+        site: &mut dyn SiteGenerator,
+        mut progress: impl FnMut(UpdateStep, u64, u64) + Send,
     ) -> Result<Update, MirrorError> {
-        self.make(&self.folder)?;
-        self.make(&self.work)?;
+        self.create_folder(&self.folder)?;
+        self.create_folder(&self.work)?;
         let lock = self.work.join("lock");
         let _lock = match self.disk.lock(&lock) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Err(MirrorError::Busy(lock)),
@@ -224,39 +231,39 @@ impl Mirror {
         let published = DirectorySource::new(Arc::clone(&self.disk), &self.folder);
         let there = self.folder.join(Resource::Checkpoint.to_string());
         let before = match self.disk.read(&there, Resource::Checkpoint.bytes_max() as u64) {
-            Ok(_) => Some(Opened::open(&published, &self.pinned)?),
+            Ok(_) => Some(VerifiedSource::open(&published, &self.pinned)?),
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             Err(error) => return Err(MirrorError::Disk { path: there, error }),
         };
-        let before = before.map(|opened| (opened.checkpoint, opened.trust));
-        let done = self.bring(source, &published, before, site, &mut progress);
+        let before = before.map(|ledger| (ledger.checkpoint, ledger.trust));
+        let done = self.fetch_and_audit(source, &published, before, site, &mut progress);
         if let Err(error) = &done {
             site.forget();
-            if error.is_of_content() {
-                self.refuse()?;
+            if error.needs_new_download() {
+                self.discard_download()?;
             }
         }
         done
     }
 
-    fn bring(
+    fn fetch_and_audit(
         &self,
         source: &dyn Source,
         published: &DirectorySource,
         before: Option<(VerifiedCheckpoint, Trust)>,
-        site: &mut dyn Site,
-        progress: &mut (impl FnMut(Step, u64, u64) + Send),
+        site: &mut dyn SiteGenerator,
+        progress: &mut (impl FnMut(UpdateStep, u64, u64) + Send),
     ) -> Result<Update, MirrorError> {
-        let opened = Opened::open(source, &self.pinned)?;
+        let ledger = VerifiedSource::open(source, &self.pinned)?;
         let here = before.as_ref().map(|(checkpoint, _)| checkpoint.checkpoint().size);
-        if let Some(here) = here.filter(|here| *here > opened.size()) {
-            return Err(MirrorError::Behind { here, there: opened.size() });
+        if let Some(here) = here.filter(|here| *here > ledger.size()) {
+            return Err(MirrorError::Behind { here, there: ledger.size() });
         }
         // Different nodes may serve the same checkpoint with different signatures. Only new signatures are an update.
         let adds_nothing = |checkpoint: &VerifiedCheckpoint| {
-            let [known, shown] = [checkpoint, &opened.checkpoint].map(|checkpoint| checkpoint.note().to_string());
-            let is_same = checkpoint.checkpoint() == opened.checkpoint.checkpoint();
-            is_same && joined(known.as_bytes(), shown.as_bytes(), &opened.trust).is_none()
+            let [known, shown] = [checkpoint, &ledger.checkpoint].map(|checkpoint| checkpoint.note().to_string());
+            let is_same = checkpoint.checkpoint() == ledger.checkpoint.checkpoint();
+            is_same && merge_signatures(known.as_bytes(), shown.as_bytes(), &ledger.trust).is_none()
         };
         if let Some((checkpoint, trust)) = before.as_ref().filter(|(checkpoint, _)| adds_nothing(checkpoint)) {
             return Ok(Update {
@@ -270,48 +277,48 @@ impl Mirror {
                 memory_unused: None,
             });
         }
-        let mut memory = Memory::new(Arc::clone(&self.disk), &self.work.join("memory"));
+        let mut memory = AuditCache::new(Arc::clone(&self.disk), &self.work.join("memory"));
         // Entries that were audited but never published may not be on disk, so their new download must be audited.
         if memory.entries() > here.map(TreeSize::get) {
-            memory.discard().map_err(self.fault(&self.work.join("memory")))?;
+            memory.discard().map_err(self.disk_error(&self.work.join("memory")))?;
         }
         let incoming = self.work.join("incoming");
-        let base = here.map(|_| Base { folder: &self.folder });
-        let told = |done, all| progress(Step::Fetching, done, all);
-        let downloaded =
-            download_beside(source, &opened.trust, &*self.disk, &incoming, base, told).map_err(VerifyError::from)?;
-        let came = DirectorySource::new(Arc::clone(&self.disk), &incoming);
-        let layered = Layered { verified: published, came: &came };
-        let opened = Opened::open(&layered, &self.pinned)?;
+        let base = here.map(|_| BaseCopy { folder: &self.folder });
+        let report_progress = |done, all| progress(UpdateStep::Fetching, done, all);
+        let downloaded = download_with_base(source, &ledger.trust, &*self.disk, &incoming, base, report_progress)
+            .map_err(VerifyError::from)?;
+        let staged = DirectorySource::new(Arc::clone(&self.disk), &incoming);
+        let layered = LayeredSource { verified: published, staged: &staged };
+        let ledger = VerifiedSource::open(&layered, &self.pinned)?;
         let mut erased = None;
         if let Some((earlier, _)) = &before {
-            check_extends(&opened, earlier)?;
-            erased = self.continues(&opened, earlier.checkpoint().size)?;
+            check_extends(&ledger, earlier)?;
+            erased = self.check_extends_published(&ledger, earlier.checkpoint().size)?;
         }
         // The site also shows past states, so audit up to each of those checkpoints in turn.
-        let moments = site.moments(&opened, here, &self.archived()?)?;
+        let moments = site.moments(&ledger, here, &self.archived_sizes()?)?;
         let known = memory.entries().unwrap_or(0);
-        for size in moments.into_iter().filter(|size| size.get() > known && *size < opened.size()) {
-            let then = Opened::open(&layered, &self.pinned)?.as_of(size)?;
-            let audited = judged(&then, &mut memory, progress)?;
+        for size in moments.into_iter().filter(|size| size.get() > known && *size < ledger.size()) {
+            let then = VerifiedSource::open(&layered, &self.pinned)?.as_of(size)?;
+            let audited = audit_new_entries(&then, &mut memory, progress)?;
             site.moment(&then, &audited.state);
         }
-        let audited = judged(&opened, &mut memory, progress)?;
+        let audited = audit_new_entries(&ledger, &mut memory, progress)?;
         if let Some(bodies) = erased.filter(|_| audited.state.seal(Stage::Archive).is_none()) {
             // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
             return Err(MirrorError::Rewritten(bodies.to_string()));
         }
-        let tables = self.tables(&opened, &audited.state)?;
+        let tables = self.tables(&ledger, &audited.state)?;
         let mut made = tables.len() as u64;
-        self.place_all(&opened, &mut |done, all| progress(Step::Publishing, done, all))?;
+        self.publish_files(&ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all))?;
         for (address, bytes) in &tables {
             self.put(address, bytes)?;
         }
-        made += site.write(&opened, &audited.state, &mut |address, bytes| self.put(address, bytes))?;
-        self.show(&opened, here)?;
+        made += site.write(&ledger, &audited.state, &mut |address, bytes| self.put(address, bytes))?;
+        self.publish_checkpoint(&ledger, here)?;
         Ok(Update {
-            checkpoint: opened.checkpoint.clone(),
-            trust: opened.trust.clone(),
+            checkpoint: ledger.checkpoint.clone(),
+            trust: ledger.trust.clone(),
             before: here,
             changed: true,
             fetched: (downloaded.files, downloaded.bytes),
@@ -326,7 +333,11 @@ impl Mirror {
     /// If the mirror ends partway through a bundle, the new bundle must start with the same entries. An archived
     /// checkpoint may gain cosignatures but must not otherwise change. Returns the file, if any, in which confidential
     /// bodies that the mirror has were erased.
-    fn continues(&self, opened: &Opened<'_>, here: TreeSize) -> Result<Option<Resource>, MirrorError> {
+    fn check_extends_published(
+        &self,
+        ledger: &VerifiedSource<'_>,
+        here: TreeSize,
+    ) -> Result<Option<Resource>, MirrorError> {
         let last = here.get() / TILE_WIDTH;
         let mut erased = None;
         if let Some(path) = TilePath::in_tree(TileKind::Entries, last, here) {
@@ -335,8 +346,8 @@ impl Mirror {
                 else {
                     continue;
                 };
-                let Some(wider) = TilePath::in_tree(TileKind::Entries, last, opened.size()) else { continue };
-                let new = opened.files.required(of(wider))?;
+                let Some(wider) = TilePath::in_tree(TileKind::Entries, last, ledger.size()) else { continue };
+                let new = ledger.files.fetch_required(of(wider))?;
                 if old.starts_with(&new) && new.len() < old.len() {
                     let place = of(wider).to_string();
                     let what = "it is cut off".to_owned();
@@ -346,30 +357,30 @@ impl Mirror {
                 // signed digests.
                 let goes_on = new.starts_with(&old)
                     || (matches!(of(wider), Resource::Confidential(_))
-                        && bodies_belong(&opened.files.required(Resource::Entries(wider))?, &new));
+                        && bodies_belong(&ledger.files.fetch_required(Resource::Entries(wider))?, &new));
                 if !goes_on {
                     return Err(MirrorError::Rewritten(of(wider).to_string()));
                 }
                 erased = erased.or_else(|| bodies_are_erased(&old, &new).then(|| of(wider)));
             }
         }
-        let again = self.archived()?.into_iter().filter(|size| *size <= here);
-        again.into_iter().try_for_each(|size| self.is_the_same_checkpoint(opened, size))?;
+        let again = self.archived_sizes()?.into_iter().filter(|size| *size <= here);
+        again.into_iter().try_for_each(|size| self.check_same_checkpoint(ledger, size))?;
         Ok(erased)
     }
 
     /// Checks an archived checkpoint that was downloaded again. Its signatures may differ, but its text must still
     /// match the ledger.
-    fn is_the_same_checkpoint(&self, opened: &Opened<'_>, size: TreeSize) -> Result<(), MirrorError> {
+    fn check_same_checkpoint(&self, ledger: &VerifiedSource<'_>, size: TreeSize) -> Result<(), MirrorError> {
         let resource = Resource::Archived(size);
-        let Some(came) = self.came(&resource)? else { return Ok(()) };
+        let Some(staged) = self.read_incoming(&resource)? else { return Ok(()) };
         let there = self.disk.read(&self.folder.join(resource.to_string()), resource.bytes_max() as u64);
         let text = |note: &[u8]| SignedNote::from_bytes(note).ok().map(|note| note.text().to_owned());
-        if there.is_ok_and(|there| text(&there).is_some_and(|known| Some(known) == text(&came))) {
+        if there.is_ok_and(|there| text(&there).is_some_and(|known| Some(known) == text(&staged))) {
             return Ok(());
         }
-        let verified = opened.trust.verify_checkpoint(&came).map_err(VerifyError::from)?;
-        check_extends(opened, &verified)?;
+        let verified = ledger.trust.verify_checkpoint(&staged).map_err(VerifyError::from)?;
+        check_extends(ledger, &verified)?;
         if verified.checkpoint().size != size {
             return Err(MirrorError::Rewritten(resource.to_string()));
         }
@@ -379,17 +390,17 @@ impl Mirror {
     /// Generates the results tables, as pairs of path and contents.
     fn tables(
         &self,
-        opened: &Opened<'_>,
+        ledger: &VerifiedSource<'_>,
         state: &tamga_ledger::state::State,
     ) -> Result<Vec<(String, Vec<u8>)>, MirrorError> {
         let shown = results(state);
-        let checkpoint = cited(opened, state)?;
+        let checkpoint = cited_checkpoint(ledger, state)?;
         let head = checkpoint.checkpoint();
         let stamp = Stamp {
             election: self.pinned.to_string(),
             size: head.size.get(),
             sha256: head.roots.sha256.to_base64(),
-            rehearsal: opened.trust.election().real == 0,
+            rehearsal: ledger.trust.election().real == 0,
         };
         let certain = CertainView::new(state);
         let mut files = Vec::new();
@@ -406,12 +417,12 @@ impl Mirror {
         Ok(files)
     }
 
-    fn make(&self, folder: &Path) -> Result<(), MirrorError> {
-        self.disk.create_dir_all(folder).map_err(self.fault(folder))
+    fn create_folder(&self, folder: &Path) -> Result<(), MirrorError> {
+        self.disk.create_dir_all(folder).map_err(self.disk_error(folder))
     }
 
     #[allow(clippy::unused_self, reason = "reads as a sentence where it is used")]
-    fn fault(&self, path: &Path) -> impl FnOnce(io::Error) -> MirrorError + use<> {
+    fn disk_error(&self, path: &Path) -> impl FnOnce(io::Error) -> MirrorError + use<> {
         let path = path.to_owned();
         move |error| MirrorError::Disk { path, error }
     }

@@ -1,4 +1,7 @@
-//! A mirror's pages: plain HTML in three languages, which the mirror computes from the ledger that it has audited.
+//! Plain HTML pages in three languages, which a mirror computes from the ledger that it has audited.
+//!
+//! Superseded: `tamga mirror` publishes the pages of `tamga-site` instead. These remain for existing programs that call
+//! [`Mirror::update`](super::Mirror::update), and get no new features.
 //!
 //! A node's pages have to be taken on trust, whereas a mirror publishes only what it has verified. It therefore shows
 //! less than a node's site, but every figure follows from entries that it serves alongside.
@@ -15,7 +18,7 @@ use tamga_ledger::tally::{ConstituencyResult, Coverage, Seats};
 
 /// The election and checkpoint that every page cites.
 #[derive(Debug, Clone, Copy)]
-pub struct About<'a> {
+pub struct PageContext<'a> {
     /// The genesis record.
     pub election: &'a Election,
     /// The genesis digest, in hexadecimal.
@@ -37,20 +40,20 @@ const BISHKEK_MS: u64 = 6 * 3_600_000;
 
 /// Renders all pages, and returns each one's path relative to the mirror's root with its content.
 #[must_use]
-pub fn pages(about: &About<'_>, results: &ResultsView, definition: &Definition) -> Vec<(String, Vec<u8>)> {
+pub fn pages(about: &PageContext<'_>, results: &ResultsView, definition: &Definition) -> Vec<(String, Vec<u8>)> {
     pages_with(about, results, None, definition)
 }
 
 /// Like [`pages`]. Since rules version 4, the winners are those of the certain result.
 pub(super) fn pages_with(
-    about: &About<'_>,
+    about: &PageContext<'_>,
     results: &ResultsView,
     certain: Option<&CertainView>,
     definition: &Definition,
 ) -> Vec<(String, Vec<u8>)> {
-    let mut files = vec![("index.html".to_owned(), choice(about).into_string().into_bytes())];
+    let mut files = vec![("index.html".to_owned(), language_chooser(about).into_string().into_bytes())];
     for (language, code, _) in LANGUAGES {
-        let page = Page { about, results, certain, definition, language, code };
+        let page = PlainPage { about, results, certain, definition, language, code };
         files.push((format!("{code}/index.html"), page.overview().into_string().into_bytes()));
         for row in &results.tally.constituencies {
             if let Some(known) = definition.constituency(row.constituency) {
@@ -63,7 +66,7 @@ pub(super) fn pages_with(
 }
 
 /// Renders the language chooser. It is the first page because a static server does not know the reader's language.
-fn choice(about: &About<'_>) -> Markup {
+fn language_chooser(about: &PageContext<'_>) -> Markup {
     let main = html! {
         h1 { (about.election.title.ky) }
         ul { @for (_, code, name) in LANGUAGES { li { a href={ (code) "/index.html" } lang=(code) { (name) } } } }
@@ -86,8 +89,8 @@ fn document(code: &str, title: &str, main: &Markup) -> Markup {
     }
 }
 
-struct Page<'a> {
-    about: &'a About<'a>,
+struct PlainPage<'a> {
+    about: &'a PageContext<'a>,
     results: &'a ResultsView,
     certain: Option<&'a CertainView>,
     definition: &'a Definition,
@@ -95,7 +98,7 @@ struct Page<'a> {
     code: &'a str,
 }
 
-impl Page<'_> {
+impl PlainPage<'_> {
     const fn say(&self, english: &'static str) -> &'static str {
         self.language.say(english)
     }

@@ -1,8 +1,11 @@
 //! Moves files into place in an order that ensures readers never see a checkpoint before the files it covers.
 
 use super::{Mirror, MirrorError};
-use crate::source::{Resource, Tree, archive_sizes, bundle_count, drop_narrower, joined, place_narrower, tile_paths};
-use crate::verify::{Opened, VerifyError};
+use crate::source::{
+    Resource, Tree, archive_sizes, bundle_count, merge_signatures, remove_partial_tiles, tile_paths,
+    write_partial_tiles,
+};
+use crate::verify::{VerifiedSource, VerifyError};
 use std::io;
 use std::path::Path;
 use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
@@ -10,32 +13,32 @@ use tamga_ledger::trust::Trust;
 
 impl Mirror {
     /// Publishes the missing files that the audited checkpoint covers, and then the files that refer to them.
-    pub(super) fn place_all(
+    pub(super) fn publish_files(
         &self,
-        opened: &Opened<'_>,
+        ledger: &VerifiedSource<'_>,
         progress: &mut impl FnMut(u64, u64),
     ) -> Result<(), MirrorError> {
-        let resources = due(opened.size());
-        let archived = self.archived()?;
+        let resources = covered_resources(ledger.size());
+        let archived = self.archived_sizes()?;
         let all = (resources.len() + archived.len()) as u64;
         let mut done = 0;
         for resource in resources {
-            self.place(&resource, &opened.trust)?;
+            self.publish_file(&resource, &ledger.trust)?;
             done += 1;
             progress(done, all);
         }
         // Write the partial tiles before the archived checkpoints that need them.
-        place_narrower(&*self.disk, &self.folder, &archived, opened.size()).map_err(VerifyError::from)?;
+        write_partial_tiles(&*self.disk, &self.folder, &archived, ledger.size()).map_err(VerifyError::from)?;
         for size in archived {
-            self.place(&Resource::Archived(size), &opened.trust)?;
+            self.publish_file(&Resource::Archived(size), &ledger.trust)?;
             done += 1;
             progress(done, all);
         }
-        self.put("genesis", &opened.genesis)?;
+        self.put("genesis", &ledger.genesis)?;
         // The site's verification page fetches the genesis record from this path.
-        self.put("api/v1/genesis", &opened.genesis)?;
+        self.put("api/v1/genesis", &ledger.genesis)?;
         for name in [Resource::History, Resource::ArchiveIndex] {
-            if let Some(bytes) = self.came(&name)? {
+            if let Some(bytes) = self.read_incoming(&name)? {
                 self.put(&name.to_string(), &bytes)?;
             }
         }
@@ -43,28 +46,32 @@ impl Mirror {
     }
 
     /// Publishes the checkpoint. Call this only after all the files it covers and all pages are in place.
-    pub(super) fn show(&self, opened: &Opened<'_>, before: Option<TreeSize>) -> Result<(), MirrorError> {
-        self.put(&Resource::Checkpoint.to_string(), &self.newest(opened))?;
+    pub(super) fn publish_checkpoint(
+        &self,
+        ledger: &VerifiedSource<'_>,
+        before: Option<TreeSize>,
+    ) -> Result<(), MirrorError> {
+        self.put(&Resource::Checkpoint.to_string(), &self.newest(ledger))?;
         // The rest is only cleanup. After a crash here the mirror is valid, and the next update cleans up.
         if let Some(before) = before {
-            drop_narrower(&*self.disk, &self.folder, before, opened.size());
+            remove_partial_tiles(&*self.disk, &self.folder, before, ledger.size());
         }
         self.clear(&self.work.join("incoming"))
     }
 
     /// Returns the sizes of the archived checkpoints listed in the downloaded index.
-    pub(super) fn archived(&self) -> Result<Vec<TreeSize>, MirrorError> {
-        let index = self.came(&Resource::ArchiveIndex)?.unwrap_or_default();
+    pub(super) fn archived_sizes(&self) -> Result<Vec<TreeSize>, MirrorError> {
+        let index = self.read_incoming(&Resource::ArchiveIndex)?.unwrap_or_default();
         Ok(archive_sizes(&index).unwrap_or_default())
     }
 
     /// Writes an immutable file if it is missing. If an archived checkpoint already exists, new cosignatures are merged
     /// into it.
-    fn place(&self, resource: &Resource, trust: &Trust) -> Result<(), MirrorError> {
-        let Some(bytes) = self.came(resource)? else { return Ok(()) };
+    fn publish_file(&self, resource: &Resource, trust: &Trust) -> Result<(), MirrorError> {
+        let Some(bytes) = self.read_incoming(resource)? else { return Ok(()) };
         let there = self.folder.join(resource.to_string());
         match (self.disk.read(&there, resource.bytes_max() as u64), resource) {
-            (Ok(old), Resource::Archived(_)) => match joined(&old, &bytes, trust) {
+            (Ok(old), Resource::Archived(_)) => match merge_signatures(&old, &bytes, trust) {
                 Some(more) => self.put(&resource.to_string(), &more),
                 None => Ok(()),
             },
@@ -75,14 +82,14 @@ impl Mirror {
     }
 
     /// Returns the source's checkpoint, merged with the signatures that the mirror already has from other nodes.
-    fn newest(&self, opened: &Opened<'_>) -> Vec<u8> {
-        let note = opened.checkpoint.note().to_string().into_bytes();
+    fn newest(&self, ledger: &VerifiedSource<'_>) -> Vec<u8> {
+        let note = ledger.checkpoint.note().to_string().into_bytes();
         let there = self.folder.join(Resource::Checkpoint.to_string());
         let old = self.disk.read(&there, Resource::Checkpoint.bytes_max() as u64);
-        old.ok().and_then(|old| joined(&note, &old, &opened.trust)).unwrap_or(note)
+        old.ok().and_then(|old| merge_signatures(&note, &old, &ledger.trust)).unwrap_or(note)
     }
 
-    pub(super) fn came(&self, resource: &Resource) -> Result<Option<Vec<u8>>, MirrorError> {
+    pub(super) fn read_incoming(&self, resource: &Resource) -> Result<Option<Vec<u8>>, MirrorError> {
         let path = self.work.join("incoming").join(resource.to_string());
         match self.disk.read(&path, resource.bytes_max() as u64) {
             Ok(bytes) => Ok(Some(bytes)),
@@ -93,18 +100,18 @@ impl Mirror {
 
     pub(super) fn put(&self, address: &str, bytes: &[u8]) -> Result<(), MirrorError> {
         let path = self.folder.join(address);
-        self.make(path.parent().unwrap_or(&self.folder))?;
-        self.disk.replace(&path, bytes).map_err(self.fault(&path))
+        self.create_folder(path.parent().unwrap_or(&self.folder))?;
+        self.disk.replace(&path, bytes).map_err(self.disk_error(&path))
     }
 
     /// Discards a download that failed verification, and the audit cache. Keeps the checkpoint, which may be evidence.
-    pub(super) fn refuse(&self) -> Result<(), MirrorError> {
-        if let Some(note) = self.came(&Resource::Checkpoint)? {
+    pub(super) fn discard_download(&self) -> Result<(), MirrorError> {
+        if let Some(note) = self.read_incoming(&Resource::Checkpoint)? {
             let path = self.work.join("refused-checkpoint");
-            self.disk.replace(&path, &note).map_err(self.fault(&path))?;
+            self.disk.replace(&path, &note).map_err(self.disk_error(&path))?;
         }
-        let memory = crate::verify::Memory::new(std::sync::Arc::clone(&self.disk), &self.work.join("memory"));
-        memory.discard().map_err(self.fault(&self.work))?;
+        let memory = crate::verify::AuditCache::new(std::sync::Arc::clone(&self.disk), &self.work.join("memory"));
+        memory.discard().map_err(self.disk_error(&self.work))?;
         self.clear(&self.work.join("incoming"))
     }
 
@@ -127,7 +134,7 @@ impl Mirror {
 }
 
 /// Lists the tiles and bundles of a ledger of this size.
-fn due(size: TreeSize) -> Vec<Resource> {
+fn covered_resources(size: TreeSize) -> Vec<Resource> {
     let mut due = Vec::new();
     for path in tile_paths(size) {
         due.extend([Resource::Tile(Tree::Sha256, path), Resource::Tile(Tree::Blake3, path)]);

@@ -1,8 +1,8 @@
 //! The interface for generating a mirror's pages.
 
-use super::pages::pages_with;
-use super::{About, MirrorError};
-use crate::verify::{CertainView, Opened, cited, results};
+use super::MirrorError;
+use super::pages::{PageContext, pages_with};
+use crate::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
 use tamga_ledger::state::State;
 use tamga_ledger::tree::TreeSize;
 
@@ -10,51 +10,51 @@ use tamga_ledger::tree::TreeSize;
 pub type Put<'a> = dyn FnMut(&str, &[u8]) -> Result<(), MirrorError> + 'a;
 
 /// Generates a mirror's human-readable pages from audited data.
-pub trait Site {
+pub trait SiteGenerator {
     /// Selects the `published` checkpoint sizes at which the site needs the state, in ascending order.
     ///
-    /// `opened` has not been audited yet. `before` is the mirror's current size, or `None` for a new mirror.
+    /// `ledger` has not been audited yet. `before` is the mirror's current size, or `None` for a new mirror.
     ///
     /// # Errors
-    /// Fails if `opened` cannot be read.
+    /// Fails if `ledger` cannot be read.
     fn moments(
         &mut self,
-        opened: &Opened<'_>,
+        ledger: &VerifiedSource<'_>,
         before: Option<TreeSize>,
         published: &[TreeSize],
     ) -> Result<Vec<TreeSize>, MirrorError> {
-        let _ = (opened, before, published);
+        let _ = (ledger, before, published);
         Ok(Vec::new())
     }
 
     /// Receives the audited state at one of the sizes selected by `moments`.
-    fn moment(&mut self, opened: &Opened<'_>, state: &State) {
-        let _ = (opened, state);
+    fn moment(&mut self, ledger: &VerifiedSource<'_>, state: &State) {
+        let _ = (ledger, state);
     }
 
     /// Writes the pages and returns how many there are. The files they link to are already in place.
     ///
     /// # Errors
-    /// Fails if `put` fails or `opened` cannot be read.
-    fn write(&mut self, opened: &Opened<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError>;
+    /// Fails if `put` fails or `ledger` cannot be read.
+    fn write(&mut self, ledger: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError>;
 
     /// Called when an update fails. Discard everything received since the last successful update, since it may be
     /// false.
     fn forget(&mut self) {}
 }
 
-/// The default site, which has only simple pages.
-pub(super) struct Plain;
+/// The generator of the superseded plain pages.
+pub(super) struct PlainSite;
 
-impl Site for Plain {
-    fn write(&mut self, opened: &Opened<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
+impl SiteGenerator for PlainSite {
+    fn write(&mut self, ledger: &VerifiedSource<'_>, state: &State, put: &mut Put<'_>) -> Result<u64, MirrorError> {
         let shown = results(state);
-        let checkpoint = cited(opened, state)?;
-        let about = About {
-            election: opened.trust.election(),
-            id: &opened.trust.election_id().to_string(),
+        let checkpoint = cited_checkpoint(ledger, state)?;
+        let about = PageContext {
+            election: ledger.trust.election(),
+            id: &ledger.trust.election_id().to_string(),
             checkpoint: &checkpoint,
-            organisations_of: opened.trust.policy_at(checkpoint.checkpoint().size).organisations().len(),
+            organisations_of: ledger.trust.policy_at(checkpoint.checkpoint().size).organisations().len(),
             sequenced_ms: state.time_ms(),
         };
         let files = pages_with(&about, &shown, Some(&CertainView::new(state)), state.definition());

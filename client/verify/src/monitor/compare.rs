@@ -3,15 +3,15 @@
 //! If the proof leads to the larger checkpoint but starts from a root other than the smaller one's, the checkpoints
 //! contradict each other. If the proof fails, that only shows that the source served false files.
 
-use crate::source::{Files, Source, SourceError, Tree};
-use crate::verify::{VerifyError, rooted};
+use crate::source::{LedgerFiles, Source, SourceError, Tree};
+use crate::verify::{VerifyError, prove_root_at};
 use tamga_ledger::evidence::{Claim, Link, WhichTree};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::{Blake3Tree, Hash, Sha256Tree, TreeHash, TreeSize};
 
 /// The result of comparing two checkpoints.
 #[derive(Debug)]
-pub(super) enum Compared {
+pub(super) enum CheckpointComparison {
     /// The larger one extends the smaller one, in both trees.
     Extends,
     /// They cannot both be true.
@@ -28,39 +28,43 @@ pub(super) fn compare(
     one: &UnverifiedCheckpoint,
     other: &UnverifiedCheckpoint,
     source: &dyn Source,
-) -> Result<Compared, SourceError> {
+) -> Result<CheckpointComparison, SourceError> {
     let (small, large) = if one.claimed().size <= other.claimed().size { (one, other) } else { (other, one) };
     let old = small.claimed();
     let new = large.claimed();
     let claim = |link| Claim::Notes { first: small.note().to_string(), second: large.note().to_string(), link };
     if old.size == new.size {
-        return Ok(if old.roots == new.roots { Compared::Extends } else { Compared::Contradicts(claim(None)) });
+        return Ok(if old.roots == new.roots {
+            CheckpointComparison::Extends
+        } else {
+            CheckpointComparison::Contradicts(claim(None))
+        });
     }
-    let files = Files::new(source);
+    let files = LedgerFiles::new(source);
     let sizes = (old.size, new.size);
-    let sha256 = linked::<Sha256Tree>(files, Tree::Sha256, sizes, &old.roots.sha256, &new.roots.sha256);
+    let sha256 = find_conflict::<Sha256Tree>(files, Tree::Sha256, sizes, &old.roots.sha256, &new.roots.sha256);
     let linked = match sha256 {
-        Ok(None) => linked::<Blake3Tree>(files, Tree::Blake3, sizes, &old.roots.blake3, &new.roots.blake3),
+        Ok(None) => find_conflict::<Blake3Tree>(files, Tree::Blake3, sizes, &old.roots.blake3, &new.roots.blake3),
         other => other,
     };
     match linked {
-        Ok(None) => Ok(Compared::Extends),
-        Ok(Some(link)) => Ok(Compared::Contradicts(claim(Some(link)))),
+        Ok(None) => Ok(CheckpointComparison::Extends),
+        Ok(Some(link)) => Ok(CheckpointComparison::Contradicts(claim(Some(link)))),
         Err(VerifyError::Source(error)) if !error.is_malformed() => Err(error),
-        Err(error) => Ok(Compared::FalseFiles(error.to_string())),
+        Err(error) => Ok(CheckpointComparison::FalseFiles(error.to_string())),
     }
 }
 
 /// Returns `None` if the larger tree has `old_root` at the smaller size, or else a proof that it has a different root
 /// there.
-fn linked<H: TreeHash>(
-    files: Files<'_>,
+fn find_conflict<H: TreeHash>(
+    files: LedgerFiles<'_>,
     tree: Tree,
     (old, new): (TreeSize, TreeSize),
     old_root: &Hash,
     new_root: &Hash,
 ) -> Result<Option<Link>, VerifyError> {
-    let (root, proof) = rooted::<H>(files, tree, old, new, new_root)?;
+    let (root, proof) = prove_root_at::<H>(files, tree, old, new, new_root)?;
     if root == *old_root {
         return Ok(None);
     }

@@ -15,18 +15,18 @@ const PAUSE_FACTOR: u64 = 3;
 
 impl Monitor {
     /// Resets the alarm timers after a pause, since time without polling says nothing about sources or organisations.
-    pub(super) fn forget_pause(&mut self, now_ms: u64) {
-        let (before_ms, usual_ms) = self.looked;
+    pub(super) fn reset_after_pause(&mut self, now_ms: u64) {
+        let (before_ms, usual_ms) = self.last_poll;
         let passed_ms = now_ms.saturating_sub(before_ms);
         if passed_ms > PAUSE_MS.max(usual_ms.saturating_mul(PAUSE_FACTOR)) {
             self.since_ms.clear();
             self.newest_seen_ms = now_ms;
         }
-        self.looked = (now_ms, passed_ms);
+        self.last_poll = (now_ms, passed_ms);
     }
 
     /// Raises an alarm for each source that has lagged behind the others for too long.
-    pub(super) fn look_behind(&mut self, views: &[SourceView], now_ms: u64, events: &mut Vec<Event>) {
+    pub(super) fn check_lag(&mut self, views: &[SourceView], now_ms: u64, events: &mut Vec<Event>) {
         let newest = self.size();
         for view in views {
             let Some(size) = view.size else { continue };
@@ -45,7 +45,7 @@ impl Monitor {
     }
 
     /// Checks the newest checkpoint for stalled publishing, missing cosigners and cosignatures dated in the future.
-    pub(super) fn look_at_newest(&mut self, newest: &VerifiedCheckpoint, now_ms: u64, events: &mut Vec<Event>) {
+    pub(super) fn check_newest(&mut self, newest: &VerifiedCheckpoint, now_ms: u64, events: &mut Vec<Event>) {
         let still_ms = now_ms.saturating_sub(self.newest_seen_ms);
         let stalled = still_ms >= self.options.stall_ms;
         let text = stalled.then(|| {
@@ -88,7 +88,7 @@ impl Monitor {
     }
 
     /// Compares the last entry's sequenced time with the time of the first cosignature.
-    pub(super) fn look_at_times(
+    pub(super) fn check_timestamps(
         &mut self,
         newest: &VerifiedCheckpoint,
         last_ms: Option<u64>,

@@ -1,7 +1,7 @@
 //! Audits new entries as they are published. The audit state is only kept in memory, so it restarts from leaf 0
 //! whenever the monitor does.
 
-use crate::source::{Bundle, Files, Source, SourceError};
+use crate::source::{BundleContents, LedgerFiles, Source, SourceError};
 use std::collections::BTreeSet;
 use tamga_ledger::audit::{Auditor, Check, Finding};
 use tamga_ledger::entry::Entry;
@@ -18,7 +18,7 @@ pub(super) struct Follower {
 
 /// The result of auditing new entries.
 #[derive(Default)]
-pub(super) struct Followed {
+pub(super) struct FollowOutcome {
     pub(super) findings: Vec<Finding>,
     /// The last entry's sequenced time, in milliseconds.
     pub(super) last_ms: Option<u64>,
@@ -45,10 +45,10 @@ impl Follower {
         &mut self,
         checkpoint: &VerifiedCheckpoint,
         source: &dyn Source,
-    ) -> Result<Followed, SourceError> {
-        let files = Files::new(source);
+    ) -> Result<FollowOutcome, SourceError> {
+        let files = LedgerFiles::new(source);
         let size = checkpoint.checkpoint().size;
-        let mut followed = Followed::default();
+        let mut followed = FollowOutcome::default();
         if self.auditor.progress().confirmed == self.size() {
             self.shown_by.clear();
         }
@@ -56,7 +56,7 @@ impl Follower {
         self.auditor.checkpoint(checkpoint.note().to_string().as_bytes());
         while self.size() < size.get() {
             let at = self.size();
-            let Bundle { entries, whole, fault } = files.entries(at / TILE_WIDTH, size)?;
+            let BundleContents { entries, whole, fault } = files.entries(at / TILE_WIDTH, size)?;
             // A truncated bundle is a read error, not false data.
             if let Some(fault) = fault.filter(|_| whole < entries.len()) {
                 return Err(fault);
@@ -76,12 +76,12 @@ impl Follower {
     }
 
     /// Returns whether all previously unconfirmed entries came from one source, which can then be blamed for them.
-    pub(super) fn is_of_one_source(&self) -> bool {
+    pub(super) fn has_single_source(&self) -> bool {
         self.shown_by.len() == 1
     }
 
     /// Returns whether the entries do not match the checkpoint's root. If so, this follower must be discarded.
-    pub(super) fn has_left_the_ledger(&self) -> bool {
+    pub(super) fn has_diverged(&self) -> bool {
         self.auditor.findings().iter().any(|finding| finding.check == Check::RootDiffers)
     }
 }

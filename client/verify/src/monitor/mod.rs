@@ -34,7 +34,7 @@ pub use round::{Round, SourceView};
 pub use state::MonitorError;
 
 use follow::Follower;
-use state::Saved;
+use state::MonitorState;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -46,7 +46,7 @@ use tamga_ledger::policy::Policy;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, Open};
 
-use crate::source::{Files, Source};
+use crate::source::{LedgerFiles, Source};
 
 /// A monitor's settings and alarm thresholds. Times are in milliseconds.
 #[derive(Debug, Clone)]
@@ -92,7 +92,7 @@ pub struct Monitor {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
     options: MonitorOptions,
-    saved: Saved,
+    saved: MonitorState,
     follower: Option<Follower>,
     /// The source whose entries could not be audited last time. Other sources are tried first.
     failed: Option<String>,
@@ -103,7 +103,7 @@ pub struct Monitor {
     /// The size that each source must reach to count as caught up: the newest size when it last caught up.
     due: BTreeMap<String, u64>,
     /// The time of the last round, and the gap between it and the round before.
-    looked: (u64, u64),
+    last_poll: (u64, u64),
     /// The contradictions already reported, as hashes of the two notes' texts.
     accused: BTreeSet<[u8; 32]>,
     /// The number of evidence files written by this process.
@@ -132,7 +132,7 @@ impl Monitor {
         let (entry, trust) = state::genesis(&*disk, folder, pinned, sources)?;
         let genesis = genesis_of_entry(&entry).unwrap_or_default();
         let (history, trust) = state::history(&*disk, folder, &trust)?;
-        let saved = Saved::read(&*disk, folder, &trust)?;
+        let saved = MonitorState::read(&*disk, folder, &trust)?;
         let follower = options.follow.then(|| Follower::new(trust.clone()));
         Ok(Self {
             trust,
@@ -147,7 +147,7 @@ impl Monitor {
             standing: BTreeMap::new(),
             since_ms: BTreeMap::new(),
             due: BTreeMap::new(),
-            looked: (now_ms, 0),
+            last_poll: (now_ms, 0),
             accused: BTreeSet::new(),
             files: 0,
             known: BTreeMap::new(),
@@ -181,7 +181,7 @@ impl Monitor {
 
     /// Adopts any new governance decisions that a source can prove. Returns whether there were any.
     fn learn(&mut self, source: &dyn Source, now_ms: u64, events: &mut Vec<Event>) -> bool {
-        let Ok(Some(bytes)) = Files::new(source).history() else { return false };
+        let Ok(Some(bytes)) = LedgerFiles::new(source).history() else { return false };
         let walked = History::from_bytes(&bytes).and_then(|history| Ok((self.trust.follow(&history)?, history)));
         let (trust, history) = match walked {
             Ok(walked) => walked,
@@ -273,6 +273,6 @@ impl Monitor {
 }
 
 /// Creates an alarm for a one-off incident, which is reported every time it occurs.
-fn happened(kind: AlarmKind, about: &str, text: String, evidence: Option<PathBuf>, at_ms: u64) -> Event {
+fn incident(kind: AlarmKind, about: &str, text: String, evidence: Option<PathBuf>, at_ms: u64) -> Event {
     Event::Alarm(Alarm { kind, about: about.to_owned(), text, evidence, at_ms })
 }

@@ -2,8 +2,8 @@
 //! to be absent.
 
 use super::{AlarmKind, Event, Monitor, happened};
-use crate::source::{Files, Source};
-use crate::verify::{Opened, VerifyError, Weight, find_record, over_entries, prove};
+use crate::source::{LedgerFiles, Source};
+use crate::verify::{FailureKind, VerifiedSource, VerifyError, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, INLINE_BYTES_MAX};
@@ -34,16 +34,16 @@ pub enum PromiseStatus {
 ///
 /// # Errors
 /// A message if the ledger cannot be read or verified.
-pub fn check_promise(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<PromiseStatus, String> {
-    status_of(opened, promise, bytes).map_err(|error| error.to_string())
+pub fn check_promise(ledger: &VerifiedSource<'_>, promise: &Promise, bytes: &[u8]) -> Result<PromiseStatus, String> {
+    status_of(ledger, promise, bytes).map_err(|error| error.to_string())
 }
 
-fn status_of(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<PromiseStatus, VerifyError> {
-    let size = opened.size();
+fn status_of(ledger: &VerifiedSource<'_>, promise: &Promise, bytes: &[u8]) -> Result<PromiseStatus, VerifyError> {
+    let size = ledger.size();
     if let Some(judged) = &promise.judged
         && judged.leaf.within(size).is_ok()
     {
-        let (receipt, verified) = prove(opened, judged.leaf)?;
+        let (receipt, verified) = prove(ledger, judged.leaf)?;
         let entry = verified.entry();
         let same = entry.record_id() == promise.record && entry.verdict == judged.verdict;
         if same && entry.time_ms == judged.time_ms {
@@ -52,32 +52,32 @@ fn status_of(opened: &Opened<'_>, promise: &Promise, bytes: &[u8]) -> Result<Pro
         return Ok(PromiseStatus::Broken(Claim::PromisedLeaf { promise: bytes.to_vec(), receipt: receipt.to_bytes() }));
     }
     // If the source gives a leaf, a proof confirms it. A source that gives none proves nothing.
-    if let Ok(Some(leaf)) = opened.files.source().find(&promise.record)
+    if let Ok(Some(leaf)) = ledger.files.source().find(&promise.record)
         && leaf.within(size).is_ok()
-        && let Ok((_, verified)) = prove(opened, leaf)
+        && let Ok((_, verified)) = prove(ledger, leaf)
         && verified.record_id() == promise.record
     {
         return Ok(PromiseStatus::Kept);
     }
-    if !is_due(opened, promise) {
+    if !is_due(ledger, promise) {
         return Ok(PromiseStatus::Pending);
     }
-    if find_record(opened, &promise.record, |_, _| {})
-        .is_ok_and(|leaf| prove(opened, leaf).is_ok_and(|(_, verified)| verified.record_id() == promise.record))
+    if find_record(ledger, &promise.record, |_, _| {})
+        .is_ok_and(|leaf| prove(ledger, leaf).is_ok_and(|(_, verified)| verified.record_id() == promise.record))
     {
         return Ok(PromiseStatus::Kept);
     }
-    let Some(entries) = entries_without(opened, &promise.record)? else { return Ok(PromiseStatus::Kept) };
-    let checkpoint = opened.checkpoint.note().to_string();
+    let Some(entries) = entries_without(ledger, &promise.record)? else { return Ok(PromiseStatus::Kept) };
+    let checkpoint = ledger.checkpoint.note().to_string();
     Ok(PromiseStatus::Broken(Claim::Promise { promise: bytes.to_vec(), checkpoint, entries }))
 }
 
 /// Whether the promise is overdue, by the same rule that the evidence verifier applies.
-fn is_due(opened: &Opened<'_>, promise: &Promise) -> bool {
-    let trust = &opened.trust;
+fn is_due(ledger: &VerifiedSource<'_>, promise: &Promise) -> bool {
+    let trust = &ledger.trust;
     let late =
-        opened.checkpoint.cosignatures().iter().filter(|one| one.time_s.saturating_mul(1_000) > promise.deadline_ms);
-    let late = trust.policy_at(opened.size()).evaluate(late.map(|one| &one.key));
+        ledger.checkpoint.cosignatures().iter().filter(|one| one.time_s.saturating_mul(1_000) > promise.deadline_ms);
+    let late = trust.policy_at(ledger.size()).evaluate(late.map(|one| &one.key));
     let organisation = trust.registry().get(promise.node).map(|node| node.organisation.as_str());
     late.satisfied && late.organisations.iter().any(|name| Some(name.as_str()) == organisation)
 }
@@ -86,9 +86,9 @@ fn is_due(opened: &Opened<'_>, promise: &Promise) -> bool {
 ///
 /// Only the first half of the id is compared, as in the rules. If an author makes two records that share it, only one
 /// can enter the ledger, and the node is not to blame.
-fn entries_without(opened: &Opened<'_>, record: &RecordId) -> Result<Option<Entries>, VerifyError> {
+fn entries_without(ledger: &VerifiedSource<'_>, record: &RecordId) -> Result<Option<Entries>, VerifyError> {
     over_entries(
-        opened,
+        ledger,
         |_, _| {},
         |entries| {
             let mut here = Vec::new();
@@ -109,7 +109,7 @@ fn entries_without(opened: &Opened<'_>, record: &RecordId) -> Result<Option<Entr
 
 impl Monitor {
     /// Checks every promise in the folder whose outcome is not yet known.
-    pub(super) fn look_for_promises(
+    pub(super) fn check_promises(
         &mut self,
         checkpoint: &VerifiedCheckpoint,
         source: &dyn Source,
@@ -125,11 +125,11 @@ impl Monitor {
             }
         };
         for name in names.into_iter().take(FILES_MAX) {
-            self.look_for(&folder.join(name), checkpoint, source, now_ms, events);
+            self.check_promise_file(&folder.join(name), checkpoint, source, now_ms, events);
         }
     }
 
-    fn look_for(
+    fn check_promise_file(
         &mut self,
         path: &Path,
         checkpoint: &VerifiedCheckpoint,
@@ -153,22 +153,22 @@ impl Monitor {
             // Skip other files, such as receipts or another election's promises.
             _ => return,
         };
-        let opened = Opened {
-            files: Files::new(source),
+        let ledger = VerifiedSource {
+            files: LedgerFiles::new(source),
             trust: self.trust.clone(),
             history: self.history.clone(),
             genesis: Vec::new(),
             checkpoint: checkpoint.clone(),
             scratch: None,
         };
-        match status_of(&opened, &promise, &bytes) {
+        match status_of(&ledger, &promise, &bytes) {
             Ok(PromiseStatus::Pending) => {}
             Ok(PromiseStatus::Kept) => {
                 self.saved.settled.insert(digest, "kept".to_owned());
             }
             Ok(PromiseStatus::Broken(claim)) => {
                 let organisation = self.trust.registry().get(promise.node).map(|node| node.organisation.clone());
-                let (text, evidence) = self.written(
+                let (text, evidence) = self.attach_evidence(
                     &format!(
                         "node {} of {} has not kept its promise about record {}",
                         promise.node,
@@ -183,7 +183,7 @@ impl Monitor {
             }
             Err(error) => {
                 // Retry with another source or in the next round. Being unreadable does not make data false.
-                let is_false = error.weight() == Weight::Refuted;
+                let is_false = error.weight() == FailureKind::Refuted;
                 let kind = if is_false { AlarmKind::FalseFiles } else { AlarmKind::Unreachable };
                 self.set(kind, source.name(), Some(error.to_string()), now_ms, events);
             }
@@ -191,7 +191,7 @@ impl Monitor {
     }
 
     /// Writes an evidence file. Returns `text` with the file's path or the error appended, and the path.
-    pub(super) fn written(&mut self, text: &str, claim: Claim, now_ms: u64) -> (String, Option<PathBuf>) {
+    pub(super) fn attach_evidence(&mut self, text: &str, claim: Claim, now_ms: u64) -> (String, Option<PathBuf>) {
         match self.write(claim, Vec::new(), now_ms) {
             Ok(path) => (format!("{text}; evidence: {}", path.display()), Some(path)),
             Err(error) => (format!("{text}; no evidence file: {error}"), None),

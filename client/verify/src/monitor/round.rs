@@ -1,9 +1,9 @@
 //! One round of polling all sources.
 
-use super::compare::{Compared, compare};
+use super::compare::{CheckpointComparison, compare};
 use super::follow::Follower;
 use super::{AlarmKind, Event, Monitor, MonitorError, happened};
-use crate::source::{Files, Source, SourceError};
+use crate::source::{LedgerFiles, Source, SourceError};
 use serde::Serialize;
 use tamga_ledger::evidence::{Claim, signers_of};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
@@ -60,12 +60,12 @@ impl Monitor {
     /// # Errors
     /// Returns [`MonitorError::Disk`] if the state cannot be saved. The monitor must then stop.
     pub fn round(&mut self, sources: &[Box<dyn Source>], now_ms: u64) -> Result<Round, MonitorError> {
-        self.forget_pause(now_ms);
+        self.reset_after_pause(now_ms);
         let mut events = Vec::new();
         let mut views = Vec::with_capacity(sources.len());
         for (source, note) in sources.iter().zip(checkpoints(sources)) {
-            let looked = self.look(&**source, note, sources, now_ms, &mut events);
-            let (size, problem) = match looked {
+            let last_poll = self.check_source(&**source, note, sources, now_ms, &mut events);
+            let (size, problem) = match last_poll {
                 Ok(checkpoint) => (Some(checkpoint.checkpoint().size.get()), None),
                 Err(problem) => (None, Some(problem)),
             };
@@ -73,21 +73,21 @@ impl Monitor {
         }
         // Save before relying on these checkpoints, so that a restarted monitor still compares against them.
         self.saved.write(&*self.disk, &self.folder, &self.trust)?;
-        self.look_behind(&views, now_ms, &mut events);
+        self.check_lag(&views, now_ms, &mut events);
         // If no source answered, we cannot tell what has been published in the meantime.
         let is_heard = views.iter().any(|view| view.size.is_some());
         if let Some(newest) = self.saved.newest().cloned().filter(|_| is_heard) {
-            self.look_at_newest(&newest, now_ms, &mut events);
+            self.check_newest(&newest, now_ms, &mut events);
             if let Some(source) = self.source_of_newest(sources, &views) {
                 self.follow(&newest, source, now_ms, &mut events);
-                self.look_for_promises(&newest, source, now_ms, &mut events);
+                self.check_promises(&newest, source, now_ms, &mut events);
                 self.saved.write(&*self.disk, &self.folder, &self.trust)?;
             }
         }
-        Ok(self.told(events, views, now_ms))
+        Ok(self.build_round(events, views, now_ms))
     }
 
-    fn told(&self, events: Vec<Event>, sources: Vec<SourceView>, at_ms: u64) -> Round {
+    fn build_round(&self, events: Vec<Event>, sources: Vec<SourceView>, at_ms: u64) -> Round {
         let newest = self.saved.newest();
         Round {
             events,
@@ -116,7 +116,7 @@ impl Monitor {
     }
 
     /// Verifies one source's checkpoint and compares it with the known ones.
-    fn look(
+    fn check_source(
         &mut self,
         source: &dyn Source,
         note: Result<Vec<u8>, SourceError>,
@@ -161,11 +161,11 @@ impl Monitor {
         };
         source.recognise(self.trust.registry());
         self.set(AlarmKind::Invalid, name, None, now_ms, events);
-        self.look_for_regress(&verified, name, now_ms, events);
+        self.check_regression(&verified, name, now_ms, events);
         let newest = self.saved.newest().cloned();
         let known = newest.as_ref().is_some_and(|newest| newest.checkpoint() == verified.checkpoint());
         if let Some(newest) = newest.as_ref().filter(|_| !known) {
-            self.compare_with(newest, &signed(&verified), source, sources, now_ms, events)?;
+            self.compare_with(newest, &to_unverified(&verified), source, sources, now_ms, events)?;
         }
         self.remember(&verified);
         let is_larger = newest.as_ref().is_none_or(|newest| verified.checkpoint().size > newest.checkpoint().size);
@@ -184,7 +184,7 @@ impl Monitor {
         Ok(verified)
     }
 
-    fn look_for_regress(&self, verified: &VerifiedCheckpoint, name: &str, now_ms: u64, events: &mut Vec<Event>) {
+    fn check_regression(&self, verified: &VerifiedCheckpoint, name: &str, now_ms: u64, events: &mut Vec<Event>) {
         let size = verified.checkpoint().size;
         if let Some(before) = self.saved.last.get(name).map(|last| last.checkpoint().size)
             && size < before
@@ -209,7 +209,7 @@ impl Monitor {
         events: &mut Vec<Event>,
     ) -> Result<(), String> {
         let size = theirs.claimed().size;
-        let ours = self.known.get(&size.get()).cloned().unwrap_or_else(|| signed(newest));
+        let ours = self.known.get(&size.get()).cloned().unwrap_or_else(|| to_unverified(newest));
         // The consistency proof needs the tiles of the larger tree.
         let has_tiles = if size < ours.claimed().size {
             let by_name = sources.iter().find(|one| one.name() == self.saved.newest_from);
@@ -219,12 +219,14 @@ impl Monitor {
             source
         };
         match compare(&ours, theirs, has_tiles) {
-            Ok(Compared::Extends) => {
+            Ok(CheckpointComparison::Extends) => {
                 self.set(AlarmKind::FalseFiles, has_tiles.name(), None, now_ms, events);
                 Ok(())
             }
-            Ok(Compared::Contradicts(claim)) => Err(self.contradiction(claim, source.name(), now_ms, events)),
-            Ok(Compared::FalseFiles(what)) => {
+            Ok(CheckpointComparison::Contradicts(claim)) => {
+                Err(self.contradiction(claim, source.name(), now_ms, events))
+            }
+            Ok(CheckpointComparison::FalseFiles(what)) => {
                 let name = has_tiles.name();
                 let text = format!("the tiles of {name} do not lead to its own checkpoint: {what}");
                 self.set(AlarmKind::FalseFiles, name, Some(text.clone()), now_ms, events);
@@ -260,14 +262,14 @@ impl Monitor {
         let texts = [first, second].map(|note| note.split("\n\n").next().unwrap_or_default().to_owned());
         if self.accused.len() < ACCUSED_MAX && self.accused.insert(*blake3::hash(texts.concat().as_bytes()).as_bytes())
         {
-            let (told, evidence) = self.written(&text, claim, now_ms);
+            let (told, evidence) = self.attach_evidence(&text, claim, now_ms);
             events.push(happened(AlarmKind::SplitView, name, told, evidence, now_ms));
         }
         text
     }
 
     fn remember(&mut self, verified: &VerifiedCheckpoint) {
-        self.known.insert(verified.checkpoint().size.get(), signed(verified));
+        self.known.insert(verified.checkpoint().size.get(), to_unverified(verified));
         while self.known.len() > KNOWN_MAX {
             self.known.pop_first();
         }
@@ -285,10 +287,10 @@ impl Monitor {
                 return self.set(AlarmKind::Unreachable, name, Some(error.to_string()), now_ms, events);
             }
         };
-        if follower.has_left_the_ledger() {
+        if follower.has_diverged() {
             // The tiles match the checkpoint but the entries do not. Start over, with another source if possible.
             self.follower = Some(Follower::new(self.trust.clone()));
-            if !follower.is_of_one_source() {
+            if !follower.has_single_source() {
                 // The entries came from several sources, so we cannot tell which lied until one supplies them all.
                 return;
             }
@@ -303,18 +305,19 @@ impl Monitor {
             let about = finding.leaf.map_or_else(|| "the ledger".to_owned(), |leaf| format!("entry {leaf}"));
             events.push(happened(AlarmKind::Finding, &about, finding.text, None, now_ms));
         }
-        self.look_at_times(newest, followed.last_ms, now_ms, events);
+        self.check_timestamps(newest, followed.last_ms, now_ms, events);
     }
 }
 
-fn signed(verified: &VerifiedCheckpoint) -> UnverifiedCheckpoint {
+fn to_unverified(verified: &VerifiedCheckpoint) -> UnverifiedCheckpoint {
     verified.clone().into_unverified()
 }
 
 /// Fetches all sources' checkpoints concurrently, so that a hung source does not delay the other requests.
 fn checkpoints(sources: &[Box<dyn Source>]) -> Vec<Result<Vec<u8>, SourceError>> {
     std::thread::scope(|scope| {
-        let asked: Vec<_> = sources.iter().map(|source| scope.spawn(|| Files::new(&**source).checkpoint())).collect();
+        let asked: Vec<_> =
+            sources.iter().map(|source| scope.spawn(|| LedgerFiles::new(&**source).checkpoint())).collect();
         let lost =
             |name: &str| SourceError::Unreadable { place: name.to_owned(), what: "the reader failed".to_owned() };
         let answers = asked.into_iter().zip(sources);

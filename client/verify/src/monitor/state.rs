@@ -3,7 +3,7 @@
 //! The file `genesis` holds entry 0, and `state.json` holds the checkpoints. Both are replaced atomically and synced. A
 //! crash before `state.json` is replaced leaves the previous checkpoint, and later ones are still compared with that.
 
-use crate::source::{Files, Source, SourceError};
+use crate::source::{LedgerFiles, Source, SourceError};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
@@ -50,7 +50,7 @@ pub enum MonitorError {
 
 /// The verified state. Checkpoints are verified again when they are loaded.
 #[derive(Debug, Default)]
-pub(super) struct Saved {
+pub(super) struct MonitorState {
     newest: Option<VerifiedCheckpoint>,
     /// The name of the source that served `newest`, and so has its tiles.
     pub(super) newest_from: String,
@@ -75,7 +75,7 @@ fn state_path(folder: &Path) -> PathBuf {
     folder.join("state.json")
 }
 
-impl Saved {
+impl MonitorState {
     pub(super) const fn newest(&self) -> Option<&VerifiedCheckpoint> {
         self.newest.as_ref()
     }
@@ -164,7 +164,7 @@ pub(super) fn genesis(
     }
     let mut said = "no source was named".to_owned();
     for source in sources {
-        let read: Result<Vec<u8>, SourceError> = Files::new(&**source).genesis(None);
+        let read: Result<Vec<u8>, SourceError> = LedgerFiles::new(&**source).genesis(None);
         match read {
             Ok(entry) => match Trust::from_entry(&entry, pinned) {
                 Ok(trust) => {

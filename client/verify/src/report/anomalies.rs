@@ -79,7 +79,7 @@ pub enum AnomalyKind {
 }
 
 impl AnomalyKind {
-    const fn of_refusal(refusal: Refusal, kind: Kind) -> Self {
+    const fn from_refusal(refusal: Refusal, kind: Kind) -> Self {
         match (refusal, kind) {
             (Refusal::AlreadyAdmitted, _) => Self::SecondAttempt,
             (_, Kind::Identification) => Self::IdentificationRefused,
@@ -87,7 +87,7 @@ impl AnomalyKind {
         }
     }
 
-    const fn of_flag(code: FlagCode) -> Self {
+    const fn from_flag(code: FlagCode) -> Self {
         match code {
             FlagCode::OutsideHours => Self::AfterHours,
             FlagCode::OfflineCollision => Self::OfflineConflict,
@@ -147,7 +147,7 @@ impl AnomalyKind {
 
 /// One entry that shows an irregularity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Finding {
+pub struct AnomalyFinding {
     /// The entry's leaf.
     pub leaf: u64,
     /// When it was sequenced, in milliseconds since the Unix epoch.
@@ -167,20 +167,20 @@ pub struct Finding {
 
 /// All entries of one kind of irregularity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Group {
+pub struct AnomalyGroup {
     /// The kind of irregularity.
     pub anomaly: AnomalyKind,
     /// The total number of findings.
     pub count: u64,
     /// The first findings, in leaf order.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<AnomalyFinding>,
 }
 
 /// The anomaly report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Anomalies {
     /// The findings grouped by kind, in ascending order. Kinds that did not occur are omitted.
-    pub groups: Vec<Group>,
+    pub groups: Vec<AnomalyGroup>,
     /// Units without an opening (zero) report.
     pub never_opened: Vec<String>,
     /// Units that opened and have no final report.
@@ -204,15 +204,16 @@ pub fn anomalies<E: AsRef<[u8]>>(
     listed: usize,
 ) -> Anomalies {
     let legal = state.legal();
-    let mut groups: BTreeMap<AnomalyKind, Group> = BTreeMap::new();
+    let mut groups: BTreeMap<AnomalyKind, AnomalyGroup> = BTreeMap::new();
     let mut previous_ms: u64 = 0;
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
         let back_ms = std::mem::replace(&mut previous_ms, entry.time_ms).saturating_sub(entry.time_ms);
         let step_back = (back_ms > 0).then_some((AnomalyKind::TimeSetBack, "time-set-back", back_ms));
-        for (anomaly, code, detail) in of_entry((state, &legal), &entry).into_iter().chain(step_back) {
+        for (anomaly, code, detail) in entry_anomalies((state, &legal), &entry).into_iter().chain(step_back) {
             let scope = record_of(&entry).map(|record| record.scope);
-            let group = groups.entry(anomaly).or_insert_with(|| Group { anomaly, count: 0, findings: Vec::new() });
+            let group =
+                groups.entry(anomaly).or_insert_with(|| AnomalyGroup { anomaly, count: 0, findings: Vec::new() });
             group.count += 1;
             if group.findings.len() < listed {
                 let unit = match scope {
@@ -220,8 +221,8 @@ pub fn anomalies<E: AsRef<[u8]>>(
                     _ => None,
                 };
                 let station = scope.and_then(|scope| scope.station());
-                let explained_by = explained(state, scope, code);
-                group.findings.push(Finding {
+                let explained_by = explaining_leaves(state, scope, code);
+                group.findings.push(AnomalyFinding {
                     leaf,
                     time_ms: entry.time_ms,
                     station,
@@ -255,7 +256,7 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
 }
 
 /// Returns the leaves of the offline collisions that explain a unit's flag.
-fn explained(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
+fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
     let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {
         (Some(Scope::Unit(unit)), Some(flag)) => state.flag_explained_by_collisions(unit, flag),
@@ -269,7 +270,7 @@ fn line(voter: &OnTwoRolls) -> String {
 }
 
 /// Returns the kind, code and detail of each irregularity in one entry.
-fn of_entry(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'static str, u64)> {
+fn entry_anomalies(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'static str, u64)> {
     let record = record_of(entry);
     let number = match &entry.payload {
         Payload::Full(_) => record.as_ref().map_or(0, |record| record.kind),
@@ -278,14 +279,14 @@ fn of_entry(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'stati
     let Some(kind) = Kind::from_number(number) else { return Vec::new() };
     let mut found = Vec::new();
     match &entry.verdict {
-        Verdict::Refused(refusal) => found.push((AnomalyKind::of_refusal(*refusal, kind), refusal.slug(), 0)),
+        Verdict::Refused(refusal) => found.push((AnomalyKind::from_refusal(*refusal, kind), refusal.slug(), 0)),
         Verdict::Accepted(flags) => {
             for flag in flags {
                 let Some(code) = FlagCode::from_number(flag.code) else { continue };
-                found.push((AnomalyKind::of_flag(code), code.slug(), flag.detail));
+                found.push((AnomalyKind::from_flag(code), code.slug(), flag.detail));
             }
             if let Some(record) = &record {
-                found.extend(of_record(known, entry.time_ms, kind, record));
+                found.extend(record_anomaly(known, entry.time_ms, kind, record));
             }
         }
     }
@@ -293,7 +294,7 @@ fn of_entry(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, &'stati
 }
 
 /// Returns an accepted record's irregularity that the rules do not flag, if it has one.
-fn of_record(
+fn record_anomaly(
     (state, legal): (&State, &Legal),
     time_ms: u64,
     kind: Kind,

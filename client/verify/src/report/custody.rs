@@ -100,7 +100,7 @@ fn line(state: &State, piece: &Piece) -> PieceLine {
     }
 }
 
-fn accepted(bytes: &[u8]) -> Option<(Entry, tamga_ledger::record::Record)> {
+fn decode_accepted(bytes: &[u8]) -> Option<(Entry, tamga_ledger::record::Record)> {
     let entry = Entry::from_bytes(bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
     let record = record_of(&entry)?;
     Some((entry, record))
@@ -110,7 +110,7 @@ fn accepted(bytes: &[u8]) -> Option<(Entry, tamga_ledger::record::Record)> {
 pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item = (u64, E)>) -> Inventory {
     let mut used: BTreeMap<UnitId, Vec<String>> = BTreeMap::new();
     for (_, bytes) in entries {
-        let Some((_, record)) = accepted(bytes.as_ref()) else { continue };
+        let Some((_, record)) = decode_accepted(bytes.as_ref()) else { continue };
         let Scope::Unit(unit) = record.scope else { continue };
         if record.kind != Kind::StationPhase as u16 {
             continue;
@@ -164,7 +164,7 @@ pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item 
 pub fn history<E: AsRef<[u8]>>(serial: &str, entries: impl IntoIterator<Item = (u64, E)>) -> Vec<Event> {
     let mut events = Vec::new();
     for (leaf, bytes) in entries {
-        let Some((entry, record)) = accepted(bytes.as_ref()) else { continue };
+        let Some((entry, record)) = decode_accepted(bytes.as_ref()) else { continue };
         let flags = entry.verdict.flags().iter().map(|flag| flag.code).collect();
         let event = Event {
             leaf,

@@ -29,7 +29,7 @@ pub struct Stamp {
 
 /// One exported CSV file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Table {
+pub struct CsvExport {
     /// The file's name.
     pub name: &'static str,
     /// The file's content.
@@ -40,10 +40,10 @@ pub struct Table {
 ///
 /// # Errors
 /// Never fails in practice, because it writes to memory.
-pub fn tables(results: &ResultsView, definition: &Definition, stamp: &Stamp) -> Result<Vec<Table>, csv::Error> {
+pub fn tables(results: &ResultsView, definition: &Definition, stamp: &Stamp) -> Result<Vec<CsvExport>, csv::Error> {
     let file = |(name, sheet): (&'static str, Sheet)| {
         let csv = sheet.write(Form::Plain).map_err(std::io::Error::other)?;
-        Ok(Table { name, csv })
+        Ok(CsvExport { name, csv })
     };
     result_tables(results, definition, stamp, Language::En).into_iter().map(file).collect()
 }
@@ -56,7 +56,7 @@ pub fn result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    Make { results, certain: None, definition, stamp, language }.tables()
+    TableBuilder { results, certain: None, definition, stamp, language }.tables()
 }
 
 /// Like [`result_tables`], followed by the tables of the certain result. Since rules version 4, the candidates' table
@@ -69,10 +69,10 @@ pub fn all_result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    Make { results, certain: Some(certain), definition, stamp, language }.tables()
+    TableBuilder { results, certain: Some(certain), definition, stamp, language }.tables()
 }
 
-struct Make<'a> {
+struct TableBuilder<'a> {
     results: &'a ResultsView,
     certain: Option<&'a CertainView>,
     definition: &'a Definition,
@@ -130,7 +130,7 @@ fn tally_standing(row: &ConstituencyResult, position: u32) -> [Cell; 3] {
     ]
 }
 
-impl Make<'_> {
+impl TableBuilder<'_> {
     fn tables(&self) -> Vec<(&'static str, Sheet)> {
         let mut tables = vec![
             ("candidates.csv", self.candidates()),

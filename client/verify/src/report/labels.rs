@@ -2,7 +2,7 @@
 //! not compile until it has a text.
 
 use crate::evidence::Language;
-use crate::verify::About;
+use crate::verify::ActSubject;
 use tamga_ledger::kinds::Issuer;
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};
@@ -42,15 +42,15 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
 
 /// Describes an act's subject.
 #[must_use]
-pub fn about_word(about: About, language: Language) -> String {
+pub fn about_word(about: ActSubject, language: Language) -> String {
     match about {
-        About::Act(act) => format!("{} {act}", language.say("act")),
-        About::Place(Scope::Election) => language.say("the election").to_owned(),
-        About::Place(Scope::Constituency(number)) => {
+        ActSubject::Act(act) => format!("{} {act}", language.say("act")),
+        ActSubject::Place(Scope::Election) => language.say("the election").to_owned(),
+        ActSubject::Place(Scope::Constituency(number)) => {
             format!("{} {number}", language.say("constituency"))
         }
-        About::Place(Scope::Station(number)) => format!("{} {number}", language.say("station")),
-        About::Place(Scope::Unit(unit)) => format!("{} {unit}", language.say("unit")),
+        ActSubject::Place(Scope::Station(number)) => format!("{} {number}", language.say("station")),
+        ActSubject::Place(Scope::Unit(unit)) => format!("{} {unit}", language.say("unit")),
     }
 }
 

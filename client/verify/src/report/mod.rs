@@ -31,9 +31,9 @@ pub(crate) mod sheet;
 mod unit;
 
 pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
-pub use anomalies::{Anomalies, AnomalyKind, Finding, Group, anomalies};
+pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
-pub use export::{Stamp, Table, WORKBOOK_FILE, all_result_tables, result_tables, tables};
+pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};
 pub use labels::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
 pub(crate) use nist::instant;
@@ -44,5 +44,9 @@ pub use receipt::receipt_page;
 pub use sheet::text_page;
 pub use tamga_tables::write::no_formula;
 pub use unit::{
-    Change, Figure, PhaseLine, TableReport, UnitReport, Version, Word, changes, table_reports, unit_report,
+    CountersignLine, FigureChange, PhaseLine, ProtocolFigure, TableReport, UnitReport, Version, changes, table_reports,
+    unit_report,
 };
+
+#[doc(hidden)]
+pub use crate::compat::report::*;

@@ -21,7 +21,7 @@ use tamga_words::Language;
 /// The export's file name.
 pub const NIST_FILE: &str = "nist-sp-1500-100.json";
 
-fn typed(class: &str, fields: Value) -> Value {
+fn typed_object(class: &str, fields: Value) -> Value {
     let mut object = Map::new();
     object.insert("@type".to_owned(), Value::String(format!("ElectionResults.{class}")));
     if let Value::Object(fields) = fields {
@@ -32,12 +32,12 @@ fn typed(class: &str, fields: Value) -> Value {
 
 fn text(parts: &[(&str, &str)]) -> Value {
     let one = |(language, content): &(&str, &str)| {
-        typed("LanguageString", json!({ "Language": language, "Content": content }))
+        typed_object("LanguageString", json!({ "Language": language, "Content": content }))
     };
-    typed("InternationalizedText", json!({ "Text": parts.iter().map(one).collect::<Vec<_>>() }))
+    typed_object("InternationalizedText", json!({ "Text": parts.iter().map(one).collect::<Vec<_>>() }))
 }
 
-fn in_each(say: impl Fn(Language) -> &'static str) -> Value {
+fn in_each_language(say: impl Fn(Language) -> &'static str) -> Value {
     text(&[("ky", say(Language::Ky)), ("ru", say(Language::Ru)), ("en", say(Language::En))])
 }
 
@@ -133,7 +133,7 @@ fn build_report(
     notes.extend(certain.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
     let mut places = reporting_units(results, definition);
     places.extend(territories.iter().filter_map(|result| territory_unit(result, definition)));
-    typed(
+    typed_object(
         "ElectionReport",
         json!({
             "Format": "precinct-level",
@@ -151,7 +151,7 @@ fn build_report(
                 external("checkpoint-sha256", &stamp.sha256),
             ],
             "GpUnit": places,
-            "Election": [typed("Election", json!({
+            "Election": [typed_object("Election", json!({
                 "ElectionScopeId": nation(),
                 "StartDate": date,
                 "EndDate": date,
@@ -188,7 +188,7 @@ pub(crate) fn instant(ms: u64) -> String {
 }
 
 fn external(what: &str, value: &str) -> Value {
-    typed("ExternalIdentifier", json!({ "Type": "other", "OtherType": what, "Value": value }))
+    typed_object("ExternalIdentifier", json!({ "Type": "other", "OtherType": what, "Value": value }))
 }
 
 fn reporting_units(results: &ResultsView, definition: &Definition) -> Vec<Value> {
@@ -201,10 +201,10 @@ fn reporting_units(results: &ResultsView, definition: &Definition) -> Vec<Value>
     };
     let numbers = definition.constituencies().iter().map(|one| district(one.number));
     let free = definition.stations().values().filter(|one| one.constituency == 0).map(|one| station(one.number));
-    let name = in_each(|language| language.say("The whole country"));
+    let name = in_each_language(|language| language.say("The whole country"));
     let mut nation = part("country", nation(), name, numbers.chain(free).collect());
     nation["VotersRegistered"] = json!(results.roll);
-    let mut units = vec![typed("ReportingUnit", nation)];
+    let mut units = vec![typed_object("ReportingUnit", nation)];
     for (one, row) in definition.constituencies().iter().zip(&results.tally.constituencies) {
         let own = definition.stations().values().filter(|station| station.constituency == one.number);
         let mut fields =
@@ -214,18 +214,18 @@ fn reporting_units(results: &ResultsView, definition: &Definition) -> Vec<Value>
         fields["IsDistricted"] = json!(true);
         fields["SubUnitsReported"] = json!(row.hand.coverage.n);
         fields["TotalSubUnits"] = json!(row.hand.coverage.of);
-        units.push(typed("ReportingUnit", fields));
+        units.push(typed_object("ReportingUnit", fields));
     }
     for one in definition.stations().values() {
         let own: Vec<String> = results.units.iter().filter(|unit| unit.unit.station == one.number).map(unit).collect();
         let mut fields = part("polling-place", station(one.number), plain(&one.title), own);
         fields["Number"] = json!(one.number.to_string());
-        units.push(typed("ReportingUnit", fields));
+        units.push(typed_object("ReportingUnit", fields));
     }
     for one in &results.units {
         let mut fields = part("precinct", unit(one), plain(&one.unit.to_string()), Vec::new());
         fields["VotersParticipated"] = json!(one.identified);
-        units.push(typed("ReportingUnit", fields));
+        units.push(typed_object("ReportingUnit", fields));
     }
     units
 }
@@ -248,7 +248,7 @@ fn territory_unit(result: &TerritoryResult, definition: &Definition) -> Option<V
     if !parts.is_empty() {
         fields["ComposingGpUnitIds"] = json!(parts);
     }
-    Some(typed("ReportingUnit", fields))
+    Some(typed_object("ReportingUnit", fields))
 }
 
 /// Returns the ballot totals: the hand count for each constituency and the scanner's count for each unit.
@@ -263,11 +263,11 @@ fn ballot_counts(results: &ResultsView) -> Vec<Value> {
     };
     let of_unit = |one: &UnitResult| json!({ "Type": "total", "GpUnitId": unit(one), "BallotsCast": one.papers, "DeviceClass": scanner() });
     let constituencies = results.tally.constituencies.iter().map(of_constituency);
-    constituencies.chain(results.units.iter().map(of_unit)).map(|fields| typed("BallotCounts", fields)).collect()
+    constituencies.chain(results.units.iter().map(of_unit)).map(|fields| typed_object("BallotCounts", fields)).collect()
 }
 
 fn scanner() -> Value {
-    typed("DeviceClass", json!({ "Type": "opscan-precinct" }))
+    typed_object("DeviceClass", json!({ "Type": "opscan-precinct" }))
 }
 
 fn candidate_id(constituency: u32, position: u32) -> String {
@@ -297,7 +297,7 @@ fn candidates(constituency: &Constituency, row: &ConstituencyResult, official: O
         } else if row.standing.without_seat.contains(&candidate.position) {
             fields["PostElectionStatus"] = json!("withdrawn");
         }
-        typed("Candidate", fields)
+        typed_object("Candidate", fields)
     };
     constituency.candidates.iter().map(one).collect()
 }
@@ -323,18 +323,18 @@ fn contest(
             "SequenceOrder": candidate.position,
             "VoteCounts": counts_at(place),
         });
-        selections.push(typed("CandidateSelection", fields));
+        selections.push(typed_object("CandidateSelection", fields));
     }
     let against = constituency.candidates.len();
     let fields = json!({
         "@id": format!("selection-{number}-against-all"),
-        "Selection": in_each(|language| language.say("Against all")),
+        "Selection": in_each_language(|language| language.say("Against all")),
         "SequenceOrder": against + 1,
         "VoteCounts": counts_at(against),
     });
-    selections.push(typed("BallotMeasureSelection", fields));
+    selections.push(typed_object("BallotMeasureSelection", fields));
     let done = if is_complete(row, official) { "completed" } else { "in-process" };
-    typed(
+    typed_object(
         "CandidateContest",
         json!({
             "@id": format!("contest-{number}"),
@@ -346,7 +346,7 @@ fn contest(
             "VoteVariation": if majority { "majority" } else { "plurality" },
             "SubUnitsReported": row.hand.coverage.n,
             "TotalSubUnits": row.hand.coverage.of,
-            "CountStatus": [typed("CountStatus", json!({ "Type": "total", "Status": done }))],
+            "CountStatus": [typed_object("CountStatus", json!({ "Type": "total", "Status": done }))],
             "ContestSelection": selections,
         }),
     )
@@ -358,7 +358,7 @@ fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) 
         let shown = result.constituencies.iter().find(|shown| shown.constituency == number)?;
         let figure = shown.counts.get(place)?;
         let fields = json!({ "Type": "election-day", "GpUnitId": territory(result.territory), "Count": figure });
-        Some(typed("VoteCounts", fields))
+        Some(typed_object("VoteCounts", fields))
     };
     territories.iter().filter_map(count).collect()
 }
@@ -366,7 +366,7 @@ fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) 
 /// Returns one position's hand and machine counts, for the constituency and each unit. Counts that the ledger does not
 /// show are omitted or marked as suppressed.
 fn vote_counts(number: u32, place: usize, row: &ConstituencyResult, units: &[&UnitResult]) -> Vec<Value> {
-    let count = |fields: Value| typed("VoteCounts", fields);
+    let count = |fields: Value| typed_object("VoteCounts", fields);
     let at = |counts: &[u64]| counts.get(place).copied();
     let mut all = Vec::new();
     let sums = [(&row.hand, false), (&row.machine, true)];

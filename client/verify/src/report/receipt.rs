@@ -1,6 +1,6 @@
 //! Renders a verified receipt as a human-readable page.
 
-use super::sheet::{again, clock, details, facts, head, list, local_time, sheet, signed, without_ids};
+use super::sheet::{clock, details, facts, head, list, local_time, sheet, signers_table, verify_command, without_ids};
 use crate::court::{kind_name, verdict_in_words};
 use crate::evidence::Language;
 use crate::words::{place_in_words, record_in_words};
@@ -22,7 +22,7 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Mark
         (head(language.say("Receipt"), &election.title, election.real == 0, language))
         p.yes { (language.say("Verified: the record stands in the published ledger.")) }
         h2 { (language.say("What is claimed")) }
-        (facts(&claimed(receipt, language)))
+        (facts(&claim_rows(receipt, language)))
         p { (clock(language)) }
         h2 { (language.say("What was checked")) }
         (list(&[
@@ -33,7 +33,7 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Mark
                           their decision."),
         ]))
         h2 { (language.say("Who signed")) }
-        (signed(receipt.checkpoint(), trust, language))
+        (signers_table(receipt.checkpoint(), trust, language))
         h2 { (language.say("What is not proven")) }
         (list(&[
             language.say("That what the record says is true."),
@@ -41,11 +41,11 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Mark
         ]))
         h2 { (language.say("For an expert")) }
         (details(&digests(receipt, trust, language)))
-        (again("tamga verify FILE --genesis DIGEST", language))
+        (verify_command("tamga verify FILE --genesis DIGEST", language))
     }
 }
 
-fn claimed(receipt: &VerifiedReceipt, language: Language) -> Vec<(&'static str, String)> {
+fn claim_rows(receipt: &VerifiedReceipt, language: Language) -> Vec<(&'static str, String)> {
     let entry = receipt.entry();
     let record = record_of(entry);
     let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));

@@ -141,7 +141,7 @@ pub(crate) const fn clock(language: Language) -> &'static str {
 }
 
 /// Renders the full names of the organisations that signed a checkpoint, and when each did.
-pub(crate) fn signed(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: Language) -> Markup {
+pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: Language) -> Markup {
     let head = checkpoint.checkpoint();
     let organisations = checkpoint.organisations();
     let all = trust.policy_at(head.size).organisations().len();
@@ -162,7 +162,7 @@ pub(crate) fn signed(checkpoint: &VerifiedCheckpoint, trust: &Trust, language: L
 }
 
 /// Renders the command with which anyone can repeat the verification.
-pub(crate) fn again(command: &str, language: Language) -> Markup {
+pub(crate) fn verify_command(command: &str, language: Language) -> Markup {
     html! {
         p { (language.say("Anybody can check this again with this command; take the digest from the gazette:")) " " code { (command) } }
     }

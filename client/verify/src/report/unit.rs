@@ -48,7 +48,7 @@ pub struct UnitReport {
     /// Protocols, including superseded ones, in the order they were recorded.
     pub protocols: Vec<Version>,
     /// Countersignatures on the protocols by observers, organisations and members.
-    pub countersigned: Vec<Word>,
+    pub countersigned: Vec<CountersignLine>,
 }
 
 /// A member listed as present in a phase report.
@@ -108,13 +108,13 @@ pub struct Version {
     /// Leaf of the version that it replaces.
     pub replaces: Option<u64>,
     /// Figures that it changes.
-    pub changes: Vec<Change>,
+    pub changes: Vec<FigureChange>,
 }
 
 /// Identifies one figure in a protocol. It is written as `line CODE`, `position N` or `papers for constituency N`, both
 /// in text and in JSON.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Figure {
+pub enum ProtocolFigure {
     /// A line, by its code.
     Line(String),
     /// A ballot position in the counts for the unit's own constituency, starting at 1.
@@ -123,7 +123,7 @@ pub enum Figure {
     Papers(u32),
 }
 
-impl fmt::Display for Figure {
+impl fmt::Display for ProtocolFigure {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Line(code) => write!(out, "line {code}"),
@@ -133,7 +133,7 @@ impl fmt::Display for Figure {
     }
 }
 
-impl Serialize for Figure {
+impl Serialize for ProtocolFigure {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }
@@ -141,9 +141,9 @@ impl Serialize for Figure {
 
 /// A figure that a correction changes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Change {
+pub struct FigureChange {
     /// The figure that changed.
-    pub figure: Figure,
+    pub figure: ProtocolFigure,
     /// The old value, or `None` if the replaced version did not show it.
     pub before: Option<u64>,
     /// The new value, or `None` if it is no longer shown.
@@ -152,7 +152,7 @@ pub struct Change {
 
 /// A countersignature on a protocol.
 #[derive(Debug, Clone, Serialize)]
-pub struct Word {
+pub struct CountersignLine {
     /// Its leaf.
     pub leaf: u64,
     /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
@@ -170,11 +170,12 @@ pub struct Word {
 /// Returns the figures that a correction changes: form lines, then ballot positions, then constituencies. Figures that
 /// it removes come last.
 #[must_use]
-pub fn changes(before: &Protocol, after: &Protocol) -> Vec<Change> {
+pub fn changes(before: &Protocol, after: &Protocol) -> Vec<FigureChange> {
     let figures = |protocol: &Protocol| {
-        let lines = protocol.lines.iter().map(|line| (Figure::Line(line.code.clone()), line.value));
-        let counts = (1..).zip(&protocol.counts).map(|(place, count)| (Figure::Position(place), *count));
-        let cells = protocol.cells.iter().map(|cell| (Figure::Papers(cell.constituency), u64::from(cell.papers)));
+        let lines = protocol.lines.iter().map(|line| (ProtocolFigure::Line(line.code.clone()), line.value));
+        let counts = (1..).zip(&protocol.counts).map(|(place, count)| (ProtocolFigure::Position(place), *count));
+        let cells =
+            protocol.cells.iter().map(|cell| (ProtocolFigure::Papers(cell.constituency), u64::from(cell.papers)));
         lines.chain(counts).chain(cells).collect::<Vec<_>>()
     };
     let old = figures(before);
@@ -182,7 +183,7 @@ pub fn changes(before: &Protocol, after: &Protocol) -> Vec<Change> {
     let (old_by, new_by): (BTreeMap<_, _>, BTreeMap<_, _>) =
         (old.iter().cloned().collect(), new.iter().cloned().collect());
     let gone = old.iter().filter(|(figure, _)| !new_by.contains_key(figure));
-    let all = new.iter().chain(gone).map(|(figure, _)| Change {
+    let all = new.iter().chain(gone).map(|(figure, _)| FigureChange {
         figure: figure.clone(),
         before: old_by.get(figure).copied(),
         after: new_by.get(figure).copied(),
@@ -216,7 +217,7 @@ pub fn unit_report<E: AsRef<[u8]>>(
         collisions: state.collisions_of(unit).copied().collect(),
         phases: Vec::new(),
         protocols: Vec::new(),
-        countersigned: own.countersigned.iter().map(word).collect(),
+        countersigned: own.countersigned.iter().map(countersign_line).collect(),
     };
     let in_force: Vec<u64> = own.protocols.iter().flatten().map(|protocol| protocol.leaf).collect();
     let mut before: BTreeMap<RecordId, (u64, Protocol)> = BTreeMap::new();
@@ -261,8 +262,8 @@ pub fn unit_report<E: AsRef<[u8]>>(
     Some(report)
 }
 
-fn word(one: &tamga_ledger::state::Countersigned) -> Word {
-    Word {
+fn countersign_line(one: &tamga_ledger::state::Countersigned) -> CountersignLine {
+    CountersignLine {
         leaf: one.leaf,
         protocol: one.protocol,
         by: one.class,

@@ -1,6 +1,6 @@
 //! Reads a source's archive of published checkpoints page by page, using a node's listing or a static copy's index.
 
-use super::{Fetched, Files, Resource, SourceError};
+use super::{FetchOutcome, LedgerFiles, Resource, SourceError};
 use tamga_ledger::tree::TreeSize;
 
 /// Checkpoints per page when reading a static copy.
@@ -8,7 +8,7 @@ const PAGE: usize = 256;
 
 /// An unverified page of checkpoints, as listed by a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Listed {
+pub struct CheckpointListing {
     /// Sizes and notes, ascending by size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
     /// The size at which the next page starts, or `None` if this is the last page.
@@ -26,12 +26,12 @@ pub struct ArchivePage {
 
 /// A cursor over an archive. It keeps one page in memory, plus the index if the source is a static copy.
 pub struct Archive<'a> {
-    files: Files<'a>,
+    files: LedgerFiles<'a>,
     upto: TreeSize,
-    at: At,
+    at: ArchiveCursor,
 }
 
-enum At {
+enum ArchiveCursor {
     Asking(TreeSize),
     Index(std::vec::IntoIter<TreeSize>),
     End,
@@ -43,16 +43,20 @@ impl<'a> Archive<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read, or if its listing or index is malformed.
-    pub fn open(files: Files<'a>, after: TreeSize, upto: TreeSize) -> Result<Option<(Self, ArchivePage)>, SourceError> {
+    pub fn open(
+        files: LedgerFiles<'a>,
+        after: TreeSize,
+        upto: TreeSize,
+    ) -> Result<Option<(Self, ArchivePage)>, SourceError> {
         let Ok(from) = TreeSize::new(after.get() + 1) else { return Ok(None) };
         if let Some(listed) = files.source().archive(from)? {
-            let mut archive = Self { files, upto, at: At::End };
-            let page = archive.listed(from, listed)?;
+            let mut archive = Self { files, upto, at: ArchiveCursor::End };
+            let page = archive.accept_listing(from, listed)?;
             return Ok(Some((archive, page)));
         }
         let Some(sizes) = index(files)? else { return Ok(None) };
         let wanted: Vec<TreeSize> = sizes.into_iter().filter(|size| *size > after && *size <= upto).collect();
-        let mut archive = Self { files, upto, at: At::Index(wanted.into_iter()) };
+        let mut archive = Self { files, upto, at: ArchiveCursor::Index(wanted.into_iter()) };
         let page = archive.next_page()?.unwrap_or_default();
         Ok(Some((archive, page)))
     }
@@ -63,14 +67,14 @@ impl<'a> Archive<'a> {
     /// Returns [`SourceError`] if the source cannot be read or its listing is malformed.
     pub fn next_page(&mut self) -> Result<Option<ArchivePage>, SourceError> {
         match &mut self.at {
-            At::End => Ok(None),
-            At::Asking(from) => {
+            ArchiveCursor::End => Ok(None),
+            ArchiveCursor::Asking(from) => {
                 let from = *from;
                 let listed = self.files.source().archive(from)?;
                 let listed = listed.ok_or_else(|| malformed(self.files, "the list of checkpoints breaks off"))?;
-                self.listed(from, listed).map(Some)
+                self.accept_listing(from, listed).map(Some)
             }
-            At::Index(sizes) => {
+            ArchiveCursor::Index(sizes) => {
                 let sizes: Vec<TreeSize> = sizes.take(PAGE).collect();
                 if sizes.is_empty() {
                     return Ok(None);
@@ -78,8 +82,8 @@ impl<'a> Archive<'a> {
                 let mut page = ArchivePage::default();
                 for size in sizes {
                     match self.files.fetch(&Resource::Archived(size))? {
-                        Fetched::Found(note) => page.notes.push((size, note)),
-                        Fetched::Absent | Fetched::Withheld(_) => page.missing.push(size),
+                        FetchOutcome::Found(note) => page.notes.push((size, note)),
+                        FetchOutcome::Absent | FetchOutcome::Withheld(_) => page.missing.push(size),
                     }
                 }
                 Ok(Some(page))
@@ -89,27 +93,27 @@ impl<'a> Archive<'a> {
 
     /// Validates a listed page and advances the cursor. Sizes must ascend from `from`, and the next page must start
     /// after them.
-    fn listed(&mut self, from: TreeSize, listed: Listed) -> Result<ArchivePage, SourceError> {
-        let Listed { mut notes, next } = listed;
+    fn accept_listing(&mut self, from: TreeSize, listed: CheckpointListing) -> Result<ArchivePage, SourceError> {
+        let CheckpointListing { mut notes, next } = listed;
         let ascending =
             notes.is_sorted_by(|(a, _), (b, _)| a < b) && notes.first().is_none_or(|(size, _)| *size >= from);
         let last = notes.last().map_or(from, |(size, _)| *size);
         if !ascending || next.is_some_and(|next| next <= last) {
             return Err(malformed(self.files, "the list of checkpoints is not ascending"));
         }
-        self.at = next.filter(|next| *next <= self.upto).map_or(At::End, At::Asking);
+        self.at = next.filter(|next| *next <= self.upto).map_or(ArchiveCursor::End, ArchiveCursor::Asking);
         notes.retain(|(size, _)| *size <= self.upto);
         Ok(ArchivePage { notes, missing: Vec::new() })
     }
 }
 
-fn malformed(files: Files<'_>, what: &str) -> SourceError {
+fn malformed(files: LedgerFiles<'_>, what: &str) -> SourceError {
     SourceError::Malformed { place: format!("{}/checkpoints", files.source().name()), what: what.to_owned() }
 }
 
 /// Fetches and parses a static copy's index of checkpoint sizes.
-fn index(files: Files<'_>) -> Result<Option<Vec<TreeSize>>, SourceError> {
-    let Fetched::Found(bytes) = files.fetch(&Resource::ArchiveIndex)? else { return Ok(None) };
+fn index(files: LedgerFiles<'_>) -> Result<Option<Vec<TreeSize>>, SourceError> {
+    let FetchOutcome::Found(bytes) = files.fetch(&Resource::ArchiveIndex)? else { return Ok(None) };
     let fault = || malformed(files, "the index is not a list of ascending sizes, one a line");
     sizes(&bytes).map(Some).ok_or_else(fault)
 }

@@ -1,6 +1,6 @@
 //! A copy of a ledger in a folder.
 
-use super::{Fetched, Resource, Source, SourceError, is_page};
+use super::{FetchOutcome, Resource, Source, SourceError, is_page};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -32,16 +32,16 @@ impl DirectorySource {
 }
 
 impl Source for DirectorySource {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let path = self.folder.join(resource.to_string());
         let place = || path.display().to_string();
         match self.disk.read(&path, resource.bytes_max() as u64) {
-            Ok(bytes) => Ok(Fetched::Found(bytes)),
+            Ok(bytes) => Ok(FetchOutcome::Found(bytes)),
             Err(error) => match error.kind() {
-                io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => Ok(Fetched::Absent),
+                io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => Ok(FetchOutcome::Absent),
                 // The file is too long, but it may be an HTML page that was saved in place of the real file.
                 io::ErrorKind::InvalidData => match self.beginning(&path) {
-                    Some(page) if is_page(&page) => Ok(Fetched::Found(page)),
+                    Some(page) if is_page(&page) => Ok(FetchOutcome::Found(page)),
                     _ => Err(SourceError::TooLarge { place: place(), max: resource.bytes_max() }),
                 },
                 _ => Err(SourceError::Unreadable { place: place(), what: error.to_string() }),

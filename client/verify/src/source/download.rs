@@ -5,9 +5,9 @@
 //! mirror ([`crate::mirror`]) downloads new files into a separate folder and audits them before publishing them.
 
 use super::files::bundle_count;
-use super::intact::{archive_there, bodies_fit, entries_fit, joined};
-use super::narrow::drop_narrower;
-use super::{Archive, Fetched, Files, Resource, Source, SourceError, Tree, archive};
+use super::intact::{bodies_match, entries_match, intact_checkpoints, merge_signatures};
+use super::narrow::remove_partial_tiles;
+use super::{Archive, FetchOutcome, LedgerFiles, Resource, Source, SourceError, Tree, archive};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -49,7 +49,7 @@ pub enum DownloadError {
 
 /// A summary of a completed download.
 #[derive(Debug, Clone)]
-pub struct Downloaded {
+pub struct DownloadSummary {
     /// The copy's checkpoint.
     pub checkpoint: VerifiedCheckpoint,
     /// Files written.
@@ -75,33 +75,33 @@ pub fn download(
     disk: &dyn Disk,
     folder: &Path,
     progress: impl FnMut(u64, u64),
-) -> Result<Downloaded, DownloadError> {
-    download_beside(source, trust, disk, folder, None, progress)
+) -> Result<DownloadSummary, DownloadError> {
+    download_with_base(source, trust, disk, folder, None, progress)
 }
 
 /// An existing verified copy that a download builds on without modifying it.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Base<'a> {
+pub(crate) struct BaseCopy<'a> {
     /// Its folder.
     pub(crate) folder: &'a Path,
 }
 
 /// Like [`download`], but skips immutable files that `base` has, as well as those left in `folder` by an interrupted
 /// download. The new archive index also lists the checkpoints in `base`.
-pub(crate) fn download_beside(
+pub(crate) fn download_with_base(
     source: &dyn Source,
     trust: &Trust,
     disk: &dyn Disk,
     folder: &Path,
-    base: Option<Base<'_>>,
+    base: Option<BaseCopy<'_>>,
     mut progress: impl FnMut(u64, u64),
-) -> Result<Downloaded, DownloadError> {
-    let files = Files::new(source);
+) -> Result<DownloadSummary, DownloadError> {
+    let files = LedgerFiles::new(source);
     let note = files.checkpoint()?;
     let checkpoint = trust.verify_checkpoint(&note)?;
     let size = checkpoint.checkpoint().size;
     let history = files.history()?;
-    let copy = Copy { files, trust, disk, folder, base };
+    let copy = Downloader { files, trust, disk, folder, base };
     let before = copy.refuse_shrinking(size)?;
     let tiles = tile_paths(size);
     let bundles = bundle_count(size);
@@ -114,16 +114,16 @@ pub(crate) fn download_beside(
     let mut sum = copy.write(&Resource::Genesis, &files.genesis(Some(size))?)?;
     step();
     for tree in [Tree::Sha256, Tree::Blake3] {
-        sum.add(each(&tiles, |path| copy.take(Resource::Tile(tree, *path)), &mut step)?);
+        sum.add(run_concurrently(&tiles, |path| copy.copy_file(Resource::Tile(tree, *path)), &mut step)?);
     }
     let bundles: Vec<_> = (0..bundles).filter_map(|index| TilePath::in_tree(TileKind::Entries, index, size)).collect();
-    sum.add(each(&bundles, |path| copy.take_entries(*path), &mut step)?);
+    sum.add(run_concurrently(&bundles, |path| copy.copy_entries(*path), &mut step)?);
     // If the source withholds the first confidential bundle, do not ask for the others.
     let (first, others) = bundles.split_at(bundles.len().min(1));
-    let take = |path: &TilePath| copy.take_if_public(Resource::Confidential(*path));
-    sum.add(each(first, take, &mut step)?);
+    let take = |path: &TilePath| copy.copy_if_public(Resource::Confidential(*path));
+    sum.add(run_concurrently(first, take, &mut step)?);
     match sum.withheld {
-        0 => sum.add(each(others, take, &mut step)?),
+        0 => sum.add(run_concurrently(others, take, &mut step)?),
         _ => others.iter().for_each(|_| step()),
     }
     if let Some(history) = history {
@@ -133,31 +133,31 @@ pub(crate) fn download_beside(
     // A crash before this write leaves no checkpoint, or the previous one, whose files are all still present.
     sum.add(copy.write(&Resource::Checkpoint, &note)?);
     if let Some(before) = before {
-        drop_narrower(disk, folder, before, size);
+        remove_partial_tiles(disk, folder, before, size);
     }
     step();
-    let Taken { written: files, kept, bytes, withheld } = sum;
+    let FileCounts { written: files, kept, bytes, withheld } = sum;
     let confidential = withheld == 0;
     let archived = archived.map(|sizes| sizes.len() as u64);
-    Ok(Downloaded { checkpoint, files, kept, bytes, confidential, archived })
+    Ok(DownloadSummary { checkpoint, files, kept, bytes, confidential, archived })
 }
 
 /// The number of concurrent requests. A national ledger has 26,000 files, which is slow to fetch one by one over a
 /// high-latency connection.
-pub(super) const AT_ONCE: usize = 8;
+pub(super) const CONCURRENT_REQUESTS: usize = 8;
 
 /// Runs `work` on the items concurrently, and calls `done` after each. No new items are started after a failure.
-fn each<T: Sync>(
+fn run_concurrently<T: Sync>(
     items: &[T],
-    work: impl Fn(&T) -> Result<Taken, DownloadError> + Sync,
+    work: impl Fn(&T) -> Result<FileCounts, DownloadError> + Sync,
     done: &mut impl FnMut(),
-) -> Result<Taken, DownloadError> {
+) -> Result<FileCounts, DownloadError> {
     let next = AtomicUsize::new(0);
     let failed = AtomicBool::new(false);
     let begin = || items.get(next.fetch_add(1, Ordering::Relaxed)).filter(|_| !failed.load(Ordering::Relaxed));
     let (send, results) = mpsc::channel();
     thread::scope(|scope| {
-        for _ in 0..AT_ONCE.min(items.len()) {
+        for _ in 0..CONCURRENT_REQUESTS.min(items.len()) {
             let send = send.clone();
             let begin = &begin;
             let work = &work;
@@ -169,7 +169,7 @@ fn each<T: Sync>(
             });
         }
         drop(send);
-        let mut sum = Taken::default();
+        let mut sum = FileCounts::default();
         let mut failure = None;
         for result in results {
             match result {
@@ -199,19 +199,19 @@ pub(crate) fn tile_paths(size: TreeSize) -> Vec<TilePath> {
 }
 
 /// How many of the newest archived checkpoints are fetched again, since signatures can arrive after publication.
-const READ_AGAIN: usize = 16;
+const REFETCHED_CHECKPOINTS: usize = 16;
 
-struct Copy<'a> {
-    files: Files<'a>,
+struct Downloader<'a> {
+    files: LedgerFiles<'a>,
     trust: &'a Trust,
     disk: &'a dyn Disk,
     folder: &'a Path,
-    base: Option<Base<'a>>,
+    base: Option<BaseCopy<'a>>,
 }
 
 /// Counters for the files handled so far.
 #[derive(Debug, Clone, Copy, Default)]
-struct Taken {
+struct FileCounts {
     /// The number of files written. `bytes` is their total size.
     written: u64,
     bytes: u64,
@@ -221,7 +221,7 @@ struct Taken {
     withheld: u64,
 }
 
-impl Taken {
+impl FileCounts {
     const KEPT: Self = Self { written: 0, bytes: 0, kept: 1, withheld: 0 };
     const WITHHELD: Self = Self { written: 0, bytes: 0, kept: 0, withheld: 1 };
 
@@ -233,7 +233,7 @@ impl Taken {
     }
 }
 
-impl Copy<'_> {
+impl Downloader<'_> {
     /// Returns the size of the existing copy, if any. Fails if it is larger than the source's size, `there`.
     fn refuse_shrinking(&self, there: TreeSize) -> Result<Option<TreeSize>, DownloadError> {
         let path = self.folder.join(Resource::Checkpoint.to_string());
@@ -246,32 +246,32 @@ impl Copy<'_> {
 
     /// Fetches a bundle. In a standalone copy, also fetches its hash tiles again if they do not match, since one side
     /// must be damaged.
-    fn take_entries(&self, path: TilePath) -> Result<Taken, DownloadError> {
-        let mut taken = self.take(Resource::Entries(path))?;
+    fn copy_entries(&self, path: TilePath) -> Result<FileCounts, DownloadError> {
+        let mut taken = self.copy_file(Resource::Entries(path))?;
         let is_plain = self.base.is_none() && path.width() == TileWidth::Full;
-        if is_plain && taken.written > 0 && !entries_fit(self.disk, self.folder, path) {
+        if is_plain && taken.written > 0 && !entries_match(self.disk, self.folder, path) {
             let Ok(tile) = TilePath::new(TileKind::Hashes(0), path.index(), TileWidth::Full) else { return Ok(taken) };
             for resource in [Resource::Tile(Tree::Sha256, tile), Resource::Tile(Tree::Blake3, tile)] {
-                taken.add(self.write(&resource, &self.files.required(resource)?)?);
+                taken.add(self.write(&resource, &self.files.fetch_required(resource)?)?);
             }
         }
         Ok(taken)
     }
 
-    fn take(&self, resource: Resource) -> Result<Taken, DownloadError> {
+    fn copy_file(&self, resource: Resource) -> Result<FileCounts, DownloadError> {
         if self.has(&resource) {
-            return Ok(Taken::KEPT);
+            return Ok(FileCounts::KEPT);
         }
-        self.write(&resource, &self.files.required(resource)?)
+        self.write(&resource, &self.files.fetch_required(resource)?)
     }
 
-    fn take_if_public(&self, resource: Resource) -> Result<Taken, DownloadError> {
+    fn copy_if_public(&self, resource: Resource) -> Result<FileCounts, DownloadError> {
         if self.has(&resource) {
-            return Ok(Taken::KEPT);
+            return Ok(FileCounts::KEPT);
         }
-        match self.files.optional(resource)? {
-            Fetched::Found(bytes) => self.write(&resource, &bytes),
-            Fetched::Absent | Fetched::Withheld(_) => Ok(Taken::WITHHELD),
+        match self.files.fetch_optional(resource)? {
+            FetchOutcome::Found(bytes) => self.write(&resource, &bytes),
+            FetchOutcome::Absent | FetchOutcome::Withheld(_) => Ok(FileCounts::WITHHELD),
         }
     }
 
@@ -280,9 +280,9 @@ impl Copy<'_> {
     ///
     /// The partial tiles for those sizes are only written by mirrors. An audit of a copy reads every byte in it, and
     /// only needs the tiles of the newest checkpoint.
-    fn archive(&self, size: TreeSize, sum: &mut Taken) -> Result<Option<BTreeSet<TreeSize>>, DownloadError> {
+    fn archive(&self, size: TreeSize, sum: &mut FileCounts) -> Result<Option<BTreeSet<TreeSize>>, DownloadError> {
         let mut sizes = self.archived_before()?;
-        let after = sizes.iter().rev().nth(READ_AGAIN).copied().unwrap_or(TreeSize::ZERO);
+        let after = sizes.iter().rev().nth(REFETCHED_CHECKPOINTS).copied().unwrap_or(TreeSize::ZERO);
         let Some((mut archive, mut page)) = Archive::open(self.files, after, size)? else { return Ok(None) };
         loop {
             if let Some(missing) = page.missing.first() {
@@ -305,7 +305,7 @@ impl Copy<'_> {
     /// Returns the sizes of the checkpoints already present: those in the base's index, or those left by an earlier
     /// download.
     fn archived_before(&self) -> Result<BTreeSet<TreeSize>, DownloadError> {
-        let Some(base) = self.base else { return Ok(archive_there(self.disk, self.folder, self.trust)) };
+        let Some(base) = self.base else { return Ok(intact_checkpoints(self.disk, self.folder, self.trust)) };
         let path = base.folder.join(Resource::ArchiveIndex.to_string());
         let bytes = match self.disk.read(&path, Resource::ArchiveIndex.bytes_max() as u64) {
             Ok(bytes) => bytes,
@@ -318,13 +318,13 @@ impl Copy<'_> {
     }
 
     /// Writes an archived checkpoint if it is new or adds signatures.
-    fn write_note(&self, resource: &Resource, bytes: &[u8]) -> Result<Taken, DownloadError> {
+    fn write_note(&self, resource: &Resource, bytes: &[u8]) -> Result<FileCounts, DownloadError> {
         let there = self.disk.read(&self.folder.join(resource.to_string()), resource.bytes_max() as u64);
         match there.ok().filter(|there| !there.is_empty()) {
             None => self.write(resource, bytes),
-            Some(there) => match joined(&there, bytes, self.trust) {
+            Some(there) => match merge_signatures(&there, bytes, self.trust) {
                 Some(more) => self.write(resource, &more),
-                None => Ok(Taken::KEPT),
+                None => Ok(FileCounts::KEPT),
             },
         }
     }
@@ -346,20 +346,20 @@ impl Copy<'_> {
             Resource::Entries(path) | Resource::Confidential(path) if path.width() == TileWidth::Full => {
                 match (self.base, resource) {
                     (Some(base), _) => [base.folder, self.folder].into_iter().any(|folder| length_of(folder).is_some()),
-                    (None, Resource::Entries(_)) => entries_fit(self.disk, self.folder, *path),
-                    (None, _) => bodies_fit(self.disk, self.folder, *path),
+                    (None, Resource::Entries(_)) => entries_match(self.disk, self.folder, *path),
+                    (None, _) => bodies_match(self.disk, self.folder, *path),
                 }
             }
             _ => false,
         }
     }
 
-    fn write(&self, resource: &Resource, bytes: &[u8]) -> Result<Taken, DownloadError> {
+    fn write(&self, resource: &Resource, bytes: &[u8]) -> Result<FileCounts, DownloadError> {
         let path = self.folder.join(resource.to_string());
         let fault = |error| DownloadError::Disk { path: path.clone(), error };
         let parent = path.parent().unwrap_or(self.folder);
         self.disk.create_dir_all(parent).map_err(fault)?;
         self.disk.replace(&path, bytes).map_err(fault)?;
-        Ok(Taken { written: 1, bytes: bytes.len() as u64, ..Taken::default() })
+        Ok(FileCounts { written: 1, bytes: bytes.len() as u64, ..FileCounts::default() })
     }
 }

@@ -1,14 +1,14 @@
 //! Typed reads on top of a [`Source`]. Falls back from partial to full files, and splits bundles into entries.
 
-use super::page::is_another;
-use super::{Fetched, Resource, Source, SourceError, Tree};
+use super::page::is_wrong_content;
+use super::{FetchOutcome, Resource, Source, SourceError, Tree};
 use tamga_ledger::tree::{
     Hash, LeafHashes, TILE_WIDTH, TileError, TileKind, TilePath, TreeSize, decode_bundle, tile_hashes,
 };
 
 /// Typed access to one ledger's files.
 #[derive(Clone, Copy)]
-pub struct Files<'a> {
+pub struct LedgerFiles<'a> {
     source: &'a dyn Source,
     /// The source's current size, if known.
     latest: Option<TreeSize>,
@@ -16,7 +16,7 @@ pub struct Files<'a> {
 
 /// A bundle's entries, and any problem found while splitting it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Bundle {
+pub struct BundleContents {
     /// Always the expected number of entries. In a damaged bundle, those after the damage are empty.
     pub entries: Vec<Vec<u8>>,
     /// The number of entries that could be read. This is all of them unless the bundle is damaged or short.
@@ -25,7 +25,7 @@ pub struct Bundle {
     pub fault: Option<SourceError>,
 }
 
-impl<'a> Files<'a> {
+impl<'a> LedgerFiles<'a> {
     /// Reads from `source`.
     #[must_use]
     pub const fn new(source: &'a dyn Source) -> Self {
@@ -35,7 +35,7 @@ impl<'a> Files<'a> {
     /// Records the source's current size. A missing partial file for an earlier size can then be cut from the newest
     /// one.
     #[must_use]
-    pub(crate) const fn having(self, latest: TreeSize) -> Self {
+    pub(crate) const fn with_latest(self, latest: TreeSize) -> Self {
         Self { latest: Some(latest), ..self }
     }
 
@@ -47,9 +47,9 @@ impl<'a> Files<'a> {
 
     /// Fetches a resource, treating an HTML page or unexpected text as absent. Some web servers answer every unknown
     /// path that way, with status 200.
-    pub(super) fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    pub(super) fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         match self.source.fetch(resource)? {
-            Fetched::Found(bytes) if is_another(resource, &bytes) => Ok(Fetched::Absent),
+            FetchOutcome::Found(bytes) if is_wrong_content(resource, &bytes) => Ok(FetchOutcome::Absent),
             fetched => Ok(fetched),
         }
     }
@@ -57,7 +57,7 @@ impl<'a> Files<'a> {
     /// Builds the error for a missing file, noting if the server returned a page instead.
     fn absent(&self, resource: &Resource) -> SourceError {
         match self.source.fetch(resource) {
-            Ok(Fetched::Found(_)) => SourceError::Page(self.place(resource)),
+            Ok(FetchOutcome::Found(_)) => SourceError::Page(self.place(resource)),
             _ => SourceError::Missing(self.place(resource)),
         }
     }
@@ -70,11 +70,11 @@ impl<'a> Files<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if the file is missing, withheld or unreadable.
-    pub fn required(&self, resource: Resource) -> Result<Vec<u8>, SourceError> {
-        match self.optional(resource)? {
-            Fetched::Found(bytes) => Ok(bytes),
-            Fetched::Absent => Err(self.absent(&resource)),
-            Fetched::Withheld(what) => Err(SourceError::Withheld { place: self.place(&resource), what }),
+    pub fn fetch_required(&self, resource: Resource) -> Result<Vec<u8>, SourceError> {
+        match self.fetch_optional(resource)? {
+            FetchOutcome::Found(bytes) => Ok(bytes),
+            FetchOutcome::Absent => Err(self.absent(&resource)),
+            FetchOutcome::Withheld(what) => Err(SourceError::Withheld { place: self.place(&resource), what }),
         }
     }
 
@@ -85,19 +85,19 @@ impl<'a> Files<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read.
-    pub fn optional(&self, resource: Resource) -> Result<Fetched, SourceError> {
+    pub fn fetch_optional(&self, resource: Resource) -> Result<FetchOutcome, SourceError> {
         let found = self.fetch(&resource)?;
-        if found != Fetched::Absent {
+        if found != FetchOutcome::Absent {
             return Ok(found);
         }
         for wider in self.wider(resource) {
             match self.fetch(&wider)? {
-                Fetched::Absent => {}
-                Fetched::Found(bytes) => return Ok(Fetched::Found(front(&resource, bytes))),
-                withheld @ Fetched::Withheld(_) => return Ok(withheld),
+                FetchOutcome::Absent => {}
+                FetchOutcome::Found(bytes) => return Ok(FetchOutcome::Found(truncate_to_partial(&resource, bytes))),
+                withheld @ FetchOutcome::Withheld(_) => return Ok(withheld),
             }
         }
-        Ok(Fetched::Absent)
+        Ok(FetchOutcome::Absent)
     }
 
     /// Returns the files that have this partial file as a prefix: the full one and the newest one.
@@ -121,7 +121,7 @@ impl<'a> Files<'a> {
     /// # Errors
     /// Returns [`SourceError`] if it is missing or unreadable.
     pub fn checkpoint(&self) -> Result<Vec<u8>, SourceError> {
-        self.required(Resource::Checkpoint)
+        self.fetch_required(Resource::Checkpoint)
     }
 
     /// Fetches the governance decisions and their proofs without verifying them. Returns `None` if there is no such
@@ -131,8 +131,8 @@ impl<'a> Files<'a> {
     /// Returns [`SourceError`] if the source cannot be read.
     pub fn history(&self) -> Result<Option<Vec<u8>>, SourceError> {
         match self.fetch(&Resource::History)? {
-            Fetched::Found(bytes) => Ok(Some(bytes)),
-            Fetched::Absent | Fetched::Withheld(_) => Ok(None),
+            FetchOutcome::Found(bytes) => Ok(Some(bytes)),
+            FetchOutcome::Absent | FetchOutcome::Withheld(_) => Ok(None),
         }
     }
 
@@ -140,8 +140,8 @@ impl<'a> Files<'a> {
     ///
     /// # Errors
     /// Returns [`SourceError`] if it is missing or unreadable.
-    pub fn archived(&self, size: TreeSize) -> Result<Vec<u8>, SourceError> {
-        self.required(Resource::Archived(size))
+    pub fn fetch_archived(&self, size: TreeSize) -> Result<Vec<u8>, SourceError> {
+        self.fetch_required(Resource::Archived(size))
     }
 
     /// Fetches entry 0 without verifying it, from its own file or else from the first bundle of a ledger of `size`
@@ -151,8 +151,8 @@ impl<'a> Files<'a> {
     /// Returns [`SourceError`] if it is missing or unreadable.
     pub fn genesis(&self, size: Option<TreeSize>) -> Result<Vec<u8>, SourceError> {
         match (self.fetch(&Resource::Genesis)?, size) {
-            (Fetched::Found(bytes), _) => Ok(bytes),
-            (Fetched::Absent, Some(size)) if !size.is_empty() => {
+            (FetchOutcome::Found(bytes), _) => Ok(bytes),
+            (FetchOutcome::Absent, Some(size)) if !size.is_empty() => {
                 let entries = self.entries(0, size)?.entries;
                 entries.into_iter().next().ok_or_else(|| SourceError::Missing(self.place(&Resource::Genesis)))
             }
@@ -166,7 +166,7 @@ impl<'a> Files<'a> {
     /// Returns [`SourceError`] if the tile is missing, unreadable or too long.
     pub fn tile(&self, tree: Tree, path: &TilePath) -> Result<Vec<u8>, SourceError> {
         let resource = Resource::Tile(tree, *path);
-        let bytes = self.required(resource)?;
+        let bytes = self.fetch_required(resource)?;
         let expected = path.width().count() * 32;
         let actual = bytes.len();
         if actual > expected {
@@ -189,33 +189,33 @@ impl<'a> Files<'a> {
     /// Fetches bundle number `index` of a ledger of `size` entries.
     ///
     /// # Errors
-    /// Returns [`SourceError`] if the bundle cannot be fetched. Damage inside it is reported in `Bundle::fault`
+    /// Returns [`SourceError`] if the bundle cannot be fetched. Damage inside it is reported in `BundleContents::fault`
     /// instead.
-    pub fn entries(&self, index: u64, size: TreeSize) -> Result<Bundle, SourceError> {
+    pub fn entries(&self, index: u64, size: TreeSize) -> Result<BundleContents, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Entries, index, size) else {
-            return Ok(Bundle { entries: Vec::new(), whole: 0, fault: None });
+            return Ok(BundleContents { entries: Vec::new(), whole: 0, fault: None });
         };
         let resource = Resource::Entries(path);
-        let bytes = self.required(resource)?;
-        Ok(cut(&bytes, path.width().count(), &self.place(&resource)))
+        let bytes = self.fetch_required(resource)?;
+        Ok(split_bundle(&bytes, path.width().count(), &self.place(&resource)))
     }
 
     /// Fetches the confidential bodies for bundle number `index`. Returns `None` if they are absent or not public.
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read.
-    pub fn confidential(&self, index: u64, size: TreeSize) -> Result<Option<Bundle>, SourceError> {
+    pub fn confidential(&self, index: u64, size: TreeSize) -> Result<Option<BundleContents>, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Entries, index, size) else { return Ok(None) };
         let resource = Resource::Confidential(path);
-        match self.optional(resource)? {
-            Fetched::Found(bytes) => Ok(Some(cut(&bytes, path.width().count(), &self.place(&resource)))),
-            Fetched::Absent | Fetched::Withheld(_) => Ok(None),
+        match self.fetch_optional(resource)? {
+            FetchOutcome::Found(bytes) => Ok(Some(split_bundle(&bytes, path.width().count(), &self.place(&resource)))),
+            FetchOutcome::Absent | FetchOutcome::Withheld(_) => Ok(None),
         }
     }
 }
 
 /// Splits a bundle into as many entries as possible, and describes any problem with the rest.
-fn cut(bytes: &[u8], due: usize, place: &str) -> Bundle {
+fn split_bundle(bytes: &[u8], due: usize, place: &str) -> BundleContents {
     let place = place.to_owned();
     let mut entries = whole_entries(bytes, due);
     let cut: usize = entries.iter().map(|entry| entry.len() + 2).sum();
@@ -226,11 +226,11 @@ fn cut(bytes: &[u8], due: usize, place: &str) -> Bundle {
     };
     let whole = entries.len();
     entries.resize(due, Vec::new());
-    Bundle { entries, whole, fault }
+    BundleContents { entries, whole, fault }
 }
 
 /// Truncates a wider file to the contents of the partial file `resource`.
-pub(super) fn front(resource: &Resource, mut bytes: Vec<u8>) -> Vec<u8> {
+pub(super) fn truncate_to_partial(resource: &Resource, mut bytes: Vec<u8>) -> Vec<u8> {
     match resource {
         Resource::Tile(_, path) => bytes.truncate(path.width().count() * 32),
         Resource::Entries(path) | Resource::Confidential(path) => {

@@ -1,7 +1,9 @@
 //! Reads a ledger from a node's public listener or from a mirror, over HTTP or HTTPS.
 
-use super::tls::{Known, agent, is_refused, split_pin};
-use super::{DraftAnswer, DraftQuestion, Fetched, LeafPage, Listed, Resource, Source, SourceError, is_page};
+use super::tls::{TrustedKeys, agent, is_refused, split_pin};
+use super::{
+    CheckpointListing, DraftAnswer, DraftQuestion, FetchOutcome, LeafPage, Resource, Source, SourceError, is_page,
+};
 use std::io::Read as _;
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,7 +34,7 @@ pub struct HttpSource {
     reading: ureq::Agent,
     /// The agent for unsigned answers, which requires a known certificate.
     strict: ureq::Agent,
-    known: Arc<Known>,
+    known: Arc<TrustedKeys>,
     base: String,
 }
 
@@ -53,7 +55,7 @@ impl HttpSource {
         if rest.is_empty() || rest.contains(['?', '#', '@']) || rest.chars().any(char::is_whitespace) {
             return Err(fault("expected http://host:port or https://host:port with an optional path"));
         }
-        let known = Arc::new(Known::pinned_to(pinned));
+        let known = Arc::new(TrustedKeys::pinned_to(pinned));
         Ok(Self {
             reading: agent(TIMEOUT, Arc::clone(&known), false),
             strict: agent(TIMEOUT, Arc::clone(&known), true),
@@ -121,12 +123,12 @@ impl HttpSource {
         Err(too_large(place, max))
     }
 
-    fn fetch_path(&self, path: &str, max: u64) -> Result<Fetched, SourceError> {
+    fn fetch_path(&self, path: &str, max: u64) -> Result<FetchOutcome, SourceError> {
         let (status, body) = self.get(path, max)?;
         match status {
-            200 => Ok(Fetched::Found(body)),
-            404 | 410 => Ok(Fetched::Absent),
-            401 | 403 | 451 => Ok(Fetched::Withheld(explanation(&body))),
+            200 => Ok(FetchOutcome::Found(body)),
+            404 | 410 => Ok(FetchOutcome::Absent),
+            401 | 403 | 451 => Ok(FetchOutcome::Withheld(explanation(&body))),
             _ => {
                 let what = format!("status {status}: {}", explanation(&body));
                 Err(SourceError::Unreadable { place: format!("{}/{path}", self.base), what })
@@ -155,7 +157,7 @@ fn explanation(body: &[u8]) -> String {
 }
 
 /// Parses a node's list of archived checkpoints.
-fn listed(body: &[u8]) -> Option<Listed> {
+fn parse_listing(body: &[u8]) -> Option<CheckpointListing> {
     let page: serde_json::Value = serde_json::from_slice(body).ok()?;
     let size = |value: &serde_json::Value| value.as_u64().and_then(|size| TreeSize::new(size).ok());
     let note =
@@ -165,7 +167,7 @@ fn listed(body: &[u8]) -> Option<Listed> {
         None | Some(serde_json::Value::Null) => None,
         Some(next) => Some(size(next)?),
     };
-    Some(Listed { notes, next })
+    Some(CheckpointListing { notes, next })
 }
 
 /// Parses a node's list of records. Returns `None` if the node has omitted any, because the list is then incomplete.
@@ -177,13 +179,13 @@ fn parse_leaf_page(body: &[u8]) -> Option<LeafPage> {
 }
 
 impl Source for HttpSource {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let max = resource.bytes_max() as u64;
         if *resource == Resource::Genesis {
             // Try a node's API path first, then a mirror's static file.
             match self.fetch_path("api/v1/genesis", max)? {
-                Fetched::Absent => {}
-                Fetched::Found(bytes) if is_page(&bytes) => {}
+                FetchOutcome::Absent => {}
+                FetchOutcome::Found(bytes) if is_page(&bytes) => {}
                 found => return Ok(found),
             }
         }
@@ -191,7 +193,7 @@ impl Source for HttpSource {
     }
 
     fn find(&self, record: &RecordId) -> Result<Option<LeafIndex>, SourceError> {
-        let Fetched::Found(body) = self.fetch_path(&format!("api/v1/records/{record}"), LOOKUP_BYTES_MAX)? else {
+        let FetchOutcome::Found(body) = self.fetch_path(&format!("api/v1/records/{record}"), LOOKUP_BYTES_MAX)? else {
             return Ok(None);
         };
         let answer: Option<serde_json::Value> = serde_json::from_slice(&body).ok();
@@ -203,7 +205,8 @@ impl Source for HttpSource {
         if !time.bytes().all(|byte| byte.is_ascii_alphanumeric() || b":-.".contains(&byte)) {
             return Ok(None);
         }
-        let Fetched::Found(body) = self.fetch_path(&format!("api/v1/checkpoints?at={time}"), LOOKUP_BYTES_MAX)? else {
+        let FetchOutcome::Found(body) = self.fetch_path(&format!("api/v1/checkpoints?at={time}"), LOOKUP_BYTES_MAX)?
+        else {
             return Ok(None);
         };
         let answer: Option<serde_json::Value> = serde_json::from_slice(&body).ok();
@@ -211,16 +214,16 @@ impl Source for HttpSource {
         Ok(size.and_then(|size| TreeSize::new(size).ok()))
     }
 
-    fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
+    fn archive(&self, from: TreeSize) -> Result<Option<CheckpointListing>, SourceError> {
         let path = format!("api/v1/checkpoints?from={from}");
-        let Fetched::Found(body) = self.fetch_path(&path, LIST_BYTES_MAX)? else { return Ok(None) };
+        let FetchOutcome::Found(body) = self.fetch_path(&path, LIST_BYTES_MAX)? else { return Ok(None) };
         // A plain web server that returns a page for every URL does not support this query.
         if is_page(&body) {
             return Ok(None);
         }
         let place = || format!("{}/{path}", self.base);
         let what = || "not a list of checkpoints".to_owned();
-        listed(&body).map(Some).ok_or_else(|| SourceError::Malformed { place: place(), what: what() })
+        parse_listing(&body).map(Some).ok_or_else(|| SourceError::Malformed { place: place(), what: what() })
     }
 
     fn leaves_of_kind(&self, kind: Kind, from: u64) -> Result<Option<LeafPage>, SourceError> {
@@ -255,7 +258,7 @@ impl Source for HttpSource {
     }
 
     fn node(&self) -> Result<Option<u32>, SourceError> {
-        let Fetched::Found(body) = self.fetch_path("api/v1/nodes", LIST_BYTES_MAX)? else { return Ok(None) };
+        let FetchOutcome::Found(body) = self.fetch_path("api/v1/nodes", LIST_BYTES_MAX)? else { return Ok(None) };
         let answer: Option<serde_json::Value> = serde_json::from_slice(&body).ok();
         let node = answer.as_ref().and_then(|answer| answer.get("node")).and_then(serde_json::Value::as_u64);
         Ok(node.and_then(|node| u32::try_from(node).ok()))

@@ -19,7 +19,7 @@ fn read(disk: &dyn Disk, folder: &Path, resource: Resource) -> Option<Vec<u8>> {
 }
 
 /// Returns whether a full bundle's entries match the hashes in its SHA-256 tile.
-pub(super) fn entries_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
+pub(super) fn entries_match(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
     let tile = TilePath::new(TileKind::Hashes(0), path.index(), TileWidth::Full).ok();
     let tile = tile.and_then(|tile| read(disk, folder, Resource::Tile(Tree::Sha256, tile)));
     let Some((bundle, tile)) = read(disk, folder, Resource::Entries(path)).zip(tile) else { return false };
@@ -29,18 +29,20 @@ pub(super) fn entries_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> boo
 }
 
 /// Returns whether a full bundle's confidential bodies match the digests in its records.
-pub(super) fn bodies_fit(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
+pub(super) fn bodies_match(disk: &dyn Disk, folder: &Path, path: TilePath) -> bool {
     let bodies = read(disk, folder, Resource::Confidential(path));
     let Some((bodies, entries)) = bodies.zip(read(disk, folder, Resource::Entries(path))) else { return false };
     let (Ok(bodies), Ok(entries)) = (decode_bundle(&bodies), decode_bundle(&entries)) else { return false };
     let mut pairs = entries.iter().zip(&bodies);
-    bodies.len() as u64 == TILE_WIDTH && entries.len() == bodies.len() && pairs.all(|(entry, body)| fits(entry, body))
+    bodies.len() as u64 == TILE_WIDTH
+        && entries.len() == bodies.len()
+        && pairs.all(|(entry, body)| body_matches(entry, body))
 }
 
 /// Returns whether all non-empty bodies match their entries. Nodes erase bodies once the ledger is archived.
 pub(crate) fn bodies_belong(entries: &[u8], bodies: &[u8]) -> bool {
     let (Ok(bodies), Ok(entries)) = (decode_bundle(bodies), decode_bundle(entries)) else { return false };
-    entries.iter().zip(&bodies).all(|(entry, body)| body.is_empty() || fits(entry, body))
+    entries.iter().zip(&bodies).all(|(entry, body)| body.is_empty() || body_matches(entry, body))
 }
 
 /// Returns whether any body in the earlier bundle is empty in the later one.
@@ -49,22 +51,22 @@ pub(crate) fn bodies_are_erased(earlier: &[u8], later: &[u8]) -> bool {
     earlier.iter().zip(&later).any(|(earlier, later)| !earlier.is_empty() && later.is_empty())
 }
 
-fn fits(entry: &[u8], body: &[u8]) -> bool {
-    match due(entry) {
+fn body_matches(entry: &[u8], body: &[u8]) -> bool {
+    match expected_digest(entry) {
         Some(digest) => digest == confidential_digest(body),
         None => body.is_empty(),
     }
 }
 
 /// Returns the digest of the body that nodes publish for this entry. They never publish shares.
-fn due(entry: &[u8]) -> Option<tamga_ledger::ids::Digest> {
+fn expected_digest(entry: &[u8]) -> Option<tamga_ledger::ids::Digest> {
     let (class, digest) = stored_body(&Entry::from_bytes(entry).ok()?)?;
     (class == ConfidentialClass::UntilVotingSeal).then_some(digest)
 }
 
 /// Returns the sizes of the archived checkpoints that need not be fetched again, up to the first missing or incomplete
 /// one.
-pub(super) fn archive_there(disk: &dyn Disk, folder: &Path, trust: &Trust) -> BTreeSet<TreeSize> {
+pub(super) fn intact_checkpoints(disk: &dyn Disk, folder: &Path, trust: &Trust) -> BTreeSet<TreeSize> {
     let index = read(disk, folder, Resource::ArchiveIndex).unwrap_or_default();
     let names = disk.list(&folder.join("checkpoints")).unwrap_or_default();
     let size = |name: &String| name.parse().ok().and_then(|size| TreeSize::new(size).ok());
@@ -89,7 +91,7 @@ fn has_signatures(note: &[u8], size: TreeSize, trust: &Trust) -> bool {
 ///
 /// Returns `None` if `new` adds nothing. Signatures by keys in the policy are only kept if they verify. If `old` is
 /// damaged, it is replaced by `new`.
-pub(crate) fn joined(old: &[u8], new: &[u8], trust: &Trust) -> Option<Vec<u8>> {
+pub(crate) fn merge_signatures(old: &[u8], new: &[u8], trust: &Trust) -> Option<Vec<u8>> {
     let mut late = UnverifiedCheckpoint::from_bytes(new).ok()?;
     let Ok(mut note) = UnverifiedCheckpoint::from_bytes(old) else { return Some(new.to_vec()) };
     let policy = trust.policy_at(late.claimed().size);

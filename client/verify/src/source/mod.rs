@@ -18,7 +18,7 @@
 //! | `tls` | decides which certificates are accepted for which requests |
 //! | `directory` | [`DirectorySource`]: a local copy |
 //! | `drafts` | [`DraftAnswer`]: a draft's sequence number and expected verdict |
-//! | `files` | [`Files`]: typed reads on top of any source |
+//! | `files` | [`LedgerFiles`]: typed reads on top of any source |
 //! | `page` | detects web pages that servers return in place of missing files |
 //! | `archive` | [`Archive`]: every published checkpoint, page by page |
 //! | `download` | [`download`]: makes a local copy |
@@ -39,17 +39,20 @@ mod page;
 mod tls;
 
 pub(crate) use archive::sizes as archive_sizes;
-pub use archive::{Archive, ArchivePage, Listed};
+pub use archive::{Archive, ArchivePage, CheckpointListing};
 pub use directory::DirectorySource;
-pub(crate) use download::{Base, download_beside, tile_paths};
-pub use download::{DownloadError, Downloaded, download};
+pub(crate) use download::{BaseCopy, download_with_base, tile_paths};
+pub use download::{DownloadError, DownloadSummary, download};
 pub use drafts::{DraftAnswer, DraftQuestion, Objection};
-pub use files::{Bundle, Files, bundle_count, leaf_hashes};
+pub use files::{BundleContents, LedgerFiles, bundle_count, leaf_hashes};
 pub use http::HttpSource;
-pub(crate) use intact::{bodies_are_erased, bodies_belong, joined};
-pub(crate) use narrow::{drop_narrower, place_narrower};
+pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};
+pub(crate) use narrow::{remove_partial_tiles, write_partial_tiles};
 pub use page::is_page;
 pub use tls::strict_agent;
+
+#[doc(hidden)]
+pub use crate::compat::source::*;
 
 use std::fmt;
 use std::sync::Arc;
@@ -144,7 +147,7 @@ impl fmt::Display for Resource {
 
 /// The result of fetching a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Fetched {
+pub enum FetchOutcome {
     /// The file's content, which is within the size limit.
     Found(Vec<u8>),
     /// The source does not have the file.
@@ -168,7 +171,7 @@ pub trait Source: Send + Sync {
     ///
     /// # Errors
     /// [`SourceError`] if the source cannot be read or the file is too large.
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError>;
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError>;
 
     /// Asks the source for a record's leaf. Returns `None` if it cannot say. The answer is unverified: confirm it with
     /// a proof.
@@ -192,7 +195,7 @@ pub trait Source: Send + Sync {
     ///
     /// # Errors
     /// [`SourceError`] if the source cannot be read or its answer is malformed.
-    fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
+    fn archive(&self, from: TreeSize) -> Result<Option<CheckpointListing>, SourceError> {
         let _ = from;
         Ok(None)
     }
@@ -235,7 +238,7 @@ pub trait Source: Send + Sync {
 }
 
 impl<S: Source + ?Sized> Source for Arc<S> {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         (**self).fetch(resource)
     }
 
@@ -247,7 +250,7 @@ impl<S: Source + ?Sized> Source for Arc<S> {
         (**self).published_by(time)
     }
 
-    fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
+    fn archive(&self, from: TreeSize) -> Result<Option<CheckpointListing>, SourceError> {
         (**self).archive(from)
     }
 

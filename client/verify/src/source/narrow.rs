@@ -6,7 +6,7 @@
 //! within it. While a roll is being imported in 54 KB chunks, they can temporarily take a few hundred megabytes.
 
 use super::download::DownloadError;
-use super::files::front;
+use super::files::truncate_to_partial;
 use super::{Resource, Tree};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -25,7 +25,7 @@ fn edge(size: TreeSize) -> impl Iterator<Item = TilePath> {
 
 /// Writes the missing partial files for checkpoints of these `sizes`, by truncating the files for size `now`. Those
 /// must already exist.
-pub(crate) fn place_narrower(
+pub(crate) fn write_partial_tiles(
     disk: &dyn Disk,
     folder: &Path,
     sizes: &[TreeSize],
@@ -68,7 +68,7 @@ fn place(
     let bytes = bytes.map_err(|error| DownloadError::Disk { path: there.clone(), error })?;
     for path in &missing {
         let target = address(**path);
-        let narrow = front(&of(**path), bytes.clone());
+        let narrow = truncate_to_partial(&of(**path), bytes.clone());
         disk.replace(&target, &narrow).map_err(|error| DownloadError::Disk { path: target, error })?;
     }
     Ok(())
@@ -76,7 +76,7 @@ fn place(
 
 /// Removes the tiles and bundles that were partial at size `before` and are full at size `now`. Readers of earlier
 /// checkpoints fall back to the full file (C2SP tlog-tiles). Errors are ignored, since leftover files are harmless.
-pub(crate) fn drop_narrower(disk: &dyn Disk, folder: &Path, before: TreeSize, now: TreeSize) {
+pub(crate) fn remove_partial_tiles(disk: &dyn Disk, folder: &Path, before: TreeSize, now: TreeSize) {
     for path in edge(before) {
         let full =
             TilePath::in_tree(path.kind(), path.index(), now).is_some_and(|path| path.width() == TileWidth::Full);

@@ -4,12 +4,12 @@
 use super::Resource;
 
 /// How many bytes at the start of a file are inspected, including any byte order mark and whitespace.
-const LOOKED_AT: usize = 512;
+const SNIFF_BYTES: usize = 512;
 
 /// Returns whether `bytes` starts like an HTML page. The page may be truncated.
 #[must_use]
 pub fn is_page(bytes: &[u8]) -> bool {
-    let head = bytes.get(..bytes.len().min(LOOKED_AT)).unwrap_or_default();
+    let head = bytes.get(..bytes.len().min(SNIFF_BYTES)).unwrap_or_default();
     let head = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head).trim_ascii_start();
     let begins = |with: &[u8]| head.get(..with.len()).is_some_and(|start| start.eq_ignore_ascii_case(with));
     [&b"<!doctype"[..], b"<html", b"<head", b"<!--"].into_iter().any(begins)
@@ -17,7 +17,7 @@ pub fn is_page(bytes: &[u8]) -> bool {
 
 /// Returns whether `bytes` cannot be the requested file, because it is an HTML page, or text where binary data is
 /// expected. The file then counts as absent, whatever the HTTP status.
-pub(super) fn is_another(resource: &Resource, bytes: &[u8]) -> bool {
+pub(super) fn is_wrong_content(resource: &Resource, bytes: &[u8]) -> bool {
     let binary = matches!(resource, Resource::Tile(..) | Resource::Entries(_) | Resource::Confidential(_));
     is_page(bytes) || (binary && is_text(bytes))
 }
@@ -25,7 +25,7 @@ pub(super) fn is_another(resource: &Resource, bytes: &[u8]) -> bool {
 /// Returns whether `bytes` starts with printable ASCII text. A tile of hashes does so with a probability of at most one
 /// in 10^13. A bundle never does, because its length prefixes and headers contain control characters.
 fn is_text(bytes: &[u8]) -> bool {
-    let head = bytes.get(..bytes.len().min(LOOKED_AT)).unwrap_or_default();
+    let head = bytes.get(..bytes.len().min(SNIFF_BYTES)).unwrap_or_default();
     !head.is_empty() && head.iter().all(|byte| matches!(byte, b'\t' | b'\n' | b'\r' | b' '..=b'~'))
 }
 

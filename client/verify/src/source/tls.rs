@@ -11,7 +11,7 @@
 //! An unknown certificate cannot harm a reader, because everything read is verified against the pinned genesis digest.
 //! A node's answer about a draft is unsigned and a person acts on it, so that server must be authenticated.
 
-use super::download::AT_ONCE;
+use super::download::CONCURRENT_REQUESTS;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
@@ -36,7 +36,7 @@ use ureq::unversioned::transport::{
 
 /// The TLS keys that are trusted for one server.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct TrustedKeys {
     /// The only accepted key, if the user pinned one.
     pinned: Option<Digest>,
     /// The keys that the organisations registered for nodes. Filled in once the ledger has been verified far enough.
@@ -45,7 +45,7 @@ pub(super) struct Known {
     unknown: Mutex<Option<Digest>>,
 }
 
-impl Known {
+impl TrustedKeys {
     pub(super) fn pinned_to(pinned: Option<Digest>) -> Self {
         Self { pinned, ..Self::default() }
     }
@@ -67,18 +67,18 @@ impl Known {
 
 /// Creates an HTTP agent that follows no redirects and treats no status as an error. If `strict`, it rejects unknown
 /// servers.
-pub(super) fn agent(timeout: Duration, known: Arc<Known>, strict: bool) -> ureq::Agent {
+pub(super) fn agent(timeout: Duration, known: Arc<TrustedKeys>, strict: bool) -> ureq::Agent {
     agent_with(timeout, known, strict, false)
 }
 
-fn agent_with(timeout: Duration, known: Arc<Known>, strict: bool, status_as_error: bool) -> ureq::Agent {
+fn agent_with(timeout: Duration, known: Arc<TrustedKeys>, strict: bool, status_as_error: bool) -> ureq::Agent {
     let config = ureq::Agent::config_builder()
         .http_status_as_error(status_as_error)
         .timeout_connect(Some(Duration::from_secs(10)))
         .timeout_global(Some(timeout))
         .max_redirects(0)
         // Keep one connection per concurrent download, since a handshake takes longer than fetching a file.
-        .max_idle_connections_per_host(AT_ONCE)
+        .max_idle_connections_per_host(CONCURRENT_REQUESTS)
         .user_agent(concat!("tamga/", env!("CARGO_PKG_VERSION")))
         .build();
     let tls = TlsConnector { known, strict, config: OnceLock::new() };
@@ -95,7 +95,7 @@ fn agent_with(timeout: Duration, known: Arc<Known>, strict: bool, status_as_erro
 /// Returns a message if the pinned key is malformed or is attached to a non-HTTPS address.
 pub fn strict_agent(address: &str, timeout: Duration) -> Result<(ureq::Agent, String), String> {
     let (address, pinned) = split_pin(address)?;
-    Ok((agent_with(timeout, Arc::new(Known::pinned_to(pinned)), true, true), address.to_owned()))
+    Ok((agent_with(timeout, Arc::new(TrustedKeys::pinned_to(pinned)), true, true), address.to_owned()))
 }
 
 /// Splits an address into its URL and the pinned key after `#`, if any.
@@ -117,7 +117,7 @@ pub(super) fn is_refused(error: &ureq::Error) -> bool {
 }
 
 struct TlsConnector {
-    known: Arc<Known>,
+    known: Arc<TrustedKeys>,
     strict: bool,
     /// Built on first use, because loading the system's root certificates takes milliseconds and plain HTTP does not
     /// need them.
@@ -213,7 +213,7 @@ impl Transport for TlsTransport {
 /// holds the key.
 #[derive(Debug)]
 struct Verifier {
-    known: Arc<Known>,
+    known: Arc<TrustedKeys>,
     strict: bool,
     /// `None` if the system has no root certificates.
     system: Option<Arc<WebPkiServerVerifier>>,

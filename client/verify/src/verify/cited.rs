@@ -6,7 +6,7 @@
 
 use super::error::VerifyError;
 use super::extends::check_extends;
-use super::open::Opened;
+use super::open::VerifiedSource;
 use crate::source::Archive;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::VerifiedCheckpoint;
@@ -18,20 +18,20 @@ use tamga_ledger::tree::TreeSize;
 ///
 /// # Errors
 /// Returns [`VerifyError`] if that checkpoint cannot be read, does not verify or contradicts the latest one.
-pub fn cited(opened: &Opened<'_>, state: &State) -> Result<VerifiedCheckpoint, VerifyError> {
+pub fn cited_checkpoint(ledger: &VerifiedSource<'_>, state: &State) -> Result<VerifiedCheckpoint, VerifyError> {
     match state.seal(Stage::Archive) {
-        Some(leaf) => first_covering(opened, leaf),
-        None => Ok(opened.checkpoint.clone()),
+        Some(leaf) => first_covering(ledger, leaf),
+        None => Ok(ledger.checkpoint.clone()),
     }
 }
 
 /// Returns the first published checkpoint that covers a leaf, or the latest one if the source has no archive.
-pub(crate) fn first_covering(opened: &Opened<'_>, leaf: u64) -> Result<VerifiedCheckpoint, VerifyError> {
-    let latest = || Ok(opened.checkpoint.clone());
+pub(crate) fn first_covering(ledger: &VerifiedSource<'_>, leaf: u64) -> Result<VerifiedCheckpoint, VerifyError> {
+    let latest = || Ok(ledger.checkpoint.clone());
     let Ok(after) = TreeSize::new(leaf) else { return latest() };
-    let Some((_, page)) = Archive::open(opened.files, after, opened.size())? else { return latest() };
+    let Some((_, page)) = Archive::open(ledger.files, after, ledger.size())? else { return latest() };
     let Some((_, note)) = page.notes.first() else { return latest() };
-    let verified = opened.trust.verify_checkpoint(note)?;
-    check_extends(opened, &verified)?;
+    let verified = ledger.trust.verify_checkpoint(note)?;
+    check_extends(ledger, &verified)?;
     Ok(verified)
 }

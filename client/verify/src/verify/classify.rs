@@ -4,7 +4,7 @@
 //! nothing. A bad signature, an entry that does not match a signed root, or two contradictory signed roots are provably
 //! false.
 
-use super::error::{VerifyError, Weight};
+use super::error::{FailureKind, VerifyError};
 use crate::source::DownloadError;
 use tamga_ledger::court::CourtError;
 use tamga_ledger::evidence::EvidenceError;
@@ -15,7 +15,7 @@ use tamga_ledger::receipt::ReceiptError;
 use tamga_ledger::submission::Rejection;
 use tamga_ledger::trust::TrustError;
 
-pub(super) const fn of(error: &VerifyError) -> Weight {
+pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
     let refuted = match error {
         VerifyError::Trust(error) => trust(error),
         VerifyError::Checkpoint(error) | VerifyError::Download(DownloadError::Checkpoint(error)) => checkpoint(error),
@@ -37,7 +37,7 @@ pub(super) const fn of(error: &VerifyError) -> Weight {
         | VerifyError::NotCovered { .. }
         | VerifyError::NoSuchRecord { .. } => false,
     };
-    if refuted { Weight::Refuted } else { Weight::Unchecked }
+    if refuted { FailureKind::Refuted } else { FailureKind::Unchecked }
 }
 
 /// A source that publishes a checkpoint also supplies the decisions needed to verify it, so missing signatures refute

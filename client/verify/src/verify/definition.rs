@@ -2,7 +2,7 @@
 //! each part's digest.
 
 use super::error::VerifyError;
-use super::open::Opened;
+use super::open::VerifiedSource;
 use crate::source::bundle_count;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{Definition, part_digest};
@@ -15,12 +15,12 @@ use tamga_ledger::submission::record_of;
 ///
 /// # Errors
 /// Returns [`VerifyError`] if the entries cannot be read.
-pub fn definition(opened: &Opened<'_>) -> Result<Option<Definition>, VerifyError> {
-    let due = &opened.trust.election().parts;
+pub fn definition(ledger: &VerifiedSource<'_>) -> Result<Option<Definition>, VerifyError> {
+    let due = &ledger.trust.election().parts;
     let mut found: BTreeMap<usize, DefinitionPart> = BTreeMap::new();
-    let size = opened.size();
+    let size = ledger.size();
     for index in 0..bundle_count(size) {
-        for entry in opened.files.entries(index, size)?.entries {
+        for entry in ledger.files.entries(index, size)?.entries {
             let Some(part) = part_in(&entry) else { continue };
             if let Some(place) = due.iter().position(|digest| *digest == part_digest(&part.to_bytes())) {
                 found.insert(place, part);

@@ -1,7 +1,7 @@
 //! Streams every entry that a published checkpoint covers, verifying them against its roots.
 
 use super::error::VerifyError;
-use super::open::Opened;
+use super::open::VerifiedSource;
 use crate::source::bundle_count;
 use tamga_ledger::tree::{TILE_WIDTH, TwinFrontier};
 
@@ -15,17 +15,17 @@ use tamga_ledger::tree::{TILE_WIDTH, TwinFrontier};
 /// Returns [`VerifyError::OtherEntries`] if the entries do not match the roots, and another error if they cannot be
 /// read.
 pub fn over_entries<T>(
-    opened: &Opened<'_>,
+    ledger: &VerifiedSource<'_>,
     mut progress: impl FnMut(u64, u64),
     read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
 ) -> Result<T, VerifyError> {
-    let head = opened.checkpoint.checkpoint().head();
-    let bundles = bundle_count(opened.size());
+    let head = ledger.checkpoint.checkpoint().head();
+    let bundles = bundle_count(ledger.size());
     let mut seen = TwinFrontier::new();
     let mut failure = None;
     let mut in_order = (0..bundles)
         .map_while(|index| {
-            let taken = take(opened, index, &mut seen);
+            let taken = read_bundle(ledger, index, &mut seen);
             progress(index + 1, bundles);
             taken.map_err(|error| failure = Some(error)).ok().map(|entries| (index * TILE_WIDTH..).zip(entries))
         })
@@ -41,13 +41,13 @@ pub fn over_entries<T>(
     }
 }
 
-fn take(opened: &Opened<'_>, index: u64, seen: &mut TwinFrontier) -> Result<Vec<Vec<u8>>, VerifyError> {
-    let bundle = opened.files.entries(index, opened.size())?;
+fn read_bundle(ledger: &VerifiedSource<'_>, index: u64, seen: &mut TwinFrontier) -> Result<Vec<Vec<u8>>, VerifyError> {
+    let bundle = ledger.files.entries(index, ledger.size())?;
     if let Some(fault) = bundle.fault {
         return Err(fault.into());
     }
     for entry in &bundle.entries {
-        seen.push_entry(entry).map_err(|_| VerifyError::OtherEntries(opened.size()))?;
+        seen.push_entry(entry).map_err(|_| VerifyError::OtherEntries(ledger.size()))?;
     }
     Ok(bundle.entries)
 }

@@ -16,7 +16,7 @@ use tamga_ledger::trust::{Trust, TrustError};
 
 /// The conclusion about the ledger that an error supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Weight {
+pub enum FailureKind {
     /// The data is provably false.
     Refuted,
     /// The check could not be completed, so nothing is proven either way.
@@ -130,8 +130,8 @@ fn named(title: &Title, rehearsal: bool) -> String {
 impl VerifyError {
     /// Returns what this error implies about the ledger.
     #[must_use]
-    pub const fn weight(&self) -> Weight {
-        super::classify::of(self)
+    pub const fn weight(&self) -> FailureKind {
+        super::classify::failure_kind(self)
     }
 
     /// Returns the audit check (docs/reference/audit.md) that this error corresponds to, for checks that fail before any entry is

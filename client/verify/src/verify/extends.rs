@@ -4,8 +4,8 @@
 //! which says nothing about the earlier checkpoint.
 
 use super::error::VerifyError;
-use super::open::Opened;
-use crate::source::{Files, SourceError, Tree};
+use super::open::VerifiedSource;
+use crate::source::{LedgerFiles, SourceError, Tree};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tree::{
     Blake3Tree, ConsistencyProof, Hash, ProveError, Sha256Tree, TileHashReader, TilePath, TileReadError, TreeHash,
@@ -17,24 +17,27 @@ use tamga_ledger::tree::{
 /// # Errors
 /// Returns [`VerifyError::NotExtended`] if the checkpoints contradict each other, and another [`VerifyError`] if the
 /// tiles are unreadable or invalid.
-pub fn check_extends(opened: &Opened<'_>, earlier: &VerifiedCheckpoint) -> Result<TwinConsistencyProof, VerifyError> {
-    extends_head(opened, &earlier.checkpoint().head())
+pub fn check_extends(
+    ledger: &VerifiedSource<'_>,
+    earlier: &VerifiedCheckpoint,
+) -> Result<TwinConsistencyProof, VerifyError> {
+    extends_head(ledger, &earlier.checkpoint().head())
 }
 
 /// Like [`check_extends`], but takes a computed tree head.
 ///
 /// # Errors
 /// Fails in the same cases as [`check_extends`].
-pub(super) fn extends_head(opened: &Opened<'_>, old: &TreeHead) -> Result<TwinConsistencyProof, VerifyError> {
-    extends_of(opened, old, &opened.checkpoint.checkpoint().head())
+pub(super) fn extends_head(ledger: &VerifiedSource<'_>, old: &TreeHead) -> Result<TwinConsistencyProof, VerifyError> {
+    prove_heads_consistent(ledger, old, &ledger.checkpoint.checkpoint().head())
 }
 
 /// Like [`check_extends`], but for any two tree heads. The source must have the tiles for `new`.
 ///
 /// # Errors
 /// Fails in the same cases as [`check_extends`].
-pub(crate) fn extends_of(
-    opened: &Opened<'_>,
+pub(crate) fn prove_heads_consistent(
+    ledger: &VerifiedSource<'_>,
     old: &TreeHead,
     new: &TreeHead,
 ) -> Result<TwinConsistencyProof, VerifyError> {
@@ -51,9 +54,9 @@ pub(crate) fn extends_of(
         differs(&new.roots.sha256, &old.roots.sha256, "SHA-256")?;
         differs(&new.roots.blake3, &old.roots.blake3, "BLAKE3")?;
     }
-    let (root, sha256) = rooted::<Sha256Tree>(opened.files, Tree::Sha256, from, to, &new.roots.sha256)?;
+    let (root, sha256) = prove_root_at::<Sha256Tree>(ledger.files, Tree::Sha256, from, to, &new.roots.sha256)?;
     differs(&root, &old.roots.sha256, "SHA-256")?;
-    let (root, blake3) = rooted::<Blake3Tree>(opened.files, Tree::Blake3, from, to, &new.roots.blake3)?;
+    let (root, blake3) = prove_root_at::<Blake3Tree>(ledger.files, Tree::Blake3, from, to, &new.roots.blake3)?;
     differs(&root, &old.roots.blake3, "BLAKE3")?;
     Ok(TwinConsistencyProof { sha256, blake3 })
 }
@@ -63,8 +66,8 @@ pub(crate) fn extends_of(
 ///
 /// # Errors
 /// Returns [`VerifyError::Tile`] if the tiles do not lead to `new_root`.
-pub(crate) fn rooted<H: TreeHash>(
-    files: Files<'_>,
+pub(crate) fn prove_root_at<H: TreeHash>(
+    files: LedgerFiles<'_>,
     tree: Tree,
     old: TreeSize,
     new: TreeSize,

@@ -36,7 +36,7 @@ pub enum ProofFile {
 /// A change that was made to a file in transit and has been undone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
-pub enum Change {
+pub enum TransitChange {
     /// A UTF-8 byte order mark was prepended.
     Mark,
     /// Line feeds were converted to CRLF.
@@ -106,7 +106,7 @@ pub enum Everyday {
 }
 
 impl Everyday {
-    fn of(bytes: &[u8]) -> Option<Self> {
+    fn detect(bytes: &[u8]) -> Option<Self> {
         let begins = |with: &[u8]| bytes.starts_with(with);
         let has = |part: &[u8]| {
             bytes.get(..bytes.len().min(4096)).unwrap_or_default().windows(part.len()).any(|window| window == part)
@@ -147,12 +147,12 @@ fn is_mail(bytes: &[u8]) -> bool {
 ///
 /// # Errors
 /// Returns [`NoReceipt`] if the file is not a proof, saying what it appears to be.
-pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<Change>), NoReceipt> {
+pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<TransitChange>), NoReceipt> {
     let mut cause = match parse(bytes) {
         Ok(file) => return Ok((file, Vec::new())),
         Err(cause) => cause,
     };
-    for (changes, restored) in restored(bytes) {
+    for (changes, restored) in guess_originals(bytes) {
         match parse(&restored) {
             Ok(file) => return Ok((file, changes)),
             Err(why @ (NoReceipt::CutOff | NoReceipt::Newer(_))) => cause = why,
@@ -163,15 +163,15 @@ pub fn read_proof(bytes: &[u8]) -> Result<(ProofFile, Vec<Change>), NoReceipt> {
 }
 
 /// Returns guesses at the file's original contents, most likely first.
-fn restored(bytes: &[u8]) -> Vec<(Vec<Change>, Vec<u8>)> {
+fn guess_originals(bytes: &[u8]) -> Vec<(Vec<TransitChange>, Vec<u8>)> {
     let (marked, rest) = bytes.strip_prefix(MARK).map_or((false, bytes), |rest| (true, rest));
     let mut found = Vec::new();
-    let mark = || if marked { vec![Change::Mark] } else { Vec::new() };
+    let mark = || if marked { vec![TransitChange::Mark] } else { Vec::new() };
     if marked {
         found.push((mark(), rest.to_vec()));
     }
     if let Cow::Owned(unix) = without_returns(rest) {
-        found.push(([mark(), vec![Change::LineEnds]].concat(), unix));
+        found.push(([mark(), vec![TransitChange::LineEnds]].concat(), unix));
     }
     // A node's JSON response also contains the receipt as base64.
     let json: Option<serde_json::Value> = rest.starts_with(b"{").then(|| serde_json::from_slice(rest).ok()).flatten();
@@ -182,7 +182,7 @@ fn restored(bytes: &[u8]) -> Vec<(Vec<Change>, Vec<u8>)> {
     if let Ok(decoded) = BASE64.decode(whole)
         && !decoded.is_empty()
     {
-        found.push((vec![Change::Base64], decoded));
+        found.push((vec![TransitChange::Base64], decoded));
     }
     found
 }
@@ -205,7 +205,7 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
     if bytes.is_empty() {
         return Err(NoReceipt::Empty);
     }
-    if let Some(kind) = Everyday::of(bytes) {
+    if let Some(kind) = Everyday::detect(bytes) {
         return Err(NoReceipt::Everyday(kind));
     }
     if CourtBundle::is_one(bytes) {
@@ -216,7 +216,7 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
         });
     }
     if let Some(text) = std::str::from_utf8(bytes).ok().filter(|text| !text.contains(is_binary)) {
-        return of_text(text);
+        return parse_text(text);
     }
     let fault = match ProofBundle::from_bytes(bytes) {
         Ok(bundle) => return Ok(ProofFile::Bundle(bundle)),
@@ -224,7 +224,7 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
     };
     match (Receipt::from_bytes(bytes), fault) {
         (Ok(receipt), _) => Ok(ProofFile::Receipt(receipt)),
-        (Err(ReceiptError::Codec(CodecError::Truncated(_))), _) if is_begun(bytes) => Err(NoReceipt::CutOff),
+        (Err(ReceiptError::Codec(CodecError::Truncated(_))), _) if starts_like_proof(bytes) => Err(NoReceipt::CutOff),
         (Err(_), fault @ BundleFileError::Version(_)) => Err(NoReceipt::Newer(fault.to_string())),
         _ if Evidence::from_bytes(bytes).is_ok() => Err(NoReceipt::Evidence),
         _ if Entry::from_bytes(bytes).is_ok() => Err(NoReceipt::Entry),
@@ -233,7 +233,7 @@ fn parse(bytes: &[u8]) -> Result<ProofFile, NoReceipt> {
 }
 
 /// Returns whether `bytes` starts like a receipt or a bundle: a CBOR array of the right length, then a known version.
-fn is_begun(bytes: &[u8]) -> bool {
+fn starts_like_proof(bytes: &[u8]) -> bool {
     matches!(bytes, [0x83 | 0x84 | 0x86, 1 | 2, ..])
 }
 
@@ -248,7 +248,7 @@ fn is_binary(character: char) -> bool {
     character.is_control() && !matches!(character, '\n' | '\r' | '\t')
 }
 
-fn of_text(text: &str) -> Result<ProofFile, NoReceipt> {
+fn parse_text(text: &str) -> Result<ProofFile, NoReceipt> {
     if TlogProof::is_one(text) {
         return match TlogProof::from_text(text) {
             Ok(proof) => Ok(ProofFile::Tlog(proof)),

@@ -2,7 +2,7 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `open` | [`Opened`]: a source with its trust state and verified checkpoint |
+//! | `open` | [`VerifiedSource`]: a source with its trust state and verified checkpoint |
 //! | `extends` | checks that one published checkpoint extends another |
 //! | `prove` | builds and verifies receipts from tiles; finds a record, or an author's last sequence number |
 //! | `bundle` | [`ProofBundle`]: a receipt and the genesis entry in one file, for offline verification |
@@ -33,19 +33,22 @@ mod results;
 mod rolls;
 mod tiles;
 
-pub use audit::{Audited, Memory, Scratch, audit, audit_as_of, audit_keeping, audit_remembering};
+pub use audit::{AuditCache, AuditOutcome, Scratch, audit, audit_as_of, audit_keeping, audit_with_cache};
 pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
 pub use certain::CertainView;
-pub use cited::cited;
+pub use cited::cited_checkpoint;
 pub(crate) use cited::first_covering;
 pub use definition::definition;
 pub use entries::over_entries;
-pub use error::{VerifyError, Weight};
+pub use error::{FailureKind, VerifyError};
 pub use extends::check_extends;
 use extends::extends_head;
-pub(crate) use extends::{extends_of, rooted};
-pub use file::{Change, Everyday, NoReceipt, ProofFile, read_proof};
-pub use open::{Opened, trust_of};
+pub(crate) use extends::{prove_heads_consistent, prove_root_at};
+pub use file::{Everyday, NoReceipt, ProofFile, TransitChange, read_proof};
+pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
-pub use results::{About, ActView, ConstituencyView, HourTurnout, ResultsView, results};
+pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
+
+#[doc(hidden)]
+pub use crate::compat::verify::*;

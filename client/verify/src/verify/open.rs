@@ -2,7 +2,7 @@
 
 use super::Scratch;
 use super::error::VerifyError;
-use crate::source::{Files, Source};
+use crate::source::{LedgerFiles, Source};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
@@ -10,9 +10,9 @@ use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::{Trust, TrustError};
 
 /// A source, together with its trust state and verified checkpoint.
-pub struct Opened<'a> {
+pub struct VerifiedSource<'a> {
     /// Access to the source's files.
-    pub files: Files<'a>,
+    pub files: LedgerFiles<'a>,
     /// The trust state, derived from the pinned digest and every governance decision that the source provides.
     pub trust: Trust,
     /// Those decisions with their proofs.
@@ -43,13 +43,13 @@ pub fn trust_of(entry: &[u8], pinned: &ElectionId) -> Result<Trust, VerifyError>
     Err(error.into())
 }
 
-impl<'a> Opened<'a> {
+impl<'a> VerifiedSource<'a> {
     /// Fetches and verifies the source's genesis record, history and checkpoint.
     ///
     /// # Errors
     /// Returns [`VerifyError`] if any of them cannot be read or does not verify.
     pub fn open(source: &'a dyn Source, pinned: &ElectionId) -> Result<Self, VerifyError> {
-        let files = Files::new(source);
+        let files = LedgerFiles::new(source);
         let note = files.checkpoint()?;
         // The size is still unverified. It is only used to find entry 0 if that has no file of its own.
         let claimed = UnverifiedCheckpoint::from_bytes(&note)?.claimed().size;
@@ -73,9 +73,9 @@ impl<'a> Opened<'a> {
     /// # Errors
     /// Returns [`VerifyError`] if that checkpoint is missing, does not verify or is not a prefix of the latest one.
     pub fn as_of(self, size: TreeSize) -> Result<Self, VerifyError> {
-        let earlier = self.trust.verify_checkpoint(&self.files.archived(size)?)?;
+        let earlier = self.trust.verify_checkpoint(&self.files.fetch_archived(size)?)?;
         super::check_extends(&self, &earlier)?;
-        Ok(Self { files: self.files.having(self.size()), checkpoint: earlier, ..self })
+        Ok(Self { files: self.files.with_latest(self.size()), checkpoint: earlier, ..self })
     }
 
     /// Returns the number of entries that the checkpoint covers.

@@ -2,7 +2,7 @@
 
 use super::entries::over_entries;
 use super::error::VerifyError;
-use super::open::Opened;
+use super::open::VerifiedSource;
 use crate::source::{Bundle, SourceError, Tree, bundle_count};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
@@ -17,10 +17,10 @@ use tamga_ledger::tree::{
 ///
 /// # Errors
 /// Returns [`VerifyError`] if the leaf is not covered, the files cannot be read, or the receipt does not verify.
-pub fn prove(opened: &Opened<'_>, leaf: LeafIndex) -> Result<(Receipt, VerifiedReceipt), VerifyError> {
-    let size = opened.size();
+pub fn prove(ledger: &VerifiedSource<'_>, leaf: LeafIndex) -> Result<(Receipt, VerifiedReceipt), VerifyError> {
+    let size = ledger.size();
     leaf.within(size).map_err(|_| VerifyError::NotCovered { leaf, size })?;
-    let bundle = opened.files.entries(leaf.get() / TILE_WIDTH, size)?;
+    let bundle = ledger.files.entries(leaf.get() / TILE_WIDTH, size)?;
     let place = (leaf.get() % TILE_WIDTH) as usize;
     let entry = bundle.entries.into_iter().nth(place).filter(|entry| !entry.is_empty());
     let entry = match (entry, bundle.fault) {
@@ -28,7 +28,7 @@ pub fn prove(opened: &Opened<'_>, leaf: LeafIndex) -> Result<(Receipt, VerifiedR
         (None, Some(fault)) => return Err(fault.into()),
         (None, None) => return Err(VerifyError::NotCovered { leaf, size }),
     };
-    prove_entry(opened, leaf, entry)
+    prove_entry(ledger, leaf, entry)
 }
 
 /// Like [`prove`], for an entry that has already been read. This avoids fetching its bundle again.
@@ -36,24 +36,28 @@ pub fn prove(opened: &Opened<'_>, leaf: LeafIndex) -> Result<(Receipt, VerifiedR
 /// # Errors
 /// Returns [`VerifyError`] if the tiles cannot be read, or the checkpoint does not have this entry at this leaf.
 pub fn prove_entry(
-    opened: &Opened<'_>,
+    ledger: &VerifiedSource<'_>,
     leaf: LeafIndex,
     entry: Vec<u8>,
 ) -> Result<(Receipt, VerifiedReceipt), VerifyError> {
     let proof = TwinInclusionProof {
-        sha256: inclusion::<Sha256Tree>(opened, Tree::Sha256, leaf)?,
-        blake3: inclusion::<Blake3Tree>(opened, Tree::Blake3, leaf)?,
+        sha256: inclusion::<Sha256Tree>(ledger, Tree::Sha256, leaf)?,
+        blake3: inclusion::<Blake3Tree>(ledger, Tree::Blake3, leaf)?,
     };
-    let note = opened.checkpoint.note().to_string();
+    let note = ledger.checkpoint.note().to_string();
     let receipt = Receipt { leaf, entry, proof, checkpoint: note };
-    let verified = receipt.verify(&opened.trust)?;
+    let verified = receipt.verify(&ledger.trust)?;
     Ok((receipt, verified))
 }
 
-fn inclusion<H: TreeHash>(opened: &Opened<'_>, tree: Tree, leaf: LeafIndex) -> Result<InclusionProof<H>, VerifyError> {
-    let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { opened.files.tile(tree, path) };
-    let mut reader = TileHashReader::<H, _>::new(opened.size(), read);
-    prove_inclusion::<H, _>(&mut reader, leaf, opened.size()).map_err(
+fn inclusion<H: TreeHash>(
+    ledger: &VerifiedSource<'_>,
+    tree: Tree,
+    leaf: LeafIndex,
+) -> Result<InclusionProof<H>, VerifyError> {
+    let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { ledger.files.tile(tree, path) };
+    let mut reader = TileHashReader::<H, _>::new(ledger.size(), read);
+    prove_inclusion::<H, _>(&mut reader, leaf, ledger.size()).map_err(
         |error: ProveError<TileReadError<SourceError>>| match error {
             ProveError::Read(error) => error.into(),
             ProveError::Impossible(error) => VerifyError::Tile(error.to_string()),
@@ -70,14 +74,14 @@ fn inclusion<H: TreeHash>(opened: &Opened<'_>, tree: Tree, leaf: LeafIndex) -> R
 /// - [`VerifyError::OtherRecord`] if the source names a leaf that holds another record.
 /// - [`VerifyError::Source`] if the source cannot be read.
 pub fn find_record(
-    opened: &Opened<'_>,
+    ledger: &VerifiedSource<'_>,
     record: &RecordId,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<LeafIndex, VerifyError> {
-    let size = opened.size();
-    if let Some(leaf) = opened.files.source().find(record)? {
+    let size = ledger.size();
+    if let Some(leaf) = ledger.files.source().find(record)? {
         leaf.within(size).map_err(|_| VerifyError::NotCovered { leaf, size })?;
-        let bundle = opened.files.entries(leaf.get() / TILE_WIDTH, size)?;
+        let bundle = ledger.files.entries(leaf.get() / TILE_WIDTH, size)?;
         let entry = bundle.entries.get((leaf.get() % TILE_WIDTH) as usize);
         return match entry.and_then(|entry| record_in(entry)) {
             Some(found) if found != *record => Err(VerifyError::OtherRecord { leaf, found, asked: *record }),
@@ -88,7 +92,7 @@ pub fn find_record(
     let mut seen = TwinFrontier::new();
     let mut cut_off = None;
     for index in 0..bundles {
-        let Bundle { entries, whole, fault } = opened.files.entries(index, size)?;
+        let Bundle { entries, whole, fault } = ledger.files.entries(index, size)?;
         if let Some(place) = entries.iter().position(|entry| record_in(entry) == Some(*record)) {
             return LeafIndex::new(index * TILE_WIDTH + place as u64)
                 .map_err(|_| VerifyError::NoSuchRecord { record: *record, size });
@@ -102,7 +106,7 @@ pub fn find_record(
     // Report the record as absent only if all entries were verified, since the source could have hidden or lost it.
     match cut_off {
         Some(fault) => Err(fault.into()),
-        None if seen.head() != opened.checkpoint.checkpoint().head() => Err(VerifyError::OtherEntries(size)),
+        None if seen.head() != ledger.checkpoint.checkpoint().head() => Err(VerifyError::OtherEntries(size)),
         None => Err(VerifyError::NoSuchRecord { record: *record, size }),
     }
 }
@@ -116,8 +120,12 @@ fn record_in(entry: &[u8]) -> Option<RecordId> {
 ///
 /// # Errors
 /// Returns [`VerifyError`] if the entries cannot be read or do not match the checkpoint.
-pub fn last_sequence(opened: &Opened<'_>, author: &KeyId, progress: impl FnMut(u64, u64)) -> Result<u64, VerifyError> {
-    over_entries(opened, progress, |entries| {
+pub fn last_sequence(
+    ledger: &VerifiedSource<'_>,
+    author: &KeyId,
+    progress: impl FnMut(u64, u64),
+) -> Result<u64, VerifyError> {
+    over_entries(ledger, progress, |entries| {
         entries.filter_map(|(_, entry)| sequence_in(&entry, author)).max().unwrap_or(0)
     })
 }

@@ -103,7 +103,7 @@ pub struct ActView {
     /// The machine-readable name of its effect.
     pub effect: &'static str,
     /// Its subject.
-    pub about: About,
+    pub about: ActSubject,
     /// When it takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     pub effective_ms: u64,
     /// Whether it can no longer be appealed.
@@ -117,14 +117,14 @@ pub struct ActView {
 /// The subject of an act. It is written as `act ID`, `the election`, `constituency N`, `station N` or `unit N/M`, both
 /// in text and in JSON.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum About {
+pub enum ActSubject {
     /// Another act.
     Act(RecordId),
     /// The election, or a constituency, station or unit.
     Place(Scope),
 }
 
-impl fmt::Display for About {
+impl fmt::Display for ActSubject {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Act(act) => write!(out, "act {act}"),
@@ -136,7 +136,7 @@ impl fmt::Display for About {
     }
 }
 
-impl Serialize for About {
+impl Serialize for ActSubject {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }
@@ -144,8 +144,8 @@ impl Serialize for About {
 
 fn act_view(act: &RecordedAct, in_force: &[u64]) -> ActView {
     let about = match (act.act.effect.about(), act.scope) {
-        (Some(other), _) => About::Act(*other),
-        (None, scope) => About::Place(scope),
+        (Some(other), _) => ActSubject::Act(*other),
+        (None, scope) => ActSubject::Place(scope),
     };
     ActView {
         leaf: act.leaf,
@@ -222,12 +222,12 @@ fn turnout(state: &State) -> Vec<HourTurnout> {
         counts.fold((0, 0), |(local, remote), count| (local + u64::from(count.local), remote + u64::from(count.remote)))
     };
     let counts: Vec<(u64, u64)> = (0..=hours.len()).map(identified).collect();
-    so_far(hours, &counts, state.counts().roll, state.time_ms())
+    cumulative_turnout(hours, &counts, state.counts().roll, state.time_ms())
 }
 
 /// Returns the cumulative turnout at each official hour, followed by the total. Future hours are included because
 /// programs address rows by index.
-fn so_far(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, now_ms: u64) -> Vec<HourTurnout> {
+fn cumulative_turnout(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, now_ms: u64) -> Vec<HourTurnout> {
     let mut local = 0_u64;
     let mut remote = 0_u64;
     let at = |(place, (own, other)): (usize, &(u64, u64))| {
@@ -253,7 +253,7 @@ mod tests {
         let hour = |(label, at_ms): (&str, u64)| OfficialHour { label: label.to_owned(), at_ms };
         let hours = [("10:00", 1_000), ("12:00", 2_000), ("14:00", 3_000)].map(hour);
         let told = |now_ms| {
-            let rows = so_far(&hours, &[(10, 1), (5, 0), (0, 0), (0, 0)], 100, now_ms);
+            let rows = cumulative_turnout(&hours, &[(10, 1), (5, 0), (0, 0), (0, 0)], 100, now_ms);
             rows.into_iter().map(|row| (row.local + row.remote, row.to_come)).collect::<Vec<_>>()
         };
         assert_eq!(told(1_500), [(11, false), (16, true), (16, true), (16, false)]);

@@ -3,7 +3,7 @@
 
 use super::entries::over_entries;
 use super::error::VerifyError;
-use super::open::Opened;
+use super::open::VerifiedSource;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RollLeaf;
@@ -26,8 +26,11 @@ pub struct RecordedRoll {
 ///
 /// # Errors
 /// Returns [`VerifyError`] if the entries cannot be read or do not match the checkpoint.
-pub fn rolls(opened: &Opened<'_>, progress: impl FnMut(u64, u64)) -> Result<BTreeMap<u32, RecordedRoll>, VerifyError> {
-    Ok(rolls_and_seal(opened, progress)?.0)
+pub fn rolls(
+    ledger: &VerifiedSource<'_>,
+    progress: impl FnMut(u64, u64),
+) -> Result<BTreeMap<u32, RecordedRoll>, VerifyError> {
+    Ok(rolls_and_seal(ledger, progress)?.0)
 }
 
 /// Like [`rolls`], but also returns whether the Roll seal has been recorded.
@@ -35,15 +38,15 @@ pub fn rolls(opened: &Opened<'_>, progress: impl FnMut(u64, u64)) -> Result<BTre
 /// # Errors
 /// Fails in the same cases as [`rolls`].
 pub fn rolls_and_seal(
-    opened: &Opened<'_>,
+    ledger: &VerifiedSource<'_>,
     progress: impl FnMut(u64, u64),
 ) -> Result<(BTreeMap<u32, RecordedRoll>, bool), VerifyError> {
-    over_entries(opened, progress, |entries| {
+    over_entries(ledger, progress, |entries| {
         let mut found = BTreeMap::new();
         let mut sealed = false;
         for (_, entry) in entries {
             // `take` skips entries that are refused, unreadable or of other kinds.
-            sealed |= take(&mut found, &entry) == Some(Change::Sealed);
+            sealed |= apply_entry(&mut found, &entry) == Some(RollChange::Sealed);
         }
         (found, sealed)
     })
@@ -51,12 +54,12 @@ pub fn rolls_and_seal(
 
 /// An entry's effect on the rolls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Change {
+enum RollChange {
     Roll,
     Sealed,
 }
 
-fn take(rolls: &mut BTreeMap<u32, RecordedRoll>, entry: &[u8]) -> Option<Change> {
+fn apply_entry(rolls: &mut BTreeMap<u32, RecordedRoll>, entry: &[u8]) -> Option<RollChange> {
     let entry = Entry::from_bytes(entry).ok().filter(|entry| entry.verdict.is_accepted())?;
     let record = record_of(&entry)?;
     match Kind::from_number(record.kind)? {
@@ -75,9 +78,9 @@ fn take(rolls: &mut BTreeMap<u32, RecordedRoll>, entry: &[u8]) -> Option<Change>
         }
         Kind::Seal => {
             let seal = Seal::from_bytes(&record.body).ok()?;
-            return (seal.stage == Stage::Roll as u8).then_some(Change::Sealed);
+            return (seal.stage == Stage::Roll as u8).then_some(RollChange::Sealed);
         }
         _ => return None,
     }
-    Some(Change::Roll)
+    Some(RollChange::Roll)
 }

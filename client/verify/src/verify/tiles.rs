@@ -1,7 +1,7 @@
 //! Checks that a copy's tiles hash to the published root. Valid tiles can pinpoint a false entry. Invalid tiles are
 //! reported and not used.
 
-use crate::source::{Files, SourceError, Tree};
+use crate::source::{LedgerFiles, SourceError, Tree};
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use tamga_ledger::tree::{
@@ -13,7 +13,7 @@ const KEPT_MAX: usize = 32;
 
 /// Verifies one tree's tiles in leaf order.
 pub(super) struct TileSide<'a, H> {
-    files: Files<'a>,
+    files: LedgerFiles<'a>,
     tree: Tree,
     size: TreeSize,
     /// Whether the tiles on the tree's right edge hash to the published root.
@@ -25,7 +25,7 @@ pub(super) struct TileSide<'a, H> {
 }
 
 impl<'a, H: TreeHash> TileSide<'a, H> {
-    pub(super) fn new(files: Files<'a>, tree: Tree, size: TreeSize, root: &Hash) -> Result<Self, SourceError> {
+    pub(super) fn new(files: LedgerFiles<'a>, tree: Tree, size: TreeSize, root: &Hash) -> Result<Self, SourceError> {
         let mut side = Self {
             files,
             tree,

@@ -71,9 +71,9 @@ pub(super) fn votes(scene: &Scene) -> Table {
         for shown in &result.constituencies {
             let Some(constituency) = scene.definition.constituency(shown.constituency) else { continue };
             let shares = ShareColumn::new(shown.base, &shown.shares);
-            let struck = race::struck(scene.view(), constituency.number);
+            let struck = race::struck_positions(scene.view(), constituency.number);
             let is_counted = shown.counts.iter().any(|count| *count > 0);
-            for (place, (position, name)) in scene.lang.counted(&constituency.candidates).enumerate() {
+            for (place, (position, name)) in scene.lang.count_labels(&constituency.candidates).enumerate() {
                 let figures = [
                     Cell::Text(scene.constituency_name(constituency)),
                     Cell::Text(name),

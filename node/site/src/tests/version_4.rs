@@ -20,10 +20,10 @@ use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
 use tamga_test_election::{EMBARGO_MS, World, title, unit};
 
 use super::{ask, build_site, read};
-use crate::files::Files;
+use crate::files::MirrorFiles;
 use crate::moments::Moments;
 use crate::view::Views;
-use crate::{OPENAPI, Published, Site, json};
+use crate::{OPENAPI, PublishedState, Site, json};
 
 const NO_BALLOTS: [(u32, [u64; 5]); 1] = [(2, [0; 5])];
 
@@ -32,17 +32,17 @@ struct Election {
     plan: Plan4,
     world: World,
     views: Views,
-    mirror: Files,
+    mirror: MirrorFiles,
     mirrored: BTreeMap<String, String>,
 }
 
 impl Election {
     fn open(plan: Plan4) -> Self {
         let world = World::open_4(&plan, &[1, 2, 3, 4]);
-        Self { plan, world, views: Views::default(), mirror: Files::default(), mirrored: BTreeMap::new() }
+        Self { plan, world, views: Views::default(), mirror: MirrorFiles::default(), mirrored: BTreeMap::new() }
     }
 
-    fn site(&self) -> (Arc<Site>, Arc<Published>) {
+    fn site(&self) -> (Arc<Site>, Arc<PublishedState>) {
         build_site(&self.plan.election(), &self.world, &self.views)
     }
 

@@ -26,12 +26,12 @@ const TRY_AGAIN_MS: u64 = 60_000;
 /// Computes successive views, reusing unchanged parts.
 #[derive(Debug, Default)]
 pub struct Views {
-    last: Mutex<Last>,
+    last: Mutex<ViewCache>,
     supplements: Arc<Supplements>,
 }
 
 #[derive(Debug, Default)]
-struct Last {
+struct ViewCache {
     units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
     /// Cached results and decisions, keyed by the entry counts of the kinds they depend on and by the acts in force.
@@ -62,19 +62,23 @@ impl Views {
 
     /// Computes the view at the state's size, and registers its supplement.
     pub fn compute(&self, state: &State) -> Arc<View> {
-        self.compute_with(state, Last::figures)
+        self.compute_with(state, ViewCache::figures)
     }
 
     /// Computes a view, falling back to the previous figures on a panic. This runs in the judge, so a bad entry would
     /// panic on every node at once. That must only freeze the figures, not stop the election.
-    fn compute_with(&self, state: &State, figures: impl FnOnce(&mut Last, &State) -> View) -> Arc<View> {
+    fn compute_with(&self, state: &State, figures: impl FnOnce(&mut ViewCache, &State) -> View) -> Arc<View> {
         let mut last = self.last.lock();
         let view = Self::compute_or_reuse(&mut last, state, figures);
         self.supplements.attach(&view, Arc::clone(&last.supplement));
         view
     }
 
-    fn compute_or_reuse(last: &mut Last, state: &State, figures: impl FnOnce(&mut Last, &State) -> View) -> Arc<View> {
+    fn compute_or_reuse(
+        last: &mut ViewCache,
+        state: &State,
+        figures: impl FnOnce(&mut ViewCache, &State) -> View,
+    ) -> Arc<View> {
         if state.time_ms() >= last.rests_until_ms {
             match catch_unwind(AssertUnwindSafe(|| figures(last, state))) {
                 Ok(view) => {
@@ -90,21 +94,26 @@ impl Views {
                     // Discard the caches, which the panic may have left half updated.
                     let whole = last.whole.take();
                     let rests_until_ms = state.time_ms().saturating_add(TRY_AGAIN_MS);
-                    *last = Last { whole, supplement: Arc::clone(&last.supplement), rests_until_ms, ..Last::default() };
+                    *last = ViewCache {
+                        whole,
+                        supplement: Arc::clone(&last.supplement),
+                        rests_until_ms,
+                        ..ViewCache::default()
+                    };
                 }
             }
         }
         let Some(before) = last.whole.as_deref().cloned() else {
-            return Arc::new(View { figures_of: Some(TreeSize::ZERO), ..bare(state) });
+            return Arc::new(View { figures_of: Some(TreeSize::ZERO), ..view_without_figures(state) });
         };
         let View { head, turnout, results, decisions, equipment, units, .. } = before;
         let figures_of = Some(head.size);
-        Arc::new(View { turnout, results, decisions, equipment, units, figures_of, ..bare(state) })
+        Arc::new(View { turnout, results, decisions, equipment, units, figures_of, ..view_without_figures(state) })
     }
 }
 
 /// Builds a view with only the fields that are read directly from the state.
-fn bare(state: &State) -> View {
+fn view_without_figures(state: &State) -> View {
     View {
         head: state.head(),
         time_ms: state.time_ms(),
@@ -121,12 +130,13 @@ fn bare(state: &State) -> View {
     }
 }
 
-impl Last {
+impl ViewCache {
     fn figures(&mut self, state: &State) -> View {
         let (results, decisions) = self.results(state);
         let equipment = self.pieces.follow(state);
         let units = self.units(state);
-        let view = View { turnout: turnout(state), results, decisions, equipment, units, ..bare(state) };
+        let view =
+            View { turnout: turnout(state), results, decisions, equipment, units, ..view_without_figures(state) };
         // This comes last, so that a panic leaves the supplement of the previous figures in place.
         self.supplement = Arc::new(Supplement::compute(state, &view.results, &self.supplement));
         view
@@ -219,12 +229,12 @@ fn unit_view(state: &State, id: UnitId, unit: &UnitState, pieces: &Pieces, last:
             .protocol(Basis::Hand)
             .map(|protocol| protocol_view(state, id, protocol, last.and_then(|last| last.hand.as_ref()))),
         own_opened: unit.own_opening.is_some(),
-        countersigned: countersigned(unit),
-        equipment: pieces.of(state, id, unit),
+        countersigned: count_countersignatures(unit),
+        equipment: pieces.for_unit(state, id, unit),
     }
 }
 
-fn countersigned(unit: &UnitState) -> CountersignedView {
+fn count_countersignatures(unit: &UnitState) -> CountersignedView {
     let mut view = CountersignedView::default();
     for one in &unit.countersigned {
         *match one.finding {
@@ -334,7 +344,7 @@ mod tests {
                 hand_protocols: Coverage { n, of: n },
                 ..Tally::default()
             };
-            View { results: Arc::new(results), ..bare(&State::empty()) }
+            View { results: Arc::new(results), ..view_without_figures(&State::empty()) }
         };
         assert!(!view(0).is_counted() && view(1).is_counted());
     }
@@ -354,7 +364,7 @@ mod tests {
                 annulled: annulled.to_vec(),
                 ..Tally::default()
             };
-            View { results: Arc::new(results), ..bare(&State::empty()) }
+            View { results: Arc::new(results), ..view_without_figures(&State::empty()) }
         };
         assert!(!view(&[], &[]).is_counted());
         assert!(view(&[unit], &[]).is_counted(), "papers of a void vote decide nothing");
@@ -364,8 +374,8 @@ mod tests {
     #[test]
     fn a_roll_is_due_from_48_hours_before_the_first_station_opens() {
         let day_ms = 86_400_000;
-        let view = View { roll_due_ms: Some(10 * day_ms), ..bare(&State::empty()) };
+        let view = View { roll_due_ms: Some(10 * day_ms), ..view_without_figures(&State::empty()) };
         assert!(!view.is_roll_due(8 * day_ms - 1) && view.is_roll_due(8 * day_ms) && view.is_roll_due(11 * day_ms));
-        assert!(!bare(&State::empty()).is_roll_due(u64::MAX), "sealed, or version 1 of the rules");
+        assert!(!view_without_figures(&State::empty()).is_roll_due(u64::MAX), "sealed, or version 1 of the rules");
     }
 }

@@ -20,7 +20,7 @@ pub struct Decisions {
 
 /// The subject of a decision. If all fields are `None`, it is the whole election.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct About {
+pub struct DecisionSubject {
     /// A constituency.
     pub constituency: Option<u32>,
     /// A station.
@@ -29,7 +29,7 @@ pub struct About {
     pub unit: Option<u32>,
 }
 
-impl About {
+impl DecisionSubject {
     /// The unit, if it is about one.
     #[must_use]
     pub fn whole_unit(&self) -> Option<UnitId> {
@@ -37,7 +37,7 @@ impl About {
     }
 }
 
-impl From<Scope> for About {
+impl From<Scope> for DecisionSubject {
     fn from(scope: Scope) -> Self {
         match scope {
             Scope::Election => Self::default(),
@@ -60,7 +60,7 @@ pub struct ActView {
     /// Sequenced time of its leaf, ms UTC.
     pub recorded_ms: u64,
     /// The place that the act concerns.
-    pub about: About,
+    pub about: DecisionSubject,
     /// The act's number, as assigned by its issuer.
     pub number: String,
     /// The act's date, such as `2025-12-03`.
@@ -95,7 +95,7 @@ pub struct CaseView {
     /// Leaf of the record that opened it.
     pub leaf: u64,
     /// The place that the case concerns.
-    pub about: About,
+    pub about: DecisionSubject,
     /// 1 complaint, 2 incident, 3 disputed identification.
     pub category: u8,
     /// The case's state, or `None` for a state added in a later version.
@@ -203,7 +203,7 @@ fn case(found: &RecordedCase) -> CaseView {
 
 fn table(state: &State, legal: &Legal, id: String, found: &TableInForce) -> TableView {
     let check = check_table(state, found.scope, &found.table, legal);
-    TableView::from_check(found.leaf, id, About::from(found.scope).constituency, &found.table, check)
+    TableView::from_check(found.leaf, id, DecisionSubject::from(found.scope).constituency, &found.table, check)
 }
 
 impl TableView {

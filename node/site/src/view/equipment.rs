@@ -8,7 +8,7 @@ use tamga_ledger::kinds::{CHECKS, CHECKS_ALL, Item, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Piece, Stand, State, UnitState, UnitStatus};
 
-use super::About;
+use super::DecisionSubject;
 
 /// An inventory item at a given ledger size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,7 +24,7 @@ pub struct PieceView {
     /// Its lifecycle state.
     pub stand: Stand,
     /// Its location.
-    pub about: About,
+    pub about: DecisionSubject,
     /// The name of its storage site, which may be empty.
     pub place: String,
     /// The id of its custodian's key, in hexadecimal.
@@ -97,7 +97,7 @@ impl Pieces {
     }
 
     /// Returns a unit's equipment as of the last call to `follow`.
-    pub(super) fn of(&self, state: &State, id: UnitId, unit: &UnitState) -> UnitEquipment {
+    pub(super) fn for_unit(&self, state: &State, id: UnitId, unit: &UnitState) -> UnitEquipment {
         let deployed = self.deployed.get(&id).map_or(&[][..], Vec::as_slice);
         let named: Vec<Option<&Piece>> = unit.equipment.iter().map(|serial| state.piece(serial)).collect();
         let here = |piece: &&Piece| piece.scope == Scope::Unit(id) && piece.stand() == Stand::Deployed;
@@ -110,17 +110,17 @@ impl Pieces {
             named.iter().flatten().filter(|piece| !here(piece)).map(|piece| piece.serial.clone()).collect();
         elsewhere.sort();
         UnitEquipment {
-            deployed: many(deployed.len()),
-            ready: many(deployed.iter().filter(|piece| piece.ready).count()),
+            deployed: saturating_count(deployed.len()),
+            ready: saturating_count(deployed.iter().filter(|piece| piece.ready).count()),
             unready: serials(&|piece| !piece.ready),
             unused: serials(&|piece| opened && !is_named(&piece.serial)),
             elsewhere,
-            unknown: many(named.iter().filter(|piece| piece.is_none()).count()),
+            unknown: saturating_count(named.iter().filter(|piece| piece.is_none()).count()),
         }
     }
 }
 
-fn many(count: usize) -> u32 {
+fn saturating_count(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 

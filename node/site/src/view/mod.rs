@@ -18,11 +18,14 @@ mod supplements;
 mod unit_details;
 
 pub use compute::Views;
-pub use decisions::{About, ActView, CaseView, Decisions, TableView, Unequal};
+pub use decisions::{ActView, CaseView, DecisionSubject, Decisions, TableView, Unequal};
 pub use equipment::{PieceView, UnitEquipment};
 pub use supplement::{HolderView, HoldersView, ReleaseStage, ReleaseView, Supplement, TotalView};
 pub use supplements::Supplements;
-pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetails};
+pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};
+
+#[doc(hidden)]
+pub use crate::compat::view::*;
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;

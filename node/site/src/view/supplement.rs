@@ -12,7 +12,7 @@ use tamga_ledger::summary::check_territorial_table;
 use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certain_results_under, territory_results};
 
 use super::unit_details::describe_units;
-use super::{TableView, UnitDetails, View};
+use super::{TableView, UnitDetailsView, View};
 
 /// The most units that a view names for one cause of uncertainty. Right after the Voting seal, every unit is a cause in
 /// every constituency, so the full lists would dwarf the rest of the view.
@@ -38,7 +38,7 @@ pub struct Supplement {
     /// When the last embargo ends, including extensions, in Unix milliseconds. `None` before rules version 4.
     pub last_embargo_ms: Option<u64>,
     /// The details of all units, in ascending order. Empty before rules version 4.
-    pub units: Vec<Arc<UnitDetails>>,
+    pub units: Vec<Arc<UnitDetailsView>>,
 }
 
 /// The holders, who open the totals of hidden cells.
@@ -144,7 +144,7 @@ impl Supplement {
 
     /// Returns the details of a station's units.
     #[must_use]
-    pub fn units_of(&self, station: u32) -> &[Arc<UnitDetails>] {
+    pub fn units_of(&self, station: u32) -> &[Arc<UnitDetailsView>] {
         let start = self.units.partition_point(|details| details.unit.station < station);
         let end = self.units.partition_point(|details| details.unit.station <= station);
         self.units.get(start..end).unwrap_or_default()
@@ -152,7 +152,7 @@ impl Supplement {
 
     /// Returns a unit's details.
     #[must_use]
-    pub fn unit(&self, unit: UnitId) -> Option<&Arc<UnitDetails>> {
+    pub fn unit(&self, unit: UnitId) -> Option<&Arc<UnitDetailsView>> {
         self.units.get(self.units.binary_search_by_key(&unit, |details| details.unit).ok()?)
     }
 

@@ -16,7 +16,7 @@ use super::Supplement;
 /// A unit's state under rules version 4.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct UnitDetails {
+pub struct UnitDetailsView {
     /// The unit's id.
     pub unit: UnitId,
     /// Whether it has a working ballot scanner.
@@ -75,7 +75,7 @@ pub struct HiddenCells {
 }
 
 /// Computes the details of all units, reusing those of `previous` that have not changed.
-pub(super) fn describe_units(state: &State, legal: &Legal, previous: &Supplement) -> Vec<Arc<UnitDetails>> {
+pub(super) fn describe_units(state: &State, legal: &Legal, previous: &Supplement) -> Vec<Arc<UnitDetailsView>> {
     let mut builder = DetailsBuilder::new(state, legal);
     let describe = |unit: UnitId| {
         let before = previous.unit(unit);
@@ -108,7 +108,7 @@ impl<'a> DetailsBuilder<'a> {
     }
 
     /// Computes a unit's details. `previous` is its details in the preceding view.
-    fn build(&mut self, unit: UnitId, previous: Option<&UnitDetails>) -> UnitDetails {
+    fn build(&mut self, unit: UnitId, previous: Option<&UnitDetailsView>) -> UnitDetailsView {
         let state = self.state;
         let scanner = match (state.has_scanner(unit), state.scanner_failed(unit)) {
             (false, _) => Scanner::Absent,
@@ -116,7 +116,7 @@ impl<'a> DetailsBuilder<'a> {
             (true, false) => Scanner::Present,
         };
         let embargo_ms = self.embargo_ms(unit.station);
-        UnitDetails {
+        UnitDetailsView {
             unit,
             scanner,
             unused: state.is_unused(unit),

@@ -46,10 +46,10 @@ pub const fn check_name(check: Check, language: Language) -> &'static str {
 /// Describes a finding and its location in one sentence.
 #[must_use]
 pub fn sentence(finding: &Finding, language: Language) -> String {
-    format!("{}{}", place(finding, language), what(finding.check, language))
+    format!("{}{}", describe_location(finding, language), describe_failure(finding.check, language))
 }
 
-fn place(finding: &Finding, language: Language) -> String {
+fn describe_location(finding: &Finding, language: Language) -> String {
     let mut text = match finding.leaf {
         Some(leaf) => say!(language, "Entry {leaf}", leaf),
         None => language.say("The copy as a whole").to_owned(),
@@ -64,7 +64,7 @@ fn place(finding: &Finding, language: Language) -> String {
     text + ": "
 }
 
-const fn what(check: Check, language: Language) -> &'static str {
+const fn describe_failure(check: Check, language: Language) -> &'static str {
     match check {
         Check::EntryMalformed => language.say("the bytes at this place are no entry, or are damaged."),
         Check::RecordUnauthentic => {

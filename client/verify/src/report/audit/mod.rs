@@ -10,4 +10,7 @@ mod page;
 
 pub use super::sheet::STYLE;
 pub use describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
-pub use page::{Page, page, page_with, page_with_result, page_with_steps, program_word};
+pub use page::{AuditPage, page, page_with, page_with_result, page_with_steps, program_word};
+
+#[doc(hidden)]
+pub use crate::compat::report_audit::*;

@@ -3,7 +3,7 @@
 use super::describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
 use crate::evidence::Language;
 use crate::report::programs::{Program, programs};
-use crate::report::sheet::{again, details, facts, head, sheet};
+use crate::report::sheet::{details, facts, head, sheet, verify_command};
 use crate::report::summary_lines;
 use crate::verify::CertainView;
 use maud::{Markup, html};
@@ -14,7 +14,7 @@ use tamga_ledger::time::StepBack;
 
 /// An audit report, with the context that its page shows.
 #[derive(Debug, Clone, Copy)]
-pub struct Page<'a> {
+pub struct AuditPage<'a> {
     /// The election's name.
     pub title: &'a Title,
     /// The pinned digest.
@@ -37,25 +37,25 @@ pub struct Page<'a> {
 
 /// Renders the page.
 #[must_use]
-pub fn page(about: &Page<'_>) -> String {
+pub fn page(about: &AuditPage<'_>) -> String {
     page_with(about, &[])
 }
 
 /// Renders the page, including the programs that the nodes claim to run.
 #[must_use]
-pub fn page_with(about: &Page<'_>, programs: &[Program]) -> String {
+pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
     page_with_steps(about, programs, &[])
 }
 
 /// Renders the page, including the nodes' programs and any steps back in the ledger's time.
 #[must_use]
-pub fn page_with_steps(about: &Page<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
+pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
     sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
 }
 
 /// Renders the page with everything that the audited state shows, including the result if the audit passed.
 #[must_use]
-pub fn page_with_result(about: &Page<'_>, state: &State, certain: &CertainView) -> String {
+pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainView) -> String {
     let programs = programs(state);
     sheet(&about.title.ky, |language| {
         let result = if about.report.ok { summary_lines(certain, state.definition(), language) } else { Vec::new() };
@@ -90,7 +90,7 @@ pub fn program_word(program: &Program, language: Language) -> String {
 }
 
 fn section(
-    about: &Page<'_>,
+    about: &AuditPage<'_>,
     programs: &[Program],
     steps_back: &[StepBack],
     result: &[String],
@@ -134,11 +134,11 @@ fn section(
         h2 { (language.say("For an expert")) }
         (details(&digests(about, language)))
         @if !programs.is_empty() { (program_table(programs, language)) }
-        (again("tamga audit URL --genesis DIGEST", language))
+        (verify_command("tamga audit URL --genesis DIGEST", language))
     }
 }
 
-fn ledger(about: &Page<'_>, language: Language) -> Vec<(&'static str, String)> {
+fn ledger(about: &AuditPage<'_>, language: Language) -> Vec<(&'static str, String)> {
     let report = about.report;
     let mut rows = vec![
         (language.say("Read from"), about.source.to_owned()),
@@ -155,7 +155,7 @@ fn ledger(about: &Page<'_>, language: Language) -> Vec<(&'static str, String)> {
     rows
 }
 
-fn digests(about: &Page<'_>, language: Language) -> Vec<(&'static str, String)> {
+fn digests(about: &AuditPage<'_>, language: Language) -> Vec<(&'static str, String)> {
     let report = about.report;
     let roots = about.report.head.roots;
     vec![

@@ -1,6 +1,6 @@
 //! The tables of the certain result: outcomes, the units whose ballots are uncounted, and territories.
 
-use super::{Make, share_cell};
+use super::{TableBuilder, share_cell};
 use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
 use tamga_ledger::tally::{CertainResult, Elected, TerritoryResult};
@@ -8,11 +8,11 @@ use tamga_tables::write::{Cell, Column, Table as Sheet};
 use tamga_words::{Language, results as words};
 
 /// Builds a cell with a JSON name for programs, and its wording for people.
-fn worded(slug: &str, word: fn(&str, Language) -> &str, language: Language) -> Cell {
+fn labelled_cell(slug: &str, word: fn(&str, Language) -> &str, language: Language) -> Cell {
     Cell::Code(slug.to_owned(), word(slug, language).to_owned())
 }
 
-impl Make<'_> {
+impl TableBuilder<'_> {
     /// Builds the tables that apply. An advisory result is exported only if it has uncounted ballots to report.
     pub(super) fn certain_tables(&self, certain: &CertainView) -> Vec<(&'static str, Sheet)> {
         let mut tables = Vec::new();
@@ -27,7 +27,7 @@ impl Make<'_> {
     }
 
     /// Builds a cell with ballot positions for programs, and the candidates' names for people.
-    fn named(&self, constituency: u32, positions: &[u32]) -> Cell {
+    fn candidates_cell(&self, constituency: u32, positions: &[u32]) -> Cell {
         let known = self.definition.constituency(constituency);
         let Some(known) = known.filter(|_| !positions.is_empty()) else { return Cell::Empty };
         let numbers: Vec<String> = positions.iter().map(u32::to_string).collect();
@@ -60,14 +60,14 @@ impl Make<'_> {
                 result.constituency.into(),
                 result.advisory.into(),
                 result.remote_unproven.into(),
-                worded(result.outcome.slug(), words::outcome, language),
-                self.named(result.constituency, &positions(&result.elected)),
-                self.named(result.constituency, &positions(&result.advancing)),
-                self.named(result.constituency, &result.contenders),
+                labelled_cell(result.outcome.slug(), words::outcome, language),
+                self.candidates_cell(result.constituency, &positions(&result.elected)),
+                self.candidates_cell(result.constituency, &positions(&result.advancing)),
+                self.candidates_cell(result.constituency, &result.contenders),
                 result.bound.missing.into(),
                 result.bound.excess.into(),
                 result.cancelled.into(),
-                worded(result.base.kind.slug(), words::base, language),
+                labelled_cell(result.base.kind.slug(), words::base, language),
                 result.base.value.into(),
                 result.turnout.voters.into(),
                 result.turnout.hundredths.map(Cell::Share).into(),
@@ -97,10 +97,10 @@ impl Make<'_> {
                         result.constituency.into(),
                         one.unit.station.into(),
                         one.unit.unit.into(),
-                        worded(cause.reason.slug(), words::reason, language),
-                        worded(cause.effect.slug(), words::effect, language),
+                        labelled_cell(cause.reason.slug(), words::reason, language),
+                        labelled_cell(cause.effect.slug(), words::effect, language),
                         one.ballots.into(),
-                        worded(cause.remedy.slug(), words::remedy, language),
+                        labelled_cell(cause.remedy.slug(), words::remedy, language),
                     ]
                 }));
             }

@@ -11,13 +11,13 @@
 //!
 //! Any mismatch (checksum, version or election) is reported and causes a full audit.
 //!
-//! A checksum detects damage, and an *authenticated* cache ([`Memory::sealed`]) also detects tampering. The first line
+//! A checksum detects damage, and an *authenticated* cache ([`AuditCache::sealed`]) also detects tampering. The first line
 //! of `audit` is then a keyed digest of its content. That content includes the head's digest, and the head includes the
 //! journal's hash chain, so none of the three files can be changed undetected without the key.
 
-use super::cache_error::Unused;
-use super::{Reading, Scratch};
-use crate::verify::open::Opened;
+use super::cache_error::CacheError;
+use super::{ReadPosition, Scratch};
+use crate::verify::open::VerifiedSource;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -35,18 +35,18 @@ const FILE_BYTES_MAX: u64 = 16 << 20;
 /// The buffer size for reading the journal.
 const READ_BYTES: usize = 1 << 20;
 /// The number of entries between saves, which is a few seconds of work.
-const SAVED_EVERY: u64 = 1 << 18;
+const SAVE_INTERVAL_ENTRIES: u64 = 1 << 18;
 const CONTEXT: &str = "tamga 2025 audit memory v1";
 const VERSION: u32 = 1;
 
 /// An audit cache: a folder with what earlier runs have verified.
 #[derive(Debug)]
-pub struct Memory {
+pub struct AuditCache {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) folder: PathBuf,
     every: u64,
     mark: Mark,
-    slot: Slot,
+    slot: HeadSlot,
     /// The key that authenticates the cache, if any.
     key: Option<[u8; 32]>,
     /// The timestamp to save, in milliseconds since the Unix epoch.
@@ -58,12 +58,12 @@ pub struct Memory {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Slot {
+enum HeadSlot {
     A,
     B,
 }
 
-impl Slot {
+impl HeadSlot {
     const fn other(self) -> Self {
         match self {
             Self::A => Self::B,
@@ -81,13 +81,13 @@ impl Slot {
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct File {
+struct CacheIndex {
     version: u32,
     election: ElectionId,
-    slot: Slot,
+    slot: HeadSlot,
     /// The number of entries read, which is the size of the state in the slot.
     entries: u64,
-    reading: Reading,
+    reading: ReadPosition,
     progress: Progress,
     #[serde(default)]
     confirmed_time: ConfirmedTime,
@@ -99,16 +99,16 @@ struct File {
     time_ms: Option<u64>,
 }
 
-impl Memory {
+impl AuditCache {
     /// Creates a handle to the cache in `folder`, which need not exist yet.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path) -> Self {
         Self {
             disk,
             folder: folder.to_owned(),
-            every: SAVED_EVERY,
+            every: SAVE_INTERVAL_ENTRIES,
             mark: Mark::new(),
-            slot: Slot::B,
+            slot: HeadSlot::B,
             key: None,
             now_ms: None,
             afresh: false,
@@ -190,63 +190,70 @@ impl Memory {
     ///
     /// # Errors
     /// The reason why the cache cannot be used.
-    pub(super) fn load(&mut self, opened: &Opened<'_>) -> Result<Option<(State, Progress, Reading)>, Unused> {
+    pub(super) fn load(
+        &mut self,
+        ledger: &VerifiedSource<'_>,
+    ) -> Result<Option<(State, Progress, ReadPosition)>, CacheError> {
         if self.afresh {
             return Ok(None);
         }
         let Some(file) = self.file()? else { return Ok(None) };
-        let (state, found, reading) = self.load_file(file, opened)?;
+        let (state, found, reading) = self.load_file(file, ledger)?;
         // Nodes erase confidential bodies once the ledger is archived, and a full rerun would not bring those back.
         let erased = state.seal(Stage::Archive).is_some() && reading.confidential && found.findings_total() == 0;
-        if found.withheld > 0 && !erased && bodies_public(opened) {
-            return Err(Unused::BodiesPublic);
+        if found.withheld > 0 && !erased && bodies_public(ledger) {
+            return Err(CacheError::BodiesPublic);
         }
         Ok(Some((state, found, reading)))
     }
 
     /// Loads the last run's state for comparison, whatever the source shows now. Returns `None` if it is unusable.
-    pub(super) fn known(&mut self, opened: &Opened<'_>) -> Option<(State, Progress)> {
+    pub(super) fn load_for_comparison(&mut self, ledger: &VerifiedSource<'_>) -> Option<(State, Progress)> {
         let file = self.file().ok()??;
-        self.load_file(file, opened).ok().map(|(state, progress, _)| (state, progress))
+        self.load_file(file, ledger).ok().map(|(state, progress, _)| (state, progress))
     }
 
-    fn load_file(&mut self, file: File, opened: &Opened<'_>) -> Result<(State, Progress, Reading), Unused> {
-        let election = opened.trust.election_id();
+    fn load_file(
+        &mut self,
+        file: CacheIndex,
+        ledger: &VerifiedSource<'_>,
+    ) -> Result<(State, Progress, ReadPosition), CacheError> {
+        let election = ledger.trust.election_id();
         if file.version != VERSION || file.election != *election {
-            return Err(Unused::Other);
+            return Err(CacheError::Other);
         }
         let path = self.folder.join(file.slot.name());
-        let head = self.disk.read(&path, HEAD_BYTES_MAX).map_err(Unused::damaged)?;
+        let head = self.disk.read(&path, HEAD_BYTES_MAX).map_err(CacheError::damaged)?;
         if self.key.is_some() && file.head.as_deref() != Some(blake3::hash(&head).to_hex().as_str()) {
-            return Err(Unused::Changed);
+            return Err(CacheError::Changed);
         }
-        let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(Unused::damaged)?;
+        let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(CacheError::damaged)?;
         let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(journal.as_ref()));
         let scratch = self.scratch().and_then(|scratch| scratch.file()).ok();
-        let loaded = saved::load_aside(&head, &mut reader, election, scratch).map_err(Unused::damaged)?;
+        let loaded = saved::load_aside(&head, &mut reader, election, scratch).map_err(CacheError::damaged)?;
         if loaded.state.size().get() != file.entries || file.reading.next != file.entries {
-            return Err(Unused::Contradictory);
+            return Err(CacheError::Contradictory);
         }
         (self.mark, self.slot) = (loaded.mark, file.slot);
         self.confirmed_time = file.confirmed_time;
         Ok((loaded.state, file.progress, file.reading))
     }
 
-    fn file(&self) -> Result<Option<File>, Unused> {
+    fn file(&self) -> Result<Option<CacheIndex>, CacheError> {
         let path = self.folder.join("audit");
         let bytes = match self.disk.read(&path, FILE_BYTES_MAX) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(Unused::damaged(format_args!("{}: {error}", path.display()))),
+            Err(error) => return Err(CacheError::damaged(format_args!("{}: {error}", path.display()))),
         };
-        let damaged = || Unused::damaged(path.display());
+        let damaged = || CacheError::damaged(path.display());
         let (sum, json) = bytes.split_at_checked(65).ok_or_else(damaged)?;
         if sum != self.sum_line(json).as_bytes() {
-            return Err(if self.key.is_some() { Unused::Changed } else { damaged() });
+            return Err(if self.key.is_some() { CacheError::Changed } else { damaged() });
         }
         serde_json::from_slice(json)
             .map(Some)
-            .map_err(|error| Unused::damaged(format_args!("{}: {error}", path.display())))
+            .map_err(|error| CacheError::damaged(format_args!("{}: {error}", path.display())))
     }
 
     fn sum_line(&self, json: &[u8]) -> String {
@@ -259,7 +266,7 @@ impl Memory {
     }
 
     /// Saves the audit's progress. It is durable when this returns.
-    pub(super) fn save(&mut self, auditor: &Auditor, reading: &Reading) -> io::Result<()> {
+    pub(super) fn save(&mut self, auditor: &Auditor, reading: &ReadPosition) -> io::Result<()> {
         self.disk.create_dir_all(&self.folder)?;
         let journal = self.disk.open(&self.folder.join("journal"), Open::ReadWrite)?;
         self.disk.sync_dir(&self.folder)?;
@@ -277,12 +284,12 @@ impl Memory {
         journal.sync_data()?;
         let slot = self.slot.other();
         self.disk.replace(&self.folder.join(slot.name()), &head)?;
-        let file = File {
+        let file = CacheIndex {
             version: VERSION,
             election: *auditor.trust().election_id(),
             slot,
             entries: auditor.state().size().get(),
-            reading: Reading { next: auditor.state().size().get(), ..*reading },
+            reading: ReadPosition { next: auditor.state().size().get(), ..*reading },
             progress: auditor.progress().of_ledger(),
             confirmed_time: auditor.confirmed_time(),
             head: self.key.map(|_| blake3::hash(&head).to_hex().to_string()),
@@ -296,7 +303,7 @@ impl Memory {
 }
 
 /// Whether the source serves confidential bodies now.
-fn bodies_public(opened: &Opened<'_>) -> bool {
-    let size = opened.size();
-    opened.files.confidential(0, size).is_ok_and(|bodies| bodies.is_some())
+fn bodies_public(ledger: &VerifiedSource<'_>) -> bool {
+    let size = ledger.size();
+    ledger.files.confidential(0, size).is_ok_and(|bodies| bodies.is_some())
 }

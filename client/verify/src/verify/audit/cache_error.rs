@@ -4,7 +4,7 @@ use std::fmt::Display;
 use tamga_ledger::tree::TreeSize;
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Unused {
+pub(super) enum CacheError {
     #[error("the memory stays as it was: it is one side of the contradiction")]
     Contradicted,
     #[error(
@@ -28,12 +28,12 @@ pub(super) enum Unused {
     Unwritten(String),
 }
 
-impl Unused {
+impl CacheError {
     pub(super) fn damaged(error: impl Display) -> Self {
         Self::Damaged(error.to_string())
     }
 
-    pub(super) fn unwritten(error: impl Display) -> Self {
+    pub(super) fn write_failed(error: impl Display) -> Self {
         Self::Unwritten(error.to_string())
     }
 }

@@ -17,18 +17,18 @@ mod reader;
 mod scratch;
 mod seen;
 
-pub use cache::Memory;
+pub use cache::AuditCache;
 pub use earlier::audit_as_of;
 pub use scratch::Scratch;
 
 use super::error::VerifyError;
 use super::extends_head;
-use super::open::Opened;
+use super::open::VerifiedSource;
 use super::tiles::TileSide;
 use crate::source::{Archive, SourceError, Tree};
-use cache_error::Unused;
-use reader::Reading;
-use seen::Met;
+use cache_error::CacheError;
+use reader::ReadPosition;
+use seen::CheckpointRelation;
 use tamga_ledger::audit::{Auditor, Check, Finding, Progress, Report};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::state::State;
@@ -36,7 +36,7 @@ use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TreeSize};
 
 /// The result of an audit.
 #[derive(Debug)]
-pub struct Audited {
+pub struct AuditOutcome {
     /// The checks and their findings.
     pub report: Report,
     /// The state that the rules produce at the checkpoint. Results are computed from it.
@@ -53,8 +53,8 @@ pub struct Audited {
 ///
 /// # Errors
 /// [`VerifyError::Source`] if something cannot be read. Data that is readable but wrong is a finding, not an error.
-pub fn audit(opened: &Opened<'_>, progress: impl FnMut(u64, u64) + Send) -> Result<Audited, VerifyError> {
-    audit_keeping(opened, None, progress)
+pub fn audit(ledger: &VerifiedSource<'_>, progress: impl FnMut(u64, u64) + Send) -> Result<AuditOutcome, VerifyError> {
+    audit_keeping(ledger, None, progress)
 }
 
 /// Like [`audit`], but also keeps the state at an earlier size.
@@ -62,22 +62,22 @@ pub fn audit(opened: &Opened<'_>, progress: impl FnMut(u64, u64) + Send) -> Resu
 /// # Errors
 /// Same as [`audit`].
 pub fn audit_keeping(
-    opened: &Opened<'_>,
+    ledger: &VerifiedSource<'_>,
     earlier: Option<TreeSize>,
     mut progress: impl FnMut(u64, u64) + Send,
-) -> Result<Audited, VerifyError> {
-    let mut auditor = Auditor::new(opened.trust.clone());
+) -> Result<AuditOutcome, VerifyError> {
+    let mut auditor = Auditor::new(ledger.trust.clone());
     if let Some(size) = earlier {
         auditor.keep_state_at(size);
     }
     // If no scratch file can be created, keep the ids in memory.
-    if let Some(file) = opened.scratch.as_ref().and_then(|scratch| scratch.file().ok()) {
+    if let Some(file) = ledger.scratch.as_ref().and_then(|scratch| scratch.file().ok()) {
         auditor.keep_ids_aside(file);
     }
-    walk(opened, auditor, Reading::new(), Keeping::default(), &mut progress)
+    walk(ledger, auditor, ReadPosition::new(), CacheUse::default(), &mut progress)
 }
 
-/// Like [`audit`], but resumes from the cache in `memory` and updates it, so that the next run can continue after an
+/// Like [`audit`], but resumes from `cache` and updates it, so that the next run can continue after an
 /// interruption or when the ledger has grown.
 ///
 /// Entries from earlier runs are not read again. The tiles, and the root that the old and new entries produce together,
@@ -89,51 +89,53 @@ pub fn audit_keeping(
 /// # Errors
 /// Same as [`audit`]. An unreadable or unwritable cache is not an error: it is reported in the result, and makes this
 /// run or the next a full one.
-pub fn audit_remembering(
-    opened: &Opened<'_>,
-    memory: &mut Memory,
+pub fn audit_with_cache(
+    ledger: &VerifiedSource<'_>,
+    cache: &mut AuditCache,
     progress: impl FnMut(u64, u64) + Send,
-) -> Result<Audited, VerifyError> {
-    remembering(opened, memory, None, progress)
+) -> Result<AuditOutcome, VerifyError> {
+    audit_cached(ledger, cache, None, progress)
 }
 
-/// Like [`audit_remembering`], but also keeps the state at an earlier size, unless the cache is already past it.
-fn remembering(
-    opened: &Opened<'_>,
-    memory: &mut Memory,
+/// Like [`audit_with_cache`], but also keeps the state at an earlier size, unless the cache is already past it.
+fn audit_cached(
+    ledger: &VerifiedSource<'_>,
+    cache: &mut AuditCache,
     earlier: Option<TreeSize>,
     mut progress: impl FnMut(u64, u64) + Send,
-) -> Result<Audited, VerifyError> {
-    let mut auditor = Auditor::new(opened.trust.clone());
+) -> Result<AuditOutcome, VerifyError> {
+    let mut auditor = Auditor::new(ledger.trust.clone());
     if let Some(size) = earlier {
         auditor.keep_state_at(size);
     }
-    if let Ok(file) = memory.scratch().and_then(|scratch| scratch.file()) {
+    if let Ok(file) = cache.scratch().and_then(|scratch| scratch.file()) {
         auditor.keep_ids_aside(file);
     }
-    let (known, unused) = match memory.meet(opened)? {
-        Met::Continues => return go_on(opened, auditor, memory, earlier, &mut progress),
-        Met::Contradicts(text) => {
+    let (known, unused) = match cache.check_against_seen(ledger)? {
+        CheckpointRelation::Continues => return resume(ledger, auditor, cache, earlier, &mut progress),
+        CheckpointRelation::Contradicts(text) => {
             auditor.report(Finding::new(Check::SplitView, None, text));
-            (None, Unused::Contradicted)
+            (None, CacheError::Contradicted)
         }
-        Met::Smaller(size) => (memory.known(opened), Unused::Smaller { shown: opened.size(), seen: size }),
+        CheckpointRelation::Smaller(size) => {
+            (cache.load_for_comparison(ledger), CacheError::Smaller { shown: ledger.size(), seen: size })
+        }
     };
-    let mut audited = walk(opened, auditor, Reading::new(), Keeping { memory: None, known }, &mut progress)?;
+    let mut audited = walk(ledger, auditor, ReadPosition::new(), CacheUse { cache: None, known }, &mut progress)?;
     audited.memory_unused = Some(unused.to_string());
     Ok(audited)
 }
 
 /// Audits a source that extends the last checkpoint seen. Judges only new entries, or all if the cache is unusable.
-fn go_on(
-    opened: &Opened<'_>,
+fn resume(
+    ledger: &VerifiedSource<'_>,
     fresh: Auditor,
-    memory: &mut Memory,
+    cache: &mut AuditCache,
     earlier: Option<TreeSize>,
     progress: &mut (impl FnMut(u64, u64) + Send),
-) -> Result<Audited, VerifyError> {
+) -> Result<AuditOutcome, VerifyError> {
     let mut unused = None;
-    let start = match memory.load(opened) {
+    let start = match cache.load(ledger) {
         Ok(start) => start,
         Err(why) => {
             unused = Some(why);
@@ -141,46 +143,46 @@ fn go_on(
         }
     };
     let start = match start {
-        Some((state, found, reading)) => match extends_head(opened, &state.head()) {
+        Some((state, found, position)) => match extends_head(ledger, &state.head()) {
             Err(error) if error.is_out_of_reach() => return Err(error),
             // The cached entries were never signed for, for example because they came from a damaged copy.
             Err(VerifyError::NotExtended { .. }) => {
-                unused = Some(Unused::NotPublished);
+                unused = Some(CacheError::NotPublished);
                 None
             }
             _ => {
                 let mut auditor =
-                    Auditor::resumed(opened.trust.clone(), state, found).with_confirmed_time(memory.confirmed_time);
+                    Auditor::resumed(ledger.trust.clone(), state, found).with_confirmed_time(cache.confirmed_time);
                 if let Some(size) = earlier {
                     auditor.keep_state_at(size);
                 }
-                Some((auditor, reading))
+                Some((auditor, position))
             }
         },
         None => None,
     };
-    let (auditor, reading) = start.unwrap_or_else(|| {
-        memory.forget();
-        (fresh, Reading::new())
+    let (auditor, position) = start.unwrap_or_else(|| {
+        cache.forget();
+        (fresh, ReadPosition::new())
     });
-    if let Err(error) = memory.remember(opened) {
-        unused = Some(Unused::unwritten(error));
+    if let Err(error) = cache.remember(ledger) {
+        unused = Some(CacheError::write_failed(error));
     }
-    let mut audited = walk(opened, auditor, reading, Keeping { memory: Some(memory), known: None }, progress)?;
+    let mut audited = walk(ledger, auditor, position, CacheUse { cache: Some(cache), known: None }, progress)?;
     audited.memory_unused = audited.memory_unused.or(unused.map(|why| why.to_string()));
     Ok(audited)
 }
 
 /// How a pass uses the audit cache.
 #[derive(Default)]
-struct Keeping<'m> {
+struct CacheUse<'m> {
     /// The cache to save progress to.
-    memory: Option<&'m mut Memory>,
+    cache: Option<&'m mut AuditCache>,
     /// An earlier run's state, if it went further than the source does. The records that both have are compared.
     known: Option<(State, Progress)>,
 }
 
-impl Keeping<'_> {
+impl CacheUse<'_> {
     /// Reports a split view if neither ledger is a prefix of the other. Only entries confirmed by a published
     /// checkpoint are compared.
     fn compare(&self, auditor: &mut Auditor) {
@@ -194,45 +196,45 @@ impl Keeping<'_> {
 }
 
 fn walk(
-    opened: &Opened<'_>,
+    ledger: &VerifiedSource<'_>,
     mut auditor: Auditor,
-    mut reading: Reading,
-    mut keeping: Keeping<'_>,
+    mut position: ReadPosition,
+    mut cache_use: CacheUse<'_>,
     progress: &mut (impl FnMut(u64, u64) + Send),
-) -> Result<Audited, VerifyError> {
-    let size = opened.size();
-    let roots = opened.checkpoint.checkpoint().roots;
-    add_checkpoints(opened, &mut auditor)?;
-    let mut sha256 = TileSide::<Sha256Tree>::new(opened.files, Tree::Sha256, size, &roots.sha256)?;
-    let mut blake3 = TileSide::<Blake3Tree>::new(opened.files, Tree::Blake3, size, &roots.blake3)?;
+) -> Result<AuditOutcome, VerifyError> {
+    let size = ledger.size();
+    let roots = ledger.checkpoint.checkpoint().roots;
+    add_checkpoints(ledger, &mut auditor)?;
+    let mut sha256 = TileSide::<Sha256Tree>::new(ledger.files, Tree::Sha256, size, &roots.sha256)?;
+    let mut blake3 = TileSide::<Blake3Tree>::new(ledger.files, Tree::Blake3, size, &roots.blake3)?;
     let mut unused = None;
-    let mut held = None;
+    let mut remainder = None;
     while auditor.state().size() < size {
         // Work in spans, so that progress can be saved between them. Within a span, reading and judging overlap.
         let mut found = Vec::new();
-        let mut left = keeping.memory.as_ref().map_or(u64::MAX, |memory| memory.every());
+        let mut left = cache_use.cache.as_ref().map_or(u64::MAX, |cache| cache.every());
         let next = || -> Result<_, SourceError> {
             if left == 0 {
                 return Ok(None);
             }
-            let chunk = reading.chunk(&mut held, opened, (&mut sha256, &mut blake3), &mut found)?;
+            let chunk = position.chunk(&mut remainder, ledger, (&mut sha256, &mut blake3), &mut found)?;
             left = left.saturating_sub(chunk.as_ref().map_or(0, |chunk| chunk.entries.len() as u64));
             Ok(chunk)
         };
         let before = auditor.state().size();
         auditor.add_chunks(next, |entries| progress(entries, size.get()))?;
-        relied_on(&auditor)?;
+        check_scratch(&auditor)?;
         found.into_iter().for_each(|finding| auditor.report(finding));
         for (leaf, text) in sha256.take_faults().into_iter().chain(blake3.take_faults()) {
             auditor.report(Finding::new(Check::TileDiffers, Some(leaf), text));
         }
-        if let Some(kept) = &mut keeping.memory
-            && !is_of_other_entries(&auditor)
-            && let Err(error) = kept.save(&auditor, &reading)
+        if let Some(kept) = &mut cache_use.cache
+            && !has_unpublished_entries(&auditor)
+            && let Err(error) = kept.save(&auditor, &position)
         {
-            relied_on(&auditor)?;
-            unused = Some(Unused::unwritten(error).to_string());
-            keeping.memory = None;
+            check_scratch(&auditor)?;
+            unused = Some(CacheError::write_failed(error).to_string());
+            cache_use.cache = None;
         }
         if auditor.state().size() == before {
             break;
@@ -241,37 +243,37 @@ fn walk(
     for (leaf, text) in sha256.take_faults().into_iter().chain(blake3.take_faults()) {
         auditor.report(Finding::new(Check::TileDiffers, Some(leaf), text));
     }
-    keeping.compare(&mut auditor);
+    cache_use.compare(&mut auditor);
     let earlier = auditor.take_kept();
     let (report, state) = auditor.finish();
-    Ok(Audited { report, state, earlier, confidential: reading.confidential, memory_unused: unused })
+    Ok(AuditOutcome { report, state, earlier, confidential: position.confidential, memory_unused: unused })
 }
 
 /// Whether the entries read differ from the published ones. Caching those would make honest sources look wrong later.
-fn is_of_other_entries(auditor: &Auditor) -> bool {
+fn has_unpublished_entries(auditor: &Auditor) -> bool {
     let other = [Check::LeafDiffers, Check::RootDiffers, Check::OtherElection];
     auditor.findings().iter().any(|finding| other.contains(&finding.check))
 }
 
 /// Fails if the scratch file has failed, so that nothing is reported or saved based on a faulty disk.
-fn relied_on(auditor: &Auditor) -> Result<(), VerifyError> {
+fn check_scratch(auditor: &Auditor) -> Result<(), VerifyError> {
     auditor.state().ids_failure().map_or(Ok(()), |why| Err(VerifyError::Scratch(why.to_owned())))
 }
 
 /// Gives the auditor every published checkpoint that the source has: those in the policy history, those in the archive,
 /// and the latest.
-fn add_checkpoints(opened: &Opened<'_>, auditor: &mut Auditor) -> Result<(), VerifyError> {
+fn add_checkpoints(ledger: &VerifiedSource<'_>, auditor: &mut Auditor) -> Result<(), VerifyError> {
     let after = auditor.state().size();
-    let size = opened.size();
+    let size = ledger.size();
     let covered = |note: &&str| {
         let claimed = UnverifiedCheckpoint::from_bytes(note.as_bytes()).map(|note| note.claimed().size);
         claimed.is_ok_and(|claimed| claimed > after && claimed <= size)
     };
-    for note in opened.history.steps.iter().map(|step| step.checkpoint.as_str()).filter(covered) {
+    for note in ledger.history.steps.iter().map(|step| step.checkpoint.as_str()).filter(covered) {
         auditor.checkpoint(note.as_bytes());
     }
     if size >= after {
-        auditor.checkpoint(opened.checkpoint.note().to_string().as_bytes());
+        auditor.checkpoint(ledger.checkpoint.note().to_string().as_bytes());
     }
     let broken = |error: SourceError, auditor: &mut Auditor| {
         if !error.is_malformed() {
@@ -281,7 +283,7 @@ fn add_checkpoints(opened: &Opened<'_>, auditor: &mut Auditor) -> Result<(), Ver
         auditor.missing(size, text);
         Ok(())
     };
-    let opened_archive = match Archive::open(opened.files, after, size) {
+    let opened_archive = match Archive::open(ledger.files, after, size) {
         Ok(archive) => archive,
         Err(error) => return broken(error, auditor),
     };

@@ -1,7 +1,7 @@
 //! Reads a ledger in chunks for the audit, and tracks the position.
 
-use crate::source::{Bundle, Files, SourceError, bundle_count, leaf_hashes};
-use crate::verify::open::Opened;
+use crate::source::{BundleContents, LedgerFiles, SourceError, bundle_count, leaf_hashes};
+use crate::verify::open::VerifiedSource;
 use crate::verify::tiles::TileSide;
 use serde::{Deserialize, Serialize};
 use std::vec::IntoIter;
@@ -17,7 +17,7 @@ const BYTES_AT_ONCE: usize = 4 << 20;
 /// The reader's position and status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Reading {
+pub(super) struct ReadPosition {
     /// The index of the next entry.
     pub(super) next: u64,
     /// Whether confidential bodies have been available so far.
@@ -31,7 +31,7 @@ pub(super) struct Reading {
 
 /// The unread remainder of a bundle.
 #[derive(Debug)]
-pub(super) struct Held {
+pub(super) struct BundleRemainder {
     index: u64,
     entries: IntoIter<Vec<u8>>,
     bodies: IntoIter<Vec<u8>>,
@@ -39,24 +39,24 @@ pub(super) struct Held {
     hashes: IntoIter<LeafHashes>,
 }
 
-impl Reading {
+impl ReadPosition {
     pub(super) const fn new() -> Self {
         Self { next: 0, confidential: true, unsound: false, ended: false }
     }
 
     /// Reads the next chunk of entries, or returns `None` after the last.
     ///
-    /// `held` carries a partly read bundle between calls. File problems that would not be visible in the entries
+    /// `remainder` carries a partly read bundle between calls. File problems that would not be visible in the entries
     /// themselves are added to `found`.
     pub(super) fn chunk(
         &mut self,
-        held: &mut Option<Held>,
-        opened: &Opened<'_>,
+        remainder: &mut Option<BundleRemainder>,
+        ledger: &VerifiedSource<'_>,
         sides: (&mut TileSide<'_, Sha256Tree>, &mut TileSide<'_, Blake3Tree>),
         found: &mut Vec<Finding>,
     ) -> Result<Option<Chunk>, SourceError> {
-        let size = opened.size();
-        if self.next >= size.get() || (self.ended && held.is_none()) {
+        let size = ledger.size();
+        if self.next >= size.get() || (self.ended && remainder.is_none()) {
             return Ok(None);
         }
         let (sha256, blake3) = sides;
@@ -65,12 +65,12 @@ impl Reading {
         let mut chunk = Chunk::default();
         let mut bytes = 0;
         for index in first..(first + BUNDLES_AT_ONCE).min(bundles) {
-            if self.ended && held.is_none() {
+            if self.ended && remainder.is_none() {
                 break;
             }
-            let mut bundle = match held.take().filter(|held| held.index == index) {
-                Some(held) => held,
-                None => self.bundle(index, opened, (&mut *sha256, &mut *blake3), found)?,
+            let mut bundle = match remainder.take().filter(|remainder| remainder.index == index) {
+                Some(remainder) => remainder,
+                None => self.bundle(index, ledger, (&mut *sha256, &mut *blake3), found)?,
             };
             while bytes < BYTES_AT_ONCE
                 && let Some(entry) = bundle.entries.next()
@@ -82,7 +82,7 @@ impl Reading {
                 chunk.hashes.extend(bundle.hashes.next());
             }
             if bytes >= BYTES_AT_ONCE {
-                *held = Some(bundle);
+                *remainder = Some(bundle);
                 break;
             }
         }
@@ -93,17 +93,17 @@ impl Reading {
     fn bundle(
         &mut self,
         index: u64,
-        opened: &Opened<'_>,
+        ledger: &VerifiedSource<'_>,
         (sha256, blake3): (&mut TileSide<'_, Sha256Tree>, &mut TileSide<'_, Blake3Tree>),
         found: &mut Vec<Finding>,
-    ) -> Result<Held, SourceError> {
-        let size = opened.size();
+    ) -> Result<BundleRemainder, SourceError> {
+        let size = ledger.size();
         // An earlier run may have stopped partway through this bundle.
         let skip = self.next.saturating_sub(index * TILE_WIDTH) as usize;
         let hashes = sha256.leaves(index)?.zip(blake3.leaves(index)?);
-        let Bundle { mut entries, whole, fault } = opened.files.entries(index, size)?;
+        let BundleContents { mut entries, whole, fault } = ledger.files.entries(index, size)?;
         if let Some(fault @ SourceError::BundleLong { .. }) = &fault {
-            found.push(beyond(index, entries.len(), fault));
+            found.push(trailing_data_finding(index, entries.len(), fault));
         }
         if let Some(fault) = fault.filter(|_| whole < entries.len()) {
             // Truncated, perhaps by a failed download. Missing entries refute nothing, but later ones cannot be
@@ -113,8 +113,8 @@ impl Reading {
             entries.truncate(whole);
             self.ended = true;
         }
-        let bodies = self.bodies(opened.files, index, size, entries.len(), found)?;
-        if index == 0 && entries.first().is_some_and(|entry| *entry != opened.genesis) {
+        let bodies = self.bodies(ledger.files, index, size, entries.len(), found)?;
+        if index == 0 && entries.first().is_some_and(|entry| *entry != ledger.genesis) {
             // Opening the source already checked the record against the pin, so the entry's time or verdict must
             // differ.
             let text = "the file of the genesis record is not entry 0".to_owned();
@@ -128,14 +128,14 @@ impl Reading {
         if skip > 0 {
             let _ = (entries.nth(skip - 1), bodies.nth(skip - 1), hashes.nth(skip - 1));
         }
-        Ok(Held { index, entries, bodies, hashes })
+        Ok(BundleRemainder { index, entries, bodies, hashes })
     }
 
     /// Returns one confidential body per entry of a bundle. Once a bundle's bodies are unavailable, all later ones are
     /// left empty.
     fn bodies(
         &mut self,
-        files: Files<'_>,
+        files: LedgerFiles<'_>,
         index: u64,
         size: TreeSize,
         due: usize,
@@ -145,7 +145,7 @@ impl Reading {
         self.confidential = bodies.is_some();
         // A corrupt body must be reported rather than treated as withheld.
         match bodies.as_ref().and_then(|bundle| Some((bundle.whole, bundle.fault.as_ref()?))) {
-            Some((_, fault @ SourceError::BundleLong { .. })) => found.push(beyond(index, due, fault)),
+            Some((_, fault @ SourceError::BundleLong { .. })) => found.push(trailing_data_finding(index, due, fault)),
             Some((whole, fault)) if whole < due => {
                 let leaf = index * TILE_WIDTH + whole as u64;
                 found.push(Finding::new(Check::RecordUnauthentic, Some(leaf), fault.to_string()));
@@ -160,6 +160,6 @@ impl Reading {
 }
 
 /// Builds the finding for a bundle that has trailing data.
-fn beyond(index: u64, due: usize, fault: &SourceError) -> Finding {
+fn trailing_data_finding(index: u64, due: usize, fault: &SourceError) -> Finding {
     Finding::new(Check::BundleLong, Some(index * TILE_WIDTH + due as u64), fault.to_string())
 }

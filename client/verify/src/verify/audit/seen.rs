@@ -4,10 +4,10 @@
 //! since it is then one side of a split view. The file is replaced atomically before the new checkpoint's entries are
 //! audited. A crash before that leaves the older checkpoint, which the newer one extends.
 
-use super::Memory;
+use super::AuditCache;
 use crate::verify::error::VerifyError;
 use crate::verify::extends_head;
-use crate::verify::open::Opened;
+use crate::verify::open::VerifiedSource;
 use std::io;
 use tamga_ledger::note::{NOTE_BYTES_MAX, UnverifiedCheckpoint};
 use tamga_ledger::tree::{TreeHead, TreeSize};
@@ -16,7 +16,7 @@ const NAME: &str = "checkpoint";
 
 /// How a source's checkpoint relates to the one seen by earlier runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Met {
+pub(super) enum CheckpointRelation {
     /// It extends that checkpoint, or none was seen before.
     Continues,
     /// It is smaller than the given size. The source lags, has lost entries or serves a different history.
@@ -25,25 +25,28 @@ pub(super) enum Met {
     Contradicts(String),
 }
 
-impl Memory {
+impl AuditCache {
     /// Checks the source's checkpoint against the newest one seen before.
     ///
     /// # Errors
     /// Returns [`VerifyError`] if the source cannot be read. Damaged tiles are ignored here, because they prove nothing
     /// and the audit reports them.
-    pub(super) fn meet(&mut self, opened: &Opened<'_>) -> Result<Met, VerifyError> {
-        let Some(seen) = self.seen(opened) else { return Ok(Met::Continues) };
-        if seen.size > opened.size() {
-            return Ok(Met::Smaller(seen.size));
+    pub(super) fn check_against_seen(
+        &mut self,
+        ledger: &VerifiedSource<'_>,
+    ) -> Result<CheckpointRelation, VerifyError> {
+        let Some(seen) = self.last_seen_head(ledger) else { return Ok(CheckpointRelation::Continues) };
+        if seen.size > ledger.size() {
+            return Ok(CheckpointRelation::Smaller(seen.size));
         }
-        match extends_head(opened, &seen) {
+        match extends_head(ledger, &seen) {
             Err(VerifyError::NotExtended { from, what, .. }) => {
                 let text =
                     format!("the ledger does not continue the {from} entries that an earlier run has seen: {what}");
-                Ok(Met::Contradicts(text))
+                Ok(CheckpointRelation::Contradicts(text))
             }
             Err(error) if error.is_out_of_reach() => Err(error),
-            _ => Ok(Met::Continues),
+            _ => Ok(CheckpointRelation::Continues),
         }
     }
 
@@ -51,19 +54,19 @@ impl Memory {
     ///
     /// The cache folder is trusted, so the checkpoint is not verified again: a source could hide the decisions needed
     /// to verify it. Older caches do not have this file, and the head of their audited state is used instead.
-    fn seen(&mut self, opened: &Opened<'_>) -> Option<TreeHead> {
+    fn last_seen_head(&mut self, ledger: &VerifiedSource<'_>) -> Option<TreeHead> {
         if let Ok(note) = self.disk.read(&self.folder.join(NAME), NOTE_BYTES_MAX as u64) {
             let seen = UnverifiedCheckpoint::from_bytes(&note).ok()?;
-            return (seen.claimed().origin == *opened.trust.origin()).then(|| seen.claimed().head());
+            return (seen.claimed().origin == *ledger.trust.origin()).then(|| seen.claimed().head());
         }
-        let (state, found) = self.known(opened)?;
+        let (state, found) = self.load_for_comparison(ledger)?;
         (found.confirmed == state.size().get()).then(|| state.head())
     }
 
     /// Durably saves the source's checkpoint.
-    pub(super) fn remember(&self, opened: &Opened<'_>) -> io::Result<()> {
+    pub(super) fn remember(&self, ledger: &VerifiedSource<'_>) -> io::Result<()> {
         self.disk.create_dir_all(&self.folder)?;
-        self.disk.replace(&self.folder.join(NAME), opened.checkpoint.note().to_string().as_bytes())
+        self.disk.replace(&self.folder.join(NAME), ledger.checkpoint.note().to_string().as_bytes())
     }
 
     pub(super) fn forget_seen(&self) -> io::Result<()> {
