@@ -5,17 +5,17 @@
 //! ```no_run
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! use tamga_verify::source::HttpSource;
-//! use tamga_verify::verify::{Opened, audit, results};
+//! use tamga_verify::verify::{VerifiedSource, audit, results};
 //!
 //! let pinned = "the genesis digest, 64 hexadecimal digits".parse()?;
 //! let source = HttpSource::new("http://127.0.0.1:8080")?;
-//! let opened = Opened::open(&source, &pinned)?;
-//! let audited = audit(&opened, |_read, _entries| {})?;
+//! let ledger = VerifiedSource::open(&source, &pinned)?;
+//! let outcome = audit(&ledger, |_read, _entries| {})?;
 //! // The results prove nothing unless the audit passes.
-//! if !audited.report.ok {
-//!     return Err(format!("the audit does not pass: {:?}", audited.report.findings).into());
+//! if !outcome.report.ok {
+//!     return Err(format!("the audit does not pass: {:?}", outcome.report.findings).into());
 //! }
-//! println!("{:?}", results(&audited.state));
+//! println!("{:?}", results(&outcome.state));
 //! # Ok(())
 //! # }
 //! ```
@@ -31,13 +31,27 @@
 //! | [`evidence`] | courts, observers | explains evidence files in plain language |
 //! | [`words`] | commissions, courts | describes records in Kyrgyz, Russian and English |
 //!
+//! Both Cargo features are on by default. Polling devices turn them off.
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `http` | [`source::HttpSource`] and [`source::strict_agent`], with an HTTP and TLS client |
+//! | `reports` | [`court`], [`mirror`] and [`report`], with HTML templates and a spreadsheet writer |
+//!
 //! Architecture invariants: this crate trusts nothing that is not derived from the pinned genesis digest. The caller
 //! supplies time, randomness and disk access.
 
+// Helpers that only the optional modules call are unused without them. The default build still reports dead code.
+#![cfg_attr(not(all(feature = "http", feature = "reports")), allow(dead_code, unused_imports))]
+
+mod compat;
+#[cfg(feature = "reports")]
 pub mod court;
 pub mod evidence;
+#[cfg(feature = "reports")]
 pub mod mirror;
 pub mod monitor;
+#[cfg(feature = "reports")]
 pub mod report;
 pub mod source;
 pub mod verify;

@@ -1,12 +1,12 @@
 //! Requests and responses for checking a draft record with a node, which returns a free sequence number and the
 //! expected verdict.
 
-use crate::evidence::Language;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use serde::{Deserialize, Serialize};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::Record;
+use tamga_words::Language;
 
 /// A node's response to a draft. It is only this node's prediction: the ledger judges the record when it is submitted.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]

@@ -32,10 +32,12 @@ mod directory;
 mod download;
 mod drafts;
 mod files;
+#[cfg(feature = "http")]
 mod http;
 mod intact;
 mod narrow;
 mod page;
+#[cfg(feature = "http")]
 mod tls;
 
 pub(crate) use archive::sizes as archive_sizes;
@@ -45,10 +47,12 @@ pub(crate) use download::{BaseCopy, download_with_base, tile_paths};
 pub use download::{DownloadError, DownloadSummary, download};
 pub use drafts::{DraftAnswer, DraftQuestion, Objection};
 pub use files::{BundleContents, LedgerFiles, bundle_count, leaf_hashes};
+#[cfg(feature = "http")]
 pub use http::HttpSource;
 pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};
 pub(crate) use narrow::{remove_partial_tiles, write_partial_tiles};
 pub use page::is_page;
+#[cfg(feature = "http")]
 pub use tls::strict_agent;
 
 #[doc(hidden)]
