@@ -1,5 +1,5 @@
-//! The anomaly report over a ledger in which every rule is broken once: the conformance vectors, read as JSON. What belongs into which
-//! group is written here once more, by the vectors' own names and numbers, and not by the program's tables.
+//! Runs the anomaly report on the conformance vectors, read as JSON, whose ledger breaks every rule once. The expected
+//! groups are written out here with the vectors' own names and numbers, independently of the program's tables.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -17,8 +17,8 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
 
-/// Every group but the one for other refusals, with what the vectors call its entries. `after-hours` and `late-protocol` take a day of
-/// their own, below.
+/// Every group except the one for other refusals, with the vectors' names for its entries. `after-hours` and
+/// `late-protocol` are tested separately below.
 const GROUPS: [(&str, &[&str]); 22] = [
     (
         "second-attempt",
@@ -133,7 +133,7 @@ const GROUPS: [(&str, &[&str]); 22] = [
             "assent to another record",
         ],
     ),
-    // Checked by number: all refusals that are no identification's.
+    // Refusals of anything but identifications are checked by number.
     ("other-refused", &[]),
 ];
 
@@ -177,10 +177,10 @@ fn every_broken_rule_of_the_vectors_stands_in_its_group() {
     let refused: BTreeSet<u64> = refused.map(|row| number(row, "leaf")).collect();
     assert!(refused.len() > 100);
     assert_eq!(leaves(&found["other-refused"]), refused);
-    // Nobody who broke no rule and reported nothing unusual is in it.
+    // The report omits everyone who broke no rule and reported nothing unusual.
     let named: BTreeSet<u64> = found.values().flat_map(leaves).collect();
     let quiet = rows.iter().filter(|row| number(row, "verdict") != 2 && row["flags"] == serde_json::json!([]));
-    let told: BTreeSet<&str> =
+    let output: BTreeSet<&str> =
         quiet.filter(|row| named.contains(&number(row, "leaf"))).map(|row| row["what"].as_str().unwrap()).collect();
     let reported = [
         "station 1 pauses",
@@ -190,10 +190,10 @@ fn every_broken_rule_of_the_vectors_stands_in_its_group() {
         "a copy was refused",
         "a device's key revoked",
     ];
-    assert_eq!(told, reported.into_iter().collect());
+    assert_eq!(output, reported.into_iter().collect());
 }
 
-/// Of a ledger that the small election's own builders wrote.
+/// Builds the report for a ledger that the small election's builders wrote.
 fn build_report(world: &World, listed: usize) -> Anomalies {
     let all = (0..).zip(world.entries.iter().map(|(entry, _)| entry.as_slice()));
     anomalies(&world.state, all, listed)
@@ -218,7 +218,7 @@ fn who_votes_after_hours_and_whose_protocol_is_late_is_named() {
     assert_eq!(report["after-hours"]["count"], 1);
     assert_eq!((&finding["leaf"], &finding["station"], &finding["unit"]), (&leaf.into(), &1.into(), &1.into()));
 
-    // Twelve hours after the embargo a hand protocol is due; nobody is late because of the embargo.
+    // A hand protocol is due twelve hours after the embargo ends, so the embargo makes nobody late.
     const DUE_MS: u64 = EMBARGO_MS + 12 * 3_600_000;
     for (station, time_ms, late) in [(1, DUE_MS, 0), (2, DUE_MS + 1, 1)] {
         world.time_ms = time_ms - 100;
@@ -233,14 +233,14 @@ fn who_votes_after_hours_and_whose_protocol_is_late_is_named() {
     let report = build_report(&world, 9);
     let group = &by_group(&report)["late-protocol"];
     assert_eq!(group["findings"][0]["station"], 2);
-    // Nobody has closed; two have no protocol.
+    // No unit has closed, and two have no protocol.
     let of_stations = |stations: &[u32]| stations.iter().map(|station| unit(*station).to_string()).collect::<Vec<_>>();
     assert_eq!(report.never_closed, of_stations(&[1, 2, 3, 4]));
     assert_eq!(report.without_hand_protocol, of_stations(&[3, 4]));
     assert_eq!((report.never_opened.len(), report.still_offline.len(), report.on_two_rolls.len()), (0, 0, 0));
 }
 
-/// An act has kept station 1 open for longer. The machine's count is due at no hour.
+/// An act has extended voting at station 1. The machine count has no deadline.
 #[test]
 fn only_a_count_by_hand_is_late_and_by_the_hour_at_which_voting_ended() {
     const UNTIL_MS: u64 = EMBARGO_MS + 3_600_000;
@@ -259,7 +259,7 @@ fn only_a_count_by_hand_is_late_and_by_the_hour_at_which_voting_ended() {
     };
     let act = world.scribe.write(Scope::Station(1), &[&key("cec/record")], &act).unwrap();
     assert!(world.submit(act).is_accepted());
-    // Each record takes 100 ms: the first comes at the last moment that is not late in station 1.
+    // Each record takes 100 ms. The first arrives at the last moment that is still on time for station 1.
     world.time_ms = UNTIL_MS + 12 * 3_600_000 - 100;
     for (station, basis) in [(1, Basis::Hand), (2, Basis::Machine), (2, Basis::Hand)] {
         let (body, _) = protocol(&world, station, basis);
@@ -271,8 +271,8 @@ fn only_a_count_by_hand_is_late_and_by_the_hour_at_which_voting_ended() {
     assert_eq!((&late["count"], &late["findings"][0]["leaf"]), (&1.into(), &(world.entries.len() - 1).into()));
 }
 
-/// A station that works offline cannot know that a voter was admitted elsewhere: the reports explain its figures by the
-/// record that names both, and do not hold them against it.
+/// An offline station cannot know that a voter was admitted elsewhere. The reports explain its figures by the record
+/// that names both stations, and do not blame it.
 #[test]
 fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
     let mut world = World::prepared();

@@ -1,4 +1,4 @@
-//! The program `tamga ceremony`: one source for every figure, and no signature where two sources differ.
+//! Tests `tamga ceremony`. Every figure has one source, and nothing is signed if two sources disagree.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -7,7 +7,7 @@ use crate::cards;
 use cards::Desk;
 use serde_json::json;
 
-/// The definition of `example-small` on this desk, changed.
+/// Writes an edited copy of the `example-small` definition to this desk.
 fn definition(desk: &Desk, from: &str, to: &str) {
     let shipped = tamga_client::election::shipped_election("example-small").unwrap();
     let text = std::str::from_utf8(shipped.files[0].1).unwrap();
@@ -16,7 +16,7 @@ fn definition(desk: &Desk, from: &str, to: &str) {
     desk.write("election/election.toml", &changed);
 }
 
-/// A plan as docs/guides/founding.md showed it before the definition was the only source, with the figures of `example-small`.
+/// A plan in the format from before the definition became the only source, with the figures of `example-small`.
 const PLAN: &str = r#"
 real = false
 origin_prefix = "rehearsal.small.example"
@@ -50,7 +50,7 @@ fn the_definition_is_enough_and_readers_compare_the_draft_with_it() {
         let shown = desk.ceremony("show", &["--election", "election/election.toml"]);
         assert!(shown.code == 0 && shown.out.contains("no counts before 2026-05-17T18:00:00.000Z"), "{shown:?}");
     }
-    // Whoever reads another definition than the drafter had is told what differs, also where the parts are the same.
+    // A reader whose definition differs from the drafter's sees the differences, even if the parts are identical.
     for (from, to, values) in [
         (
             "embargo = 2026-05-18T00:00:00+06:00",
@@ -76,7 +76,7 @@ fn a_plan_may_not_say_anything_else_than_the_definition() {
     desk.write("decree.txt", DECREE);
     desk.write("plan.toml", PLAN);
     let with_plan = |more: &[&str]| desk.ceremony("draft", &[&["--plan", "plan.toml"], more].concat());
-    // An old plan that says the same goes on working, with the definition and with its parts alone.
+    // An old plan that agrees with the definition still works, both with the definition and with only its parts.
     assert_eq!(with_plan(&["--election", "election"]).code, 0);
     let parts = desk.tamga(&["election", "parts", "election", "--out", "parts"]);
     assert_eq!(parts.code, 0, "{parts:?}");
@@ -97,7 +97,7 @@ fn a_plan_may_not_say_anything_else_than_the_definition() {
             assert!(values.iter().all(|value| refused.err.contains(value)), "{to}: {refused:?}");
         }
     }
-    // Where nothing but the parts is at hand, they say at least when the last station closes.
+    // If only the parts are available, they still show when the last station closes.
     std::fs::remove_file(desk.path("parts/definition.json")).unwrap();
     desk.write("plan.toml", &PLAN.replacen("1779040800000", "1764500000000", 1));
     let refused = with_plan(&parts);
@@ -106,7 +106,7 @@ fn a_plan_may_not_say_anything_else_than_the_definition() {
     desk.write("decree.txt", " \n");
     let refused = with_plan(&parts);
     assert!(refused.code == 2 && refused.err.contains("digest of nothing"), "{refused:?}");
-    // What no definition has, a plan says, and nothing else has to be in it.
+    // A plan only needs the values that no definition has.
     desk.write("plan.toml", "quorum = 3\n");
     let drafted = with_plan(&["--election", "election"]);
     assert!(drafted.out.contains("3 of 3 organisations publish together"), "{drafted:?}");
@@ -140,15 +140,15 @@ fn a_folder_says_what_it_has_and_which_command_comes_next() {
     let desk = Desk::new();
     let step = |due: &str, next: &str| {
         let stands = desk.tamga(&["ceremony", "round", "--json"]);
-        let said: serde_json::Value = serde_json::from_str(&stands.out).unwrap_or_else(|_| panic!("{stands:?}"));
-        assert_eq!((stands.code, &said["stage"]), (0, &json!(due)), "{said:#}");
-        assert!(said["next"].as_str().unwrap().starts_with(next), "{said:#}");
+        let printed: serde_json::Value = serde_json::from_str(&stands.out).unwrap_or_else(|_| panic!("{stands:?}"));
+        assert_eq!((stands.code, &printed["stage"]), (0, &json!(due)), "{printed:#}");
+        assert!(printed["next"].as_str().unwrap().starts_with(next), "{printed:#}");
         for (lang, word) in [("ky", "Эмки буйрук"), ("ru", "Следующая команда"), ("en", "Next command")]
         {
-            let told = desk.tamga(&["ceremony", "round", "--lang", lang]);
-            assert!(told.out.contains(word) && told.out.contains(said["next"].as_str().unwrap()), "{told:?}");
+            let output = desk.tamga(&["ceremony", "round", "--lang", lang]);
+            assert!(output.out.contains(word) && output.out.contains(printed["next"].as_str().unwrap()), "{output:?}");
         }
-        said
+        printed
     };
     let fine = |command: &[&str]| {
         let ran = desk.tamga(command);
@@ -156,7 +156,7 @@ fn a_folder_says_what_it_has_and_which_command_comes_next() {
         ran
     };
     step("definition", "tamga election copy example-small --day today --out round/election");
-    // What macOS leaves in folders and on USB sticks is not taken for anything.
+    // Files that macOS leaves in folders and on USB sticks are ignored.
     desk.write("round/election/.DS_Store", "\0\0\0\u{1}Bud1");
     for name in ["._a.card.json", "._cec.share.json"] {
         desk.write(&format!("round/{name}"), "\0\u{5}\u{16}\u{7}\0\u{2}\0\0Mac OS X");
@@ -168,7 +168,7 @@ fn a_folder_says_what_it_has_and_which_command_comes_next() {
         "nothing is lost"
     );
     step("cards", "tamga ceremony card");
-    // By their names the commission would come second.
+    // Sorted by name, the commission would come second.
     for (name, file) in [("cec", "z"), ("university", "b"), ("observers", "a")] {
         std::fs::rename(desk.path(&format!("{name}.card.json")), desk.path(&format!("round/{file}.card.json")))
             .unwrap();
@@ -180,11 +180,11 @@ fn a_folder_says_what_it_has_and_which_command_comes_next() {
     let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
     fine(&["ceremony", "sign", "round", "--id", id, "--key", &keys[1]]);
     assert_eq!(step("signatures", "tamga ceremony sign")["missing"], json!(["cec", "observers"]));
-    // The command again: the same papers give the same draft, and the signature stays valid.
+    // Repeating the command with the same files gives the same draft, so the signature stays valid.
     fine(&["ceremony", "draft", "round"]);
     let again = step("signatures", "tamga ceremony sign");
     assert_eq!((&again["election_id"], &again["missing"]), (&json!(id), &json!(["cec", "observers"])));
-    // A signature over an earlier draft is none.
+    // A signature over an earlier draft does not count.
     fine(&["ceremony", "draft", "round", "--rules", "1"]);
     let drafted = step("signatures", "tamga ceremony sign");
     assert_eq!(drafted["missing"], json!(cards::ORGANISATIONS));

@@ -11,7 +11,7 @@ use tamga_ledger::kinds::{Candidate, Constituency, SeatRule, Station};
 use tamga_tables::read::{Format, Table};
 use tamga_test_election::title;
 
-/// A station in each of two constituencies. One name stands on both ballots, at another place.
+/// Defines one station in each of two constituencies. One name is on both ballots, at different positions.
 fn known_definition() -> Definition {
     let candidate = |(position, name): (u32, &str)| Candidate {
         position,
@@ -56,7 +56,7 @@ fn counts(typed: &TypedProtocols) -> Vec<Vec<u64>> {
     typed.protocols.iter().map(|one| one.counts.iter().flatten().copied().collect()).collect()
 }
 
-/// A candidate's votes out of another one's column would be a false alarm about an honest station, or a false draft.
+/// Reading a candidate's votes from another's column would accuse an honest station or produce a false draft.
 #[test]
 fn a_name_counts_on_the_ballot_of_each_station() {
     let table = "УИК;Асанов Алмаз;БЕКОВА АЙНУРА;Сыдыков Улан;Против всех;Недействительные;Заметки\n\
@@ -64,11 +64,11 @@ fn a_name_counts_on_the_ballot_of_each_station() {
     let read = read_protocols(table).unwrap();
     assert_eq!(counts(&read), [[10, 5, 1, 0], [7, 9, 2, 1]]);
     assert_eq!(read.unused, ["Заметки"]);
-    // As they are numbered on paper; each constituency has columns of its own.
+    // Columns are numbered as on paper, and each constituency has its own.
     let table = "УИК;1. Асанов Алмаз;2. Бекова Айнура;1. Бекова Айнура;2. Сыдыков Улан;Против всех;Недействительные\n\
                  1;10;5;;;1;0\n2;;;7;9;2;1\n";
     assert_eq!(counts(&read_protocols(table).unwrap()), [[10, 5, 1, 0], [7, 9, 2, 1]]);
-    // Votes that have slipped into another ballot's column are none of this one's.
+    // Votes entered in another ballot's column do not count for this ballot.
     let error = read_protocols(&table.replace("1;10;5;;;", "1;10;5;;3;")).unwrap_err().to_string();
     assert!(error.contains("row 2: 2. Сыдыков Улан: there is a figure"), "{error}");
 }
@@ -81,30 +81,30 @@ fn a_column_that_is_missing_is_named_once() {
     assert_eq!(error.lines().count(), 1, "{error}");
 }
 
-/// Two observers stood in one station, and each wrote its number in another way.
+/// Two observers were at one station, and each wrote its number differently.
 #[test]
 fn of_one_station_there_may_be_several_copies() {
     let table = "УИК;Бирдик;К1;К2;Против всех;Недействительные\n1-участок;;10;5;1;0\nУИК № 1/1;;10;4;1;0\n";
     let both = read_copies(table).unwrap();
     assert!(both.protocols.iter().all(|one| one.unit.to_string() == "1/1"));
     assert_eq!(counts(&both), [[10, 5, 1, 0], [10, 4, 1, 0]]);
-    // A commission enters each paper once.
+    // A commission enters each protocol once.
     assert!(read_protocols(table).unwrap_err().to_string().contains("row 3: station 1 is there twice"));
-    // The station has a number: it is the unit that has none.
+    // The station has a number. It is the unit's number that is missing.
     let error = read_copies(&table.replace("1-участок;;", "1-участок;моб.;")).unwrap_err().to_string();
     assert!(error.contains("row 2: the election has no unit 1/моб."), "{error}");
 }
 
-/// A finger lies on a figure of the photograph: that is no reason to compare nothing.
+/// A finger covers one figure in the photograph. The rest can still be compared.
 #[test]
 fn a_vote_that_cannot_be_read_is_left_out_and_told() {
     let table = "УИК;К1;К2;Против всех;Недействительные\n1;10;?;1;\n2;7;9;2;1\n";
     let read = read_copies(table).unwrap();
     assert_eq!(read.protocols[0].counts, [Some(10), None, Some(1), None]);
     assert_eq!(counts(&read)[1], [7, 9, 2, 1]);
-    let told: Vec<String> = read.illegible.iter().map(|(row, fault)| format!("{row}: {fault}")).collect();
-    assert_eq!(told, ["2: К2: not a whole number", "2: Недействительные: a figure is missing"]);
-    // A date can be typed anew, and a commission has the paper.
+    let output: Vec<String> = read.illegible.iter().map(|(row, fault)| format!("{row}: {fault}")).collect();
+    assert_eq!(output, ["2: К2: not a whole number", "2: Недействительные: a figure is missing"]);
+    // A date can be retyped, and a commission has the original protocol.
     let dated = read_copies(&table.replace('?', "01.апр")).unwrap_err().to_string();
     assert!(dated.contains("row 2: К2: a spreadsheet has made a date of it"), "{dated}");
     assert!(read_protocols(table).unwrap_err().to_string().contains("row 2: К2: not a whole number"));

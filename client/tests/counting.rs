@@ -51,7 +51,7 @@ fn each_fault_of_a_file_of_counts_has_its_line() {
     assert_eq!(read_counts("x\n".repeat(1000).as_bytes(), &KNOWN).unwrap_err().len(), 20, "as many as somebody reads");
     let long = vec![b'\n'; tamga_client::counting::COUNTS_BYTES_MAX + 1];
     assert!(read_counts(&long, &KNOWN).unwrap_err()[0].what.contains("has at most"));
-    // As a spreadsheet has them: a title, a heading, a sum.
+    // A spreadsheet's layout, with a title, a heading and a total.
     let sheet = "Пакеты;;;;;;\nПакет;Округ;1;2;3;4;5\n1;1;2;0;0;0;0\n2;1;1;0;0;0;0\nИтого;;3;0;0;0;0\n";
     assert_eq!(counts(sheet), counts("1,1,2,0,0,0,0\n2,1,1,0,0,0,0\n"));
     let last = counts(&format!("\u{feff}{BATCHES_MAX}; 2; 1; 0; 0; 0; 4294967296\r\n"));
@@ -91,7 +91,7 @@ fn what_was_committed_is_not_committed_again_with_other_counts() {
     assert_eq!(seeded.unwrap_err(), PartError::Changed { batches: 1, constituency: 1 }, "another seed");
 }
 
-/// A command about holders that ends with this code.
+/// Runs a command about holders, and asserts its exit code.
 fn run_expecting(desk: &Desk, code: i32, command: &[&str]) -> Ran {
     let ran = desk.tamga(&[&["holders"], command].concat());
     assert_eq!(ran.code, code, "{ran:?}");
@@ -110,7 +110,7 @@ fn with_holders() -> (Desk, [String; 3], Holders) {
     (desk, keys, holders)
 }
 
-/// Thousands of units seal their parts: one that a stick has damaged is made again, and the others wait for none.
+/// Thousands of units encrypt their parts. One damaged on a USB stick is made again, without holding up the others.
 #[test]
 fn a_damaged_part_keeps_no_other_shut() {
     let (desk, keys, holders) = with_holders();
@@ -120,16 +120,16 @@ fn a_damaged_part_keeps_no_other_shut() {
     desk.write("damaged.sealed", &sealed[..sealed.len() / 2]);
     desk.write("whole.sealed", &sealed);
     let sealed = ["damaged.sealed", "whole.sealed"];
-    let told = run(1, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
-    assert!(told.contains("! damaged.sealed: ") && told.contains("1 of 2 open"), "{told}");
-    let told = run(1, &[&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1]]].concat());
-    assert!(told.contains("! damaged.sealed: ") && told.contains("1 of 2 open"), "{told}");
-    // Where nothing opens, nothing is written.
+    let output = run(1, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
+    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 open"), "{output}");
+    let output = run(1, &[&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1]]].concat());
+    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 open"), "{output}");
+    // If nothing can be decrypted, nothing is written.
     run(2, &["unlock", "damaged.sealed", "--key", &keys[0], "--out", "none.unlock"]);
     assert!(!desk.path("none.unlock").exists());
 }
 
-/// A unit that was closed by mistake went on, and sealed its part again: neither takes the place of the other.
+/// A unit that was closed by mistake continued and encrypted its part again. Neither part replaces the other.
 #[test]
 fn two_parts_of_one_unit_are_both_kept() {
     let (desk, keys, holders) = with_holders();
@@ -144,8 +144,8 @@ fn two_parts_of_one_unit_are_both_kept() {
     run_expecting(&desk, 0, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
     let open = [&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1], "--out", "parts"]].concat();
     for _ in 0..2 {
-        let told = run_expecting(&desk, 0, &open).err;
-        assert!(told.contains("1-1.2.part: this folder has another part of unit 1/1"), "{told}");
+        let output = run_expecting(&desk, 0, &open).err;
+        assert!(output.contains("1-1.2.part: this folder has another part of unit 1/1"), "{output}");
         assert_eq!(std::fs::read_dir(desk.path("parts")).unwrap().count(), 2);
     }
     for (name, part) in ["parts/1-1.part", "parts/1-1.2.part"].iter().zip(&parts) {

@@ -1,4 +1,4 @@
-//! Courts' bundles: what is in them, what is never in them, and that nothing altered verifies.
+//! Tests what court bundles contain, what they never contain, and that no altered bundle verifies.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -118,7 +118,7 @@ fn a_constituency_has_its_stations_and_records_are_those_asked_for() {
     assert_eq!(asked(&many), chosen.iter().map(|(leaf, ..)| *leaf).collect::<Vec<_>>());
 }
 
-/// Where the two texts stand that nothing signs: the program's name and the court's order.
+/// Locates the two unsigned texts: the program's name and the court order.
 fn unsigned(bundle: &CourtBundle, bytes: &[u8]) -> std::ops::Range<usize> {
     let start = bytes.windows(bundle.tool.len()).position(|window| window == bundle.tool.as_bytes()).unwrap();
     start..start + bundle.tool.len()
@@ -170,7 +170,7 @@ fn entries_cannot_be_left_out_added_moved_or_exchanged() {
     assert!(matches!(refused(&|bad| bad.subject = Subject::Station(2)), CourtError::OtherSubject(_)));
     refused(&|bad| bad.checkpoints.clear());
     refused(&|bad| bad.checkpoints.push(good.checkpoints[0].clone()));
-    // A missing key: the signature cannot be verified, so nothing is.
+    // With a key missing, its signature cannot be verified, so the whole bundle fails.
     let key = good.items.iter().position(|item| {
         let Payload::Full(signed) = Entry::from_bytes(&item.entry).unwrap().payload else { return false };
         signed.parse().unwrap().kind == Kind::Key as u16
@@ -178,7 +178,7 @@ fn entries_cannot_be_left_out_added_moved_or_exchanged() {
     assert!(key.is_some(), "the keys of its signers are in it");
 }
 
-/// What nobody asked for has no place in it, even where it is in the ledger and proven.
+/// A bundle must not contain an entry that nobody asked for, even one that is proven to be in the ledger.
 #[test]
 fn an_entry_that_nothing_needs_is_refused() {
     let copy = election();
@@ -228,8 +228,8 @@ fn prove_again(opened: &VerifiedSource<'_>, bundle: &mut CourtBundle) {
     bundle.blake3 = SeveralProof::prove(&mut blake3, &leaves, size).unwrap();
 }
 
-/// Where a device was before it came to the station, and that it was lost afterwards, stands under other places; a court that asks about
-/// the station sees it, and nothing of other pieces.
+/// A device's history before it reached the station, and its later loss, are recorded under other places. A court that
+/// asks about the station sees them, but nothing about other equipment.
 #[test]
 fn the_life_of_a_stations_equipment_goes_along() {
     let mut world = World::prepared();
@@ -287,7 +287,7 @@ fn the_life_of_a_stations_equipment_goes_along() {
         assert!(text.contains("D-1") && !text.contains("D-2") && text.contains(words), "{text}");
         assert!(court_page(&bundle, &verified).contains(words));
     }
-    // The page says that its times are those of Bishkek. Only what experts compare, the checkpoints, has others.
+    // The page says that it uses Bishkek time. Only the checkpoints, which experts compare, use another.
     let page = court_page(&bundle, &verified);
     assert_eq!(page.matches("1970-01-01T").count(), 3 * verified.checkpoints.len(), "{page}");
 }
@@ -319,7 +319,7 @@ fn bodies_are_there_by_a_courts_order_only_and_nothing_speaks_of_a_ballot() {
     let contains = |bytes: &[u8], what: &[u8]| bytes.windows(what.len()).any(|window| window == what);
     let without = bundle(copy, Subject::Station(1), "").to_bytes();
     for body in &tags {
-        // Salt and tag: neither the body nor any part of it.
+        // Neither the body nor any part of it, such as the salt or the tag, is disclosed.
         assert!(!contains(&without, &body[4..36]) && !contains(&without, &body[40..70]));
     }
     let with = bundle(copy, Subject::Station(1), "order 7 of 2026-01-02");
@@ -337,12 +337,12 @@ fn bodies_are_there_by_a_courts_order_only_and_nothing_speaks_of_a_ballot() {
         matches!(item.attestation, Some(tamga_ledger::submission::AttestationCheck::Valid(_)))
     };
     assert_eq!(verified.items.iter().filter(attested).count() as u64, handed, "the registry's keys are in it");
-    // Another body than the one that was signed for.
+    // The body differs from the one that was signed for.
     let mut bad = with;
     let item = bad.items.iter_mut().find(|item| !item.body.is_empty()).unwrap();
     *item.body.last_mut().unwrap() ^= 1;
     assert!(matches!(bad.verify(&copy.election), Err(CourtError::Record { .. })));
-    // Handed over by somebody: what does not fit is never given out.
+    // A supplied body that does not match is never disclosed.
     let opened = VerifiedSource::open(copy, &copy.election).unwrap();
     let wanted = BundleRequest {
         subject: Subject::Station(1),
@@ -378,7 +378,7 @@ fn it_is_told_in_three_languages_what_is_proven_and_what_is_not() {
     }
 }
 
-/// A court's order is typed or pasted by people. A file with a longer one than readers take would be refused in court.
+/// People type or paste the court order. If it were longer than readers accept, the file would be rejected in court.
 #[test]
 fn an_order_that_no_reader_takes_is_refused_before_the_file_is_made() {
     let copy = election();
@@ -400,13 +400,13 @@ fn the_page_says_whose_count_a_figure_is() {
     let copy = election();
     let bundle = bundle(copy, Subject::Constituency(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
-    // One sum is opened out of the machines' counts and once more out of those by hand.
+    // One sum is opened from the machine counts, and again from the hand counts.
     for count in ["constituency 1, the reading boxes", "constituency 1, the count by hand"] {
         assert!(page.contains(count), "{count}: {page}");
     }
 }
 
-/// A protocol with fewer figures than the ballot has positions is refused, and stands in the ledger all the same.
+/// A protocol with fewer figures than the ballot has positions is refused, but is still in the ledger.
 #[test]
 fn figures_have_names_only_where_it_is_sure_whose_they_are() {
     let mut world = World::prepared();
@@ -428,7 +428,7 @@ fn figures_have_names_only_where_it_is_sure_whose_they_are() {
     assert!(page.contains("К1: 2") && page.contains("position 3: 9") && !page.contains("К3: 9"), "{page}");
 }
 
-/// Of a record that shows counts before the embargo ends, the ledger has a stub: neither its content nor its signatures.
+/// If a record shows counts before the embargo ends, the ledger only has a stub, without its content or signatures.
 #[test]
 fn of_a_record_without_its_content_no_signature_is_claimed() {
     let mut world = World::prepared();
@@ -452,12 +452,12 @@ fn of_a_record_without_its_content_no_signature_is_claimed() {
         let page = court_page(&bundle, &verified);
         let signed = format!("{signed} signed by those whom it names");
         assert!(text.contains(&signed) && page.contains(&signed), "{text}");
-        // Nor does a stub say of which place it is.
+        // A stub does not name its place either.
         assert_eq!(text.contains("a record without its content · –"), id == hidden, "{text}");
     }
 }
 
-/// The commission registers a member's key once more, as an observer's of another station, and is refused.
+/// The commission registers a member's key again, as an observer's at another station, and is refused.
 #[test]
 fn signers_are_called_what_accepted_records_call_them() {
     let mut world = World::prepared();
@@ -475,7 +475,7 @@ fn signers_are_called_what_accepted_records_call_them() {
     assert!(page.contains("member, station 1 (2)") && !page.contains("observer, station 4"), "{page}");
 }
 
-/// A judge who reads that a member has signed has to know that the key was stolen. The bundle has the revocation.
+/// A judge who reads that a member signed must also learn that the key was stolen, so the bundle has the revocation.
 #[test]
 fn a_court_is_told_whose_keys_were_revoked_and_why() {
     let mut world = World::prepared();
@@ -490,17 +490,17 @@ fn a_court_is_told_whose_keys_were_revoked_and_why() {
     let copy = MemoryCopy::new(&world, &published);
     let why = "a key may be in other hands";
     let doubt = "the holder of a revoked key signed with it";
-    for (station, said) in [(1, [true, true, true]), (2, [true, false, false]), (3, [false; 3])] {
+    for (station, output) in [(1, [true, true, true]), (2, [true, false, false]), (3, [false; 3])] {
         let bundle = bundle(&copy, Subject::Station(station), "");
         let verified = bundle.verify(&copy.election).unwrap();
         for text in [describe_court_bundle(&bundle, &verified, Language::En), court_page(&bundle, &verified)] {
             let words = ["Keys of those who signed that were revoked", why, doubt];
-            assert_eq!(words.map(|words| text.contains(words)), said, "station {station}: {text}");
+            assert_eq!(words.map(|words| text.contains(words)), output, "station {station}: {text}");
         }
     }
 }
 
-/// What a server hides, or has lost, is neither left out of a bundle nor called absent.
+/// An entry that a server hides or has lost is neither left out of a bundle nor reported as absent.
 #[test]
 fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there() {
     let honest = small();
@@ -536,8 +536,8 @@ fn an_entry_that_a_source_does_not_show_is_not_taken_for_one_that_is_not_there()
     assert!(matches!(absent, Err(VerifyError::NoSuchRecord { .. })), "{absent:?}");
 }
 
-/// A member signs what only the commission may sign: the ledger has it, refused. Nothing rests on it, and a bundle about another
-/// station does not have that member's key.
+/// A member signs a record that only the commission may sign, and the ledger records it as refused. Nothing depends on
+/// it, and a bundle about another station lacks that member's key.
 #[test]
 fn a_refused_record_keeps_no_court_from_its_bundle() {
     let mut world = World::prepared();
@@ -555,7 +555,8 @@ fn a_refused_record_keeps_no_court_from_its_bundle() {
     }
 }
 
-/// Keys and nodes are replaced while the ledger is kept, and refused records become entries. What was printed names one size.
+/// The ledger keeps growing after the seal, because keys and nodes are replaced and refused records become entries.
+/// Printed documents must keep citing one size.
 #[test]
 fn results_and_bundles_are_cited_by_the_checkpoint_of_the_archive_seal() {
     let mut world = World::finished();

@@ -1,4 +1,4 @@
-//! Elections as files: what ships with the program is sound, and every fault of a definition is told at once.
+//! Tests election files: the shipped ones are valid, and all errors in a definition are reported at once.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -41,7 +41,7 @@ fn the_election_of_2025_has_its_structure() {
     assert_eq!(election.decree.sha256.to_string(), "c3f328c7bcc03bf009fb9c3503e1b397e9611791d63d13811242acba6773b502");
     assert_eq!(election.official_hours.len(), 7);
     assert_eq!(election.official_hours[0].at_ms, 1_764_475_200_000);
-    // What the ledger reads back from its records is the same.
+    // The ledger reads the same definition back from its records.
     let (parts, whole) = definition.clone().into_parts().unwrap();
     let mut again = Definition::default();
     parts.iter().for_each(|part| again.add(part).unwrap());
@@ -57,7 +57,7 @@ fn all_that_ships_is_sound_and_is_a_rehearsal() {
         assert!(election.rehearsal, "{}", shipped.code);
         let (code, answer) = json_of(&["check", shipped.code]);
         assert_eq!((code, &answer["outcome"], &answer["rehearsal"]), (0, &json!("clean"), &json!(true)));
-        // The files in the folder are those in the program.
+        // The files in the folder match those embedded in the program.
         let (code, same) = json_of(&["check", &format!("{DATA}{}/election.toml", shipped.code)]);
         assert_eq!((code, same), (0, answer));
         let text = String::from_utf8(tamga(&["election", "show", shipped.code]).stdout).unwrap();
@@ -74,7 +74,7 @@ fn a_small_election_has_its_units_and_who_is_not_on_the_ballot() {
     assert_eq!(election.definition.constituencies[0].candidates.len(), 3);
 }
 
-/// One file; whatever it includes is not there.
+/// A single file, whose includes are all missing.
 struct Single(String);
 
 impl Files for Single {
@@ -95,7 +95,7 @@ fn place(text: &str, part: &str) -> String {
     format!("e:{}:{column}", before.lines().count().max(1) + usize::from(before.ends_with('\n')))
 }
 
-/// Replaces something and says what has to be told: where, and in which words.
+/// Replaces `from` with `to`, and asserts where the error is reported and in which words.
 #[track_caller]
 fn assert_problem(from: &str, to: &str, at: &str, words: &str) {
     let text = small().replacen(from, to, 1);
@@ -162,7 +162,7 @@ fn faults_are_told_where_they_stand() {
     assert_problem("title = { ky = \"№ 1", "tilte = { ky = \"№ 1", "tilte", "unknown here");
     assert_problem("mobile_units = 1", "mobile_units = 1.5", "1.5", "whole number");
     assert_problem("[decree]", "[decree", "\nnumber = \"ex", "");
-    // Of a file that is no TOML nothing else is told.
+    // If a file is not valid TOML, only that error is reported.
     let quoted = small().replacen("opens = \"08:00\"", "opens = “08:00”", 1);
     let problems = ElectionFile::read(&Single(quoted.clone()), "e").unwrap_err();
     assert_eq!((problems.total, &problems.list[0].what[..28]), (1, "typographic quotation marks:"), "{problems}");
@@ -227,23 +227,26 @@ fn candidates_and_stations_come_out_of_tables() {
     for due in [
         "  1 m  Үлгүев Көчүрмө\n",
         "Сыноов Байкоо (withdrawn)",
-        // What the table does not say stays as it was.
+        // Values that the table does not mention are unchanged.
         "Constituency No 1 North / № 1 Түндүк округу / Округ № 1 Северный (seats: 2)",
         "Voting 2026-05-17 08:00 to 2026-05-17 19:30 by the clock there (UTC+09:00), which is 2026-05-17 05:00 to 2026-05-17 16:30 in Bishkek: 1",
         "Voting 2026-05-17 08:00 to 2026-05-17 20:00 (Bishkek time): 2 stations",
     ] {
         assert!(shown.contains(due), "{due}\n{shown}");
     }
-    // Nothing is written of a table that has lost letters, or that says two things.
+    // Nothing is written if a table has lost letters or contradicts itself.
     let before = std::fs::read(path("election/constituencies.toml")).unwrap();
-    // A workbook has both tables; the sheet that is meant is named.
+    // A workbook has both tables, so the sheet must be named.
     let mut sheets = [("Участки", ["УИК", "Округ", "Адрес"]), ("Кандидаты", ["Округ", "Ф.И.О", "Пол:"])]
         .map(|(name, columns)| Table::new(name, Language::Ru, columns));
     sheets[0].push(["1", "1", "Клуб"]);
     sheets[1].push(["1", "Үлгү\u{ad}ев Көчүрмө", "м"]);
     std::fs::write(path("book.xlsx"), workbook(&sheets).unwrap()).unwrap();
-    let (code, told) = json_of(&["import", &election, "--candidates", &path("book.xlsx")]);
-    assert!(code == 2 && told.to_string().contains("Участки") && told.to_string().contains("--sheet"), "{told:#}");
+    let (code, printed) = json_of(&["import", &election, "--candidates", &path("book.xlsx")]);
+    assert!(
+        code == 2 && printed.to_string().contains("Участки") && printed.to_string().contains("--sheet"),
+        "{printed:#}"
+    );
     let copy = path("copy");
     assert_eq!(json_of(&["copy", "example-small", "--out", &copy]).0, 0);
     let (_, taken) = json_of(&["import", &copy, "--candidates", &path("book.xlsx"), "--sheet", "кандидаты"]);
@@ -255,13 +258,13 @@ fn candidates_and_stations_come_out_of_tables() {
         ("Округ,ФИО,Пол\n1,А Б,м\n1,В Г,ж\n,Д Е,м\n2,Ж З,ж\n", "“” has no number of a constituency"),
     ] {
         write("candidates.csv", table);
-        let (code, told) = json_of(&["import", &election, "--candidates", &path("candidates.csv")]);
-        assert!(code == 1 && told.to_string().contains(due), "{told:#}");
+        let (code, printed) = json_of(&["import", &election, "--candidates", &path("candidates.csv")]);
+        assert!(code == 1 && printed.to_string().contains(due), "{printed:#}");
     }
     assert_eq!(std::fs::read(path("election/constituencies.toml")).unwrap(), before);
 }
 
-/// By the clock of Bishkek a station in Tokyo would open at eleven, and every voter before would be flagged.
+/// By Bishkek time, a station in Tokyo would open at eleven, and every earlier voter would be flagged.
 #[test]
 fn a_station_abroad_says_by_which_clock_it_opens() {
     let folder = tempfile::tempdir().unwrap();
@@ -272,9 +275,9 @@ fn a_station_abroad_says_by_which_clock_it_opens() {
         std::fs::write(path("stations.csv"), table).unwrap();
         json_of(&["import", &election, "--stations", &path("stations.csv")])
     };
-    let (code, told) = import("УИК,Округ,Адрес,Вид\n1,1,,\n2,2,,\n7,,Токио,за рубежом\n8,,Сеул,за рубежом\n");
-    assert_eq!((code, &told["list"][0][0], &told["list"][1][0]), (1, &json!(4), &json!(5)), "{told:#}");
-    assert!(told["list"][0][1].as_str().unwrap().contains("Часовой пояс"), "{told:#}");
+    let (code, printed) = import("УИК,Округ,Адрес,Вид\n1,1,,\n2,2,,\n7,,Токио,за рубежом\n8,,Сеул,за рубежом\n");
+    assert_eq!((code, &printed["list"][0][0], &printed["list"][1][0]), (1, &json!(4), &json!(5)), "{printed:#}");
+    assert!(printed["list"][0][1].as_str().unwrap().contains("Часовой пояс"), "{printed:#}");
     assert!(!Path::new(&path("election/stations.toml")).exists(), "nothing is written of a table with a fault");
     let (code, taken) = import("УИК,Округ,Вид,Часовой пояс\n1,1,,\n2,2,,\n7,,за рубежом,+09:00\n");
     assert_eq!((code, &taken["outcome"]), (0, &json!("written")), "{taken:#}");
@@ -294,8 +297,8 @@ fn stations_that_got_the_constituency_of_the_row_above_are_named() {
     assert_eq!((code, &taken["stations"]["from_above"]), (0, &json!([3, 4, 7])), "{taken:#}");
     let shown = String::from_utf8(tamga(&["election", "import", &election, "--stations", &table]).stdout).unwrap();
     assert!(shown.contains("in rows 3-4, 7: they got that of the row above"), "{shown}");
-    // Where two rows say the same, nothing was merged: what is empty was forgotten.
+    // If two rows have the same value, no cells were merged, so the empty ones were forgotten.
     std::fs::write(&table, "УИК,Округ\n1,1\n2,1\n3,\n4,2\n").unwrap();
-    let (code, told) = json_of(&["import", &election, "--stations", &table]);
-    assert_eq!((code, &told["list"][0][0]), (1, &json!(4)), "{told:#}");
+    let (code, printed) = json_of(&["import", &election, "--stations", &table]);
+    assert_eq!((code, &printed["list"][0][0]), (1, &json!(4)), "{printed:#}");
 }

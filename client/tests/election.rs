@@ -141,7 +141,7 @@ fn counts_stay_hidden_until_the_embargo_ends_and_small_cells_for_ever() {
     world.refuse(single, Refusal::OpeningInvalid);
 }
 
-/// At the unit, where it can still be made again, and without a word about counts.
+/// The check runs at the unit, where the part can still be remade, and it reveals no counts.
 #[test]
 fn a_part_is_compared_with_the_ledger_before_it_is_sealed() {
     let mut world = World::prepared();
@@ -236,7 +236,7 @@ fn a_tag_in_the_clear_never_becomes_a_leaf() {
     assert_eq!(rejected, Rejection::ConfidentialDigest);
 }
 
-/// What a commission is told before a seal is what the rules wait for, and what would stay missing for good.
+/// Before a seal, the commission sees what the rules are still waiting for and what would be permanently missing.
 #[test]
 fn what_is_missing_is_known_before_a_stage_is_sealed() {
     for rules in [1, 2] {

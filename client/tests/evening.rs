@@ -1,4 +1,4 @@
-//! A unit's evening at its pages, without a line: what was typed stays, and each page says what comes next.
+//! A unit's evening on its pages while offline. Typed input is never lost, and each page says what comes next.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -79,7 +79,7 @@ impl StationBrowser {
         http(&self.host, &format!("GET {path}"), &self.headers, "").await.1
     }
 
-    /// Sends a form. What the page says that a browser would show next.
+    /// Submits a form and returns the page that a browser would show next.
     async fn post(&self, path: &str, form: &str) -> String {
         let more = format!("Content-Type: application/x-www-form-urlencoded\r\nOrigin: http://{}\r\n", self.host);
         let (head, page) = http(&self.host, &format!("POST {path}"), &(self.headers.clone() + &more), form).await;
@@ -87,14 +87,14 @@ impl StationBrowser {
     }
 }
 
-/// Whether a box of a page is ticked.
+/// Returns whether a checkbox on a page is ticked.
 fn is_ticked(page: &str, name: &str) -> bool {
     let written = format!(r#"name="{name}" value="yes""#);
     assert!(page.contains(&written), "no {name}: {page}");
     page.contains(&format!("{written} checked"))
 }
 
-/// The figures of a protocol that adds up, with a paper of constituency 2.
+/// The figures of a protocol that adds up, including one ballot for constituency 2.
 const FIGURES: &str = "&also=2&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
 
 #[tokio::test]
@@ -102,7 +102,7 @@ async fn what_was_typed_stays_when_it_could_not_be_signed() {
     let evening = StationBrowser::start().await;
     let page = evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     assert!(page.contains("Opening: signed and kept"), "{page}");
-    // The chair is away, and one figure is no number.
+    // The chair is away, and one figure is not a number.
     let figures = "printed_own=x&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0&different=yes";
     let page = evening.post(DAY, &format!("phase=6&{figures}&signs1=yes&signs2=yes&passphrase1=&passphrase2=")).await;
     assert!(page.contains("is not a number"), "{page}");
@@ -114,7 +114,7 @@ async fn what_was_typed_stays_when_it_could_not_be_signed() {
     let page = evening.post(PROTOCOL, "step=type&closed=yes&by=secretary&f0-0=17&f0-1=").await;
     assert!(page.contains("No number stands at") && page.contains(r#"value="17""#), "{page}");
     assert!(page.contains(r#"name="closed" value="yes""#), "{page}");
-    // Papers of constituency 2 turn up, and one more figure was typed meanwhile.
+    // Ballots for constituency 2 turn up, and one more figure was typed in the meantime.
     let page = evening.post(PROTOCOL, "step=show&closed=yes&also=2&by=secretary&f0-0=17&f0-1=16").await;
     assert!(page.contains("Votes, constituency 2") && page.contains(r#"value="16""#), "{page}");
     // At an embassy ballots of all constituencies are counted.
@@ -141,7 +141,7 @@ async fn a_member_who_has_gone_home_costs_no_typed_protocol() {
     let page = evening.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
     assert!(page.contains("Passphrase of chair") && !page.contains("Passphrase of member"), "{page}");
 
-    // All have signed before counts may be shown. An observer who gets the paper now finds nothing at its address yet.
+    // Everyone signed before the embargo ended. An observer who gets the printed protocol finds nothing at its URL yet.
     let mut signed = String::new();
     for member in signatures(&page) {
         signed = evening.post(PROTOCOL, &member).await;
@@ -184,7 +184,7 @@ async fn a_unit_that_was_closed_too_early_goes_on_only_with_a_line() {
     let page = evening.post("/en", "number=10000000000001").await;
     assert!(page.contains("This unit is closed") && page.contains("Voting here has ended."), "{page}");
 
-    // Kept, the report would reach the ledger after the hour, and the second closing would be refused with it.
+    // If the report were spooled, it would reach the ledger too late, and the second closing would be refused with it.
     let page = evening.post(DAY, &format!("phase=3&seals={SIGNED}")).await;
     assert!(page.contains("Not possible without a line") && !page.contains("Close the unit"), "{page}");
 
@@ -259,7 +259,7 @@ async fn a_key_pressed_once_too_often_and_a_jammed_printer_cost_no_voter_the_bal
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
     let [first, second] = ["number=10000000000001", "number=10000000000002"];
     evening.post("/en", first).await;
-    // The second press of Enter comes when the page with the answer is there.
+    // The second press of Enter arrives after the page with the answer has loaded.
     let page = evening.post("/en", "number=").await;
     assert!(page.contains("Ballot of constituency 1: handed out.") && page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
@@ -273,7 +273,7 @@ async fn a_key_pressed_once_too_often_and_a_jammed_printer_cost_no_voter_the_bal
     let page = evening.post("/en", first).await;
     assert!(page.contains("The ballot is still due."), "{page}");
 
-    // With the next voter it is final.
+    // The next voter's arrival makes it final.
     evening.post("/en", second).await;
     let page = evening.post("/en", first).await;
     assert!(page.contains("and got the ballot") && !page.contains(BUTTON), "{page}");

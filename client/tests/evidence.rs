@@ -1,4 +1,4 @@
-//! What an evidence file says to people: no more than it proves.
+//! Tests that the description of an evidence file claims no more than the file proves.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -17,7 +17,7 @@ use tamga_ledger::promise::{Judged, Promise};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::tree::LeafIndex;
 
-/// After a recovery another record may stand at a place that an honest node had confirmed.
+/// After a recovery, another record may occupy a leaf that an honest node had confirmed.
 #[test]
 fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
     let world = World::prepared();
@@ -41,7 +41,7 @@ fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
     assert_eq!(text.lines().filter(signed).count(), ORGANISATIONS.len(), "each says when it was made: {text}");
 }
 
-/// The ledger goes on while a copy is made to check a file with.
+/// The ledger keeps growing while a copy is made for checking the file.
 #[test]
 fn a_copy_that_is_newer_than_the_evidence_serves_as_well() {
     let mut world = World::prepared();
@@ -62,7 +62,7 @@ fn a_copy_that_is_newer_than_the_evidence_serves_as_well() {
     }
 }
 
-/// A court that reads what a node's key has signed has to know that the organisations have it as stolen.
+/// A court that reads what a node's key signed must also learn that the organisations consider the key stolen.
 #[test]
 fn evidence_against_a_replaced_key_says_that_and_why() {
     let mut world = World::prepared();

@@ -1,4 +1,4 @@
-//! What other people's programs read: results as NIST SP 1500-100, and CSV tables.
+//! Tests the exports that other programs read: NIST SP 1500-100 results and CSV tables.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -33,7 +33,7 @@ fn report(world: &World, results: &ResultsView) -> Value {
     nist_report(results, world.state.definition(), world.trust.election(), &stamp(world), world.state.time_ms())
 }
 
-/// Ids and references of a report.
+/// Collects a report's ids and references.
 fn names(value: &Value, ids: &mut Vec<String>, references: &mut Vec<String>) {
     match value {
         Value::Array(items) => items.iter().for_each(|item| names(item, ids, references)),
@@ -157,7 +157,7 @@ fn no_cell_of_a_table_is_a_formula() {
     }
 }
 
-/// Each row by the names of its columns.
+/// Returns each row as a map from column name to value.
 fn rows(table: &Table, form: Form) -> Vec<BTreeMap<String, String>> {
     let text = String::from_utf8(table.write(form).unwrap()).unwrap();
     let separator = if form == Form::Csv { b';' } else { b',' };
@@ -166,7 +166,7 @@ fn rows(table: &Table, form: Form) -> Vec<BTreeMap<String, String>> {
     rows.deserialize().map(Result::unwrap).collect()
 }
 
-/// A journalist opens the table in the night of the count: one of two units is in.
+/// A journalist opens the table on election night, when one of two units has reported.
 #[test]
 fn votes_of_some_units_are_not_shown_as_the_result() {
     let mut world = World::prepared();
@@ -190,14 +190,14 @@ fn votes_of_some_units_are_not_shown_as_the_result() {
         assert_eq!(counted[open], "", "{open}");
     }
     assert_eq!((&uncounted["Constituency"][..], &uncounted["Votes counted by hand"][..]), ("2", ""));
-    // Programs read what they always have.
+    // The machine-readable values are unchanged.
     assert_eq!((&programs[3]["hand"][..], &programs[0]["elected"][..], programs[0].len()), ("0", "0", 4 + 12));
 }
 
 #[test]
 fn nobody_is_elected_while_papers_are_counted_again() {
     let mut world = World::finished();
-    let told = |world: &World| {
+    let output = |world: &World| {
         let shown = results(&world.state);
         let made = result_tables(&shown, world.state.definition(), &stamp(world), Language::En);
         let nist = report(world, &shown);
@@ -211,10 +211,10 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     let due = |people: &str, candidate: &str, status: &str| {
         (people.to_owned(), "1".to_owned(), Value::from(candidate), Value::from(status))
     };
-    assert_eq!(told(&world), due("yes", "winner", "completed"));
+    assert_eq!(output(&world), due("yes", "winner", "completed"));
     let act = world.scribe.write(Scope::Station(1), &[&key("cec/record")], &act(ActEffect::Recount)).unwrap();
     assert!(world.submit(act).is_accepted());
-    assert_eq!(told(&world), due("", "projected-winner", "in-process"));
+    assert_eq!(output(&world), due("", "projected-winner", "in-process"));
 
     let folder = tempfile::tempdir().unwrap();
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
@@ -222,8 +222,8 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     let copy = folder.path().to_str().unwrap();
     let genesis = world.scribe.election().to_string();
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
-    let said = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
-    let said = String::from_utf8(said.stdout).unwrap();
-    assert!(said.contains("counted again in 1/1, nobody can be named yet") && !said.contains("* "), "{said}");
-    assert!(said.contains("shares are of the valid votes counted by hand, including against all: 6"), "{said}");
+    let printed = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
+    let printed = String::from_utf8(printed.stdout).unwrap();
+    assert!(printed.contains("counted again in 1/1, nobody can be named yet") && !printed.contains("* "), "{printed}");
+    assert!(printed.contains("shares are of the valid votes counted by hand, including against all: 6"), "{printed}");
 }

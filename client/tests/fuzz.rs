@@ -1,7 +1,9 @@
-//! The fuzz targets, bounded and on stable: every seed, and mutations of seeds by a number that can be given again.
+//! Runs the fuzz targets on stable Rust for a bounded time, with every seed and with reproducible mutations of the
+//! seeds.
 //!
-//! `TAMGA_FUZZ_ROUNDS` (default 400) mutations a target, `TAMGA_FUZZ_SEED` for others; `TAMGA_SEEDS=write` writes `fuzz/seeds/` anew
-//! out of the conformance vectors. What cargo-fuzz finds goes into `fuzz/seeds/NAME/` and is run here for ever.
+//! `TAMGA_FUZZ_ROUNDS` sets the number of mutations per target (default 400), and `TAMGA_FUZZ_SEED` selects different
+//! ones. `TAMGA_SEEDS=write` regenerates `fuzz/seeds/` from the conformance vectors. Add inputs that cargo-fuzz finds
+//! to `fuzz/seeds/NAME/`, so that they become regression tests.
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
 
@@ -51,7 +53,7 @@ fn texts_of(file: &Value, section: &str, field: &str, most: usize) -> Vec<Vec<u8
     cases.iter().step_by(step).map(|case| case[field].as_str().unwrap().as_bytes().to_vec()).collect()
 }
 
-/// Seeds out of the vectors: something of each shape, true and false.
+/// Generates seeds from the vectors, with valid and invalid inputs of each shape.
 fn generate_seeds() -> Seeds {
     let [codec, ledger, checkpoints, messages] = ["codec", "ledger", "checkpoints", "messages"].map(vectors);
     let mut seeds = Seeds::new();
@@ -62,7 +64,7 @@ fn generate_seeds() -> Seeds {
     submissions.extend(bytes_of(&ledger, "not_leaves", "submission", 8));
     seeds.insert("submission", submissions);
     seeds.insert("entry", bytes_of(&ledger, "entries", "entry", 16));
-    // One body of each kind, behind its number.
+    // One body of each kind, prefixed with the kind's number.
     let mut bodies: BTreeMap<u16, Vec<u8>> = BTreeMap::new();
     for entry in bytes_of(&ledger, "entries", "entry", usize::MAX) {
         let Payload::Full(signed) = Entry::from_bytes(&entry).unwrap().payload else { continue };
@@ -91,7 +93,7 @@ fn generate_seeds() -> Seeds {
             base
         }],
     );
-    // A true proof, one for each kind of damage.
+    // One valid proof, and one for each kind of damage.
     seeds.insert(
         "proofs",
         vec![
@@ -154,7 +156,7 @@ fn roll() -> Vec<u8> {
     bytes
 }
 
-/// What a unit counted, of two constituencies.
+/// Returns a unit's part with counts for two constituencies.
 fn part() -> Part {
     let opening = |constituency: u16, counts: &[u64]| Opening {
         basis: Basis::Machine,
@@ -233,7 +235,7 @@ fn each_target_has_seeds_and_each_seed_passes() {
     }
 }
 
-/// splitmix64: the same everywhere.
+/// The SplitMix64 generator, which gives the same sequence on every platform.
 struct SplitMix64(u64);
 
 impl SplitMix64 {
@@ -250,7 +252,8 @@ impl SplitMix64 {
     }
 }
 
-/// What a fuzzer does: bits, bytes, runs doubled or taken out, heads that say another length, another seed's middle.
+/// Mutates a seed as a fuzzer would. It changes bits, bytes or length headers, duplicates or removes runs, or splices
+/// in part of another seed.
 fn mutate(seed: &[u8], other: &[u8], rng: &mut SplitMix64) -> Vec<u8> {
     let mut bytes = seed.to_vec();
     for _ in 0..=rng.below(3) {

@@ -1,4 +1,4 @@
-//! `tamga governance draft`: what the ledger will refuse is said before anybody signs.
+//! Tests that `tamga governance draft` reports what the ledger would refuse before anyone signs.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -66,7 +66,7 @@ fn organisations_name_the_programs_that_nodes_should_run() {
     assert!(refused.code == 2 && refused.err.contains("version 1 of the rules"), "{refused:?}");
 }
 
-/// The day has many drafts of one unit, and each is signed by the same people.
+/// A unit makes many drafts during the day, and the same people sign each of them.
 #[test]
 fn each_draft_has_signatures_and_a_record_of_its_own() {
     let workstation = GovernanceDesk::new(1);

@@ -1,4 +1,4 @@
-//! The program `tamga key`: keys of people, and the requests with which the commission registers them.
+//! Tests `tamga key`: personal keys, and the requests with which the commission registers them.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 

@@ -1,4 +1,4 @@
-//! Commands that need no ledger, and the monitor, in the language that was asked for. Those that read a ledger: `cli.rs`.
+//! Tests the translations of the monitor and of commands that need no ledger. The other commands are tested in `cli`.
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
@@ -22,7 +22,7 @@ fn tamga(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap()
 }
 
-/// What it says, and its exit code.
+/// Runs the program, and returns its output and exit code.
 fn run_for_text(arguments: &[&str]) -> (String, Option<i32>) {
     let output = tamga(arguments);
     (String::from_utf8([output.stdout, output.stderr].concat()).unwrap(), output.status.code())
@@ -32,7 +32,7 @@ fn data(path: &str) -> String {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("data").join(path).display().to_string()
 }
 
-/// English words of these commands; what stands in the files that they read is nobody's to translate.
+/// Asserts that none of these English words appears. Text from input files is not translated, so it is not checked.
 fn no_english(text: &str, words: &[&str]) {
     for word in words {
         assert!(!text.contains(word), "{word}: {text}");
@@ -132,7 +132,7 @@ fn the_monitor_speaks_the_language() {
     }
 }
 
-/// What stands in no sentence of the other two languages.
+/// English fragments that appear in no Kyrgyz or Russian message.
 const ENGLISH: [&str; 8] = ["cannot", "could", "there is", "does not", "is not", "missing", "lists", "give "];
 
 #[test]
@@ -193,7 +193,7 @@ fn each_fault_of_a_table_is_told_in_the_language() {
     for (name, digit) in [("registry", "1"), ("commission", "2")] {
         std::fs::write(path(name), digit.repeat(64)).unwrap();
     }
-    // No voter's number stands in what is said about them.
+    // Messages about voters never include a personal number.
     let number = "1".repeat(14);
     let roll =
         format!("pin,station\n{number},1\n{number},2\n{number}\n12,1\n{number},0\n{number},1,1\n{}\n", "x".repeat(300));
@@ -226,7 +226,7 @@ fn each_fault_of_a_table_is_told_in_the_language() {
     assert!(!Path::new(&out).exists(), "nothing is half-imported");
 }
 
-/// What the commission reads before it closes a unit whose members cannot (version 2 of the rules).
+/// Checks the text that the commission reads before it closes a unit whose members cannot (rules version 2).
 #[test]
 fn a_closure_by_the_commission_is_told_in_the_language() {
     let scribe = Scribe::new("ab".repeat(32).parse().unwrap(), Arc::new(OsEntropy));

@@ -1,6 +1,6 @@
-//! The client's tests, in one program: it is linked once, and a long test does not keep the others waiting.
+//! The client's tests form one program, so that they are linked once and a long test does not hold up the others.
 //!
-//! One topic: `cargo test -p tamga-client --test client tampering`.
+//! To run one topic: `cargo test -p tamga-client --test client tampering`.
 
 #[path = "common/cards.rs"]
 mod cards;

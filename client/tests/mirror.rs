@@ -1,4 +1,4 @@
-//! Mirrors: made, grown, interrupted at every operation of the disk, offered lies.
+//! Tests mirrors: creating and updating them, crashing at every disk operation, and feeding them false data.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -24,7 +24,7 @@ use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
 use tamga_platform::disk::{Disk, DiskFile, MemDisk, Open, OsDisk};
 use tempfile::TempDir;
 
-/// The same election at three moments: within a bundle, further within the same one, sealed and some bundles later.
+/// One election at three points: within a bundle, later in the same bundle, and sealed several bundles later.
 struct LedgerSnapshots {
     election: ElectionId,
     moments: Vec<StoreSource>,
@@ -83,7 +83,7 @@ impl TestMirror {
         files_in(&self.folder())
     }
 
-    /// Judged by the audit alone, without a memory.
+    /// Audits the published folder from scratch, without a cache.
     fn audited(&self) -> u64 {
         let source = DirectorySource::new(Arc::new(OsDisk), &self.folder());
         let opened = VerifiedSource::open(&source, &self.election).unwrap();
@@ -125,11 +125,11 @@ fn a_mirror_is_made_grows_and_is_audited_by_anybody() {
     assert!(files.keys().any(|name| name.starts_with("tile/confidential/")));
     assert!(!place.update(days.moments.last().unwrap()).unwrap().changed, "nothing new, nothing written");
     assert_eq!(place.files(), files);
-    // Whoever lags is no reason to go back.
+    // A lagging source never makes the mirror go back.
     let behind = place.update(&days.moments[0]).unwrap_err();
     assert!(matches!(behind, MirrorError::Behind { .. }) && behind.weight() == FailureKind::Unchecked);
     assert_eq!(place.files(), files);
-    // A mirror is a source like any other, of another mirror too.
+    // A mirror can be the source of another mirror.
     let second = TestMirror::new(days.election);
     second.update(&DirectorySource::new(Arc::new(OsDisk), &place.folder())).unwrap();
     assert_eq!(second.audited(), before.unwrap());
@@ -144,7 +144,7 @@ fn the_site_is_written_whole_and_only_what_says_something_new_again() {
         assert!(mirror.update_with(source, site, |_, _, _| {}).unwrap().changed);
         place.files()
     };
-    // Another run of the program each time.
+    // Each update simulates a separate run of the program.
     let site = || MirrorSite::new(Arc::new(OsDisk), &place.root.path().join("work"), Some("https://mirror.example"));
     let before = update(&mut site(), &days.moments[0]);
     let files = update(&mut site(), days.moments.last().unwrap());
@@ -153,13 +153,13 @@ fn the_site_is_written_whole_and_only_what_says_something_new_again() {
     let text = |name: &str| String::from_utf8(files[name].clone()).unwrap();
     let how = text("en/how/index.html");
     assert!(how.contains(&format!("tamga audit https://mirror.example --genesis {}", days.election)), "{how}");
-    // Addresses of today's and of earlier mirrors, tables, and what browsers look things up in.
+    // The paths of current and older mirrors, the tables, and the browser's search index.
     for name in
         ["ky/stations/1/index.html", "en/constituencies/1.html", "ru/tables/candidates.csv", "site/places-ky.json"]
     {
         assert!(files.contains_key(name), "{name}");
     }
-    // The last state before the seal of the voting, as it was, and still there after another update.
+    // The last state before the Voting seal is preserved, even after another update.
     let past: Vec<&String> = files.keys().filter(|name| name.starts_with("ru/results/at=")).collect();
     assert!(!past.is_empty());
     for (name, page) in files.iter().filter(|(name, _)| name.ends_with(".html")) {
@@ -173,7 +173,7 @@ fn the_site_is_written_whole_and_only_what_says_something_new_again() {
     }
 }
 
-/// A page without its time and its checkpoint, which are those at which it last said something new.
+/// Strips a page's time and checkpoint, which date from its last change.
 fn without_time(page: &[u8]) -> String {
     let mut page = String::from_utf8_lossy(page).into_owned();
     for (start, end) in [
@@ -188,7 +188,7 @@ fn without_time(page: &[u8]) -> String {
     page
 }
 
-/// Every file of a folder, by its address below it.
+/// Reads every file under a folder, keyed by relative path.
 fn read(disk: &dyn Disk, folder: &Path, address: &str, files: &mut BTreeMap<String, Vec<u8>>) {
     for name in disk.list(&folder.join(address)).unwrap() {
         let address = if address.is_empty() { name } else { format!("{address}/{name}") };
@@ -199,12 +199,12 @@ fn read(disk: &dyn Disk, folder: &Path, address: &str, files: &mut BTreeMap<Stri
     }
 }
 
-/// A mirror that goes on from update to update draws few pages, and has the same as one that is made anew.
+/// An incrementally updated mirror renders few pages, yet has the same content as one built from scratch.
 #[test]
 fn pages_that_were_not_drawn_again_say_what_new_ones_say() {
     let days = days();
     let place = TestMirror::new(days.election);
-    // In memory: a disk would be asked thousands of times whether it has written.
+    // Use an in-memory disk, to avoid thousands of syncs.
     let begin = || -> (Arc<dyn Disk>, MirrorSite) {
         let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
         (Arc::clone(&disk), MirrorSite::new(disk, &place.root.path().join("work"), None))
@@ -226,7 +226,7 @@ fn pages_that_were_not_drawn_again_say_what_new_ones_say() {
             assert_eq!(without_time(&old[name]), without_time(page), "{name}");
             compared += 1;
         }
-        // Who was admitted is told once the voting is sealed.
+        // The admitted voters are published once the voting is sealed.
         let admitted = |files: &BTreeMap<String, Vec<u8>>| {
             let its = files.iter().filter(|(name, _)| name.contains("admitted"));
             its.map(|(name, bytes)| (name.clone(), bytes.clone())).collect::<Vec<_>>()
@@ -244,7 +244,7 @@ fn pages_that_were_not_drawn_again_say_what_new_ones_say() {
 /// How a file is falsified.
 type Change = fn(&Resource, &mut Vec<u8>);
 
-/// A source in which one file is another.
+/// A source that alters one file.
 struct TamperedSource<'a, F> {
     honest: &'a StoreSource,
     change: F,
@@ -327,7 +327,8 @@ fn a_lie_is_refused_and_the_mirror_stays() {
     }
 }
 
-/// Keys and nodes can be replaced after the Archive seal, and refused records come too. By then some nodes have erased the bodies.
+/// Keys and nodes can be replaced after the Archive seal, and refused records still arrive. By then, some nodes have
+/// erased the confidential bodies.
 #[test]
 fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
     let mut world = World::finished();
@@ -344,7 +345,7 @@ fn a_node_that_has_erased_its_confidential_bodies_has_rewritten_nothing() {
         if erased {
             source.erase();
         }
-        // A body that is not the one that was signed for is false all the same.
+        // A body that differs from the one that was signed for is still false.
         let forge = |resource: &Resource, bytes: &mut Vec<u8>| {
             if matches!(resource, Resource::Confidential(_))
                 && let Some(last) = bytes.iter().rposition(|byte| *byte != 0)
@@ -369,7 +370,7 @@ fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
     let place = TestMirror::new(*world.scribe.election());
     let head = world.cut_head();
     for erased in [false, true] {
-        // Refused, and an entry all the same.
+        // The record is refused, but still becomes an entry.
         let again = world.scribe.seal(&key("cec/record"), &results_seal(&head, Digest([0; 32]))).unwrap();
         world.submit(again);
         publish(&world, &mut archive);
@@ -386,7 +387,7 @@ fn bodies_that_are_blank_before_the_archive_seal_are_refused() {
     }
 }
 
-/// A disk on which everything fails from one change on, as if the process had died there.
+/// A disk that fails every operation after a chosen write, as if the process had crashed there.
 #[derive(Debug)]
 struct CrashingDisk(Arc<AtomicI64>);
 
@@ -478,7 +479,7 @@ fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
         place.mirror(Arc::new(CrashingDisk(Arc::clone(&left)))).update(last, |_, _, _| {}).unwrap();
         i64::MAX - left.load(Ordering::Relaxed)
     };
-    // It dies after so many changes: each seventh one of the whole run, and each of the last ones.
+    // Crash after every seventh write of the run, and after each of the last few.
     let steps: BTreeSet<i64> = (0..count).step_by(7).chain(count - 4..=count).collect();
     let died = |(number, step): (usize, i64)| {
         let place = TestMirror::new(days.election);
@@ -491,7 +492,7 @@ fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
             assert_eq!(files.get(name), Some(bytes), "{name} after {step} changes");
         }
         if number % 5 == 0 || step >= count {
-            // Half-written files beside the right ones are nobody's; the next run overwrites or ignores them.
+            // Half-written temporary files do not matter. The next run overwrites or ignores them.
             place.update(last).unwrap();
             let files: BTreeMap<_, _> = place.files().into_iter().filter(|(name, _)| !name.ends_with(".new")).collect();
             let narrow = |name: &str| name.contains(".p/");
@@ -508,8 +509,8 @@ fn a_mirror_that_dies_anywhere_shows_the_old_or_the_new_one_whole() {
     assert!(changed > 0 && steps.len() - changed > 8, "{changed} of {}", steps.len());
 }
 
-/// C2SP tlog-tiles: "Logs MUST serve partial tiles corresponding to tree sizes for which a checkpoint was produced", until the full tile
-/// is there.
+/// C2SP tlog-tiles: "Logs MUST serve partial tiles corresponding to tree sizes for which a checkpoint was produced",
+/// until the full tile is there.
 #[test]
 fn mirrors_have_the_tiles_of_every_checkpoint_that_they_show() {
     let days = days();
@@ -522,7 +523,7 @@ fn mirrors_have_the_tiles_of_every_checkpoint_that_they_show() {
         let sizes: Vec<TreeSize> = index.lines().map(|line| TreeSize::new(line.parse().unwrap()).unwrap()).collect();
         assert!(sizes.contains(&opened.size()));
         for path in sizes.iter().flat_map(|size| tiles_of(*size)) {
-            // As other people's clients ask: the partial file, or else the full one.
+            // Third-party clients request the partial file, and fall back to the full one.
             let [partial, full] = [path, path.to_full()].map(|path| std::fs::read(folder.join(path.to_string())));
             let bytes = partial.or(full).unwrap_or_else(|_| panic!("{path} is not there"));
             let due = source.fetch(&resource_of(path)).unwrap();
@@ -541,7 +542,7 @@ fn resource_of(path: TilePath) -> Resource {
     if path.kind() == TileKind::Entries { Resource::Entries(path) } else { Resource::Tile(Tree::Sha256, path) }
 }
 
-/// A source that shows each note without one of its lines.
+/// Returns an edit that removes one signature line from each note.
 fn without(line: &'static str) -> impl Fn(&Resource, &mut Vec<u8>) + Send + Sync {
     move |resource, bytes| {
         if matches!(resource, Resource::Checkpoint | Resource::Archived(_)) {
@@ -555,7 +556,8 @@ fn without(line: &'static str) -> impl Fn(&Resource, &mut Vec<u8>) + Send + Sync
 fn signature_lines_that_come_late_join_those_that_are_there() {
     let days = days();
     let place = TestMirror::new(days.election);
-    // A stranger's line is what a witness or another node's log key adds later; without it the checkpoint holds as well.
+    // The unknown line stands for a signature that a witness or another node adds later. The checkpoint is valid
+    // without it.
     let stranger = "\u{2014} witness.example ";
     let with = |resource: &Resource, bytes: &mut Vec<u8>| {
         if matches!(resource, Resource::Checkpoint | Resource::Archived(_)) {
@@ -574,7 +576,7 @@ fn signature_lines_that_come_late_join_those_that_are_there() {
     for name in ["checkpoint".to_owned(), format!("checkpoints/{size}")] {
         assert!(shown(&place, &name).contains(stranger), "{name}");
     }
-    // A node that lacks the line takes nothing away, and is no news.
+    // A node that lacks the line neither removes it nor causes an update.
     assert!(
         !place.update(&TamperedSource { honest: first, change: without("\u{2014} witness.example ") }).unwrap().changed
     );
@@ -586,15 +588,15 @@ fn signature_lines_that_come_late_join_those_that_are_there() {
     other.audited();
 }
 
-/// Archived checkpoints that lost their ends on the way to another disk say nothing against those who signed them, and the next
-/// download mends the copy.
+/// Archived checkpoints that were truncated while being copied do not incriminate their signers, and the next download
+/// repairs the copy.
 #[test]
 fn archived_checkpoints_that_were_cut_off_are_missing_until_the_next_download() {
     let mut world = World::prepared();
     let mut published = BTreeMap::new();
     world.seal_roll();
     world.open_all();
-    // More than are read again each time.
+    // Use more checkpoints than each download fetches again.
     for _ in 0..20 {
         phase_filler(&mut world, 1);
         publish(&world, &mut published);
@@ -609,7 +611,7 @@ fn archived_checkpoints_that_were_cut_off_are_missing_until_the_next_download() 
         (report.findings.len(), report.checkpoints_archived)
     };
     assert_eq!(fetched_and_audited(), (0, 20));
-    // All of it is gone, its end, all behind the first line of its text, all signatures, the last line feed.
+    // Remove the whole file, its end, everything after its first line, all signatures, or the last line feed.
     std::fs::remove_file(place(0)).unwrap();
     let note = std::fs::read_to_string(place(1)).unwrap();
     let ends = [0, note.len() / 2, note.find('\n').unwrap() + 1, note.find("\n\n").unwrap() + 2, note.len() - 1];
@@ -641,7 +643,7 @@ fn a_download_that_broke_off_goes_on_and_mends_what_was_damaged() {
     assert!(download(last, &opened.trust, &CrashingDisk(left), copy.path(), |_, _| {}).is_err());
     let done = download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
     assert!(done.kept >= 3, "{done:?}");
-    // Everything full is kept; a bundle that was damaged is fetched again.
+    // All full files are kept, and a damaged bundle is fetched again.
     let again = download(last, &opened.trust, &OsDisk, copy.path(), |_, _| {}).unwrap();
     assert!(again.kept >= done.kept, "{again:?}");
     let bundle = copy.path().join("tile/entries/000");

@@ -1,4 +1,5 @@
-//! The monitor: silent while everybody is honest; whoever shows something else is alarmed on, and a file convicts them.
+//! Tests the monitor. It stays silent while all sources are honest, and raises an alarm with an evidence file
+//! otherwise.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -27,19 +28,19 @@ use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tempfile::TempDir;
 
-/// How a server serves.
+/// The ways in which a test server can behave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum ServerBehaviour {
     Honest,
     Down,
     ForgesTiles,
     AltersEntries,
-    /// Alters the first bundle too, and has lost the end of the others: a copy that broke off.
+    /// Alters the first bundle and truncates the others, like an interrupted copy.
     BreaksOff,
     ForgesSignatures,
 }
 
-/// A server whose ledger and manners change under the monitor's eyes.
+/// A server whose ledger and behaviour can change while the monitor watches.
 #[derive(Clone)]
 struct Server {
     name: &'static str,
@@ -121,7 +122,7 @@ impl Watch {
         Monitor::open(Arc::new(OsDisk), &folder, election, &self.sources(), options, world.time_ms)
     }
 
-    /// As a process that was killed and comes back.
+    /// Opens the monitor, as a restarted process would.
     fn open(&self, world: &World) -> Monitor {
         self.try_open(world).unwrap()
     }
@@ -161,7 +162,7 @@ fn world() -> World {
     world
 }
 
-/// The same until now, and something else afterwards.
+/// Returns a world with the same history so far, which then diverges.
 fn forked(reports: u32) -> World {
     let mut world = world();
     world.time_ms += 7;
@@ -186,7 +187,7 @@ fn while_everybody_is_honest_it_says_what_is_published_and_nothing_else() {
         assert!(matches!(first.events.as_slice(), [Event::Checkpoint { .. }]), "{first:?}");
         assert_eq!((second.size, second.followed), (world.entries.len() as u64, world.entries.len() as u64));
         assert_eq!(second.organisations.len(), 3);
-        // Killed at any time: it goes on where it was.
+        // The monitor resumes where it was, whenever it is killed.
         monitor = watch.open(&world);
         assert_eq!(monitor.size(), world.entries.len() as u64);
     }
@@ -207,7 +208,7 @@ fn cosigned(world: &World, cosigners: &[&CosignerKey]) -> String {
     note.note().to_string()
 }
 
-/// All organisations decide something; the leaf of it.
+/// Records a decision of all organisations, and returns its leaf.
 pub(crate) fn decide(world: &mut World, number: u64, change: &Governance) -> u64 {
     // The first one is the author. The commission has used its first numbers.
     let keys = ["university", "observers", "cec"].map(|name| key(&format!("{name}/record")));
@@ -217,8 +218,8 @@ pub(crate) fn decide(world: &mut World, number: u64, change: &Governance) -> u64
     world.entries.len() as u64 - 1
 }
 
-/// One organisation replaces its cosigner key, and the policy names the new one: the old policy does not fit any more. A mirror that is
-/// looked at first shows the new checkpoint, and not yet the decisions.
+/// One organisation replaces its cosigner key and the policy names the new one, so the old policy is no longer
+/// satisfied. The mirror that is polled first serves the new checkpoint, but not yet the decisions.
 #[test]
 fn a_change_of_keys_alarms_nobody() {
     let mut world = world();
@@ -280,7 +281,7 @@ fn two_views_of_one_size_become_a_file_against_all_who_signed_both() {
     assert_eq!(evidence[0].kind(), EvidenceKind::OtherRoots);
     // Three cosigners and the log key.
     assert_eq!(evidence[0].convicted().len(), 4);
-    // Told once.
+    // The alarm is reported only once.
     assert!(kinds(&watch.round(&mut monitor, honest.time_ms)).is_empty());
 }
 
@@ -290,7 +291,7 @@ fn a_history_rewritten_while_the_monitor_was_down_is_found_by_its_durable_checkp
     let server = Server::new("one", &before);
     let watch = Watch::new(&[&server]);
     let size = watch.round(&mut watch.open(&before), before.time_ms).size;
-    // Restored from a backup and continued otherwise: entries in front of the seen size are others.
+    // The server was restored from a backup and then diverged, so entries below the size already seen differ.
     let mut rewritten = World::prepared();
     rewritten.seal_roll();
     rewritten.open_all();
@@ -364,7 +365,7 @@ fn false_tiles_entries_and_signatures_are_told_and_accuse_nobody() {
         (ServerBehaviour::Down, AlarmKind::Unreachable, before),
         (ServerBehaviour::ForgesSignatures, AlarmKind::Invalid, before),
         (ServerBehaviour::ForgesTiles, AlarmKind::FalseFiles, before),
-        // The checkpoint holds; what it covers is not what is served.
+        // The checkpoint is valid, but the served entries do not match it.
         (ServerBehaviour::AltersEntries, AlarmKind::FalseFiles, before + 30),
     ] {
         server.behave(manner);
@@ -386,7 +387,8 @@ fn false_tiles_entries_and_signatures_are_told_and_accuse_nobody() {
     assert!(watch.evidence(&world).is_empty());
 }
 
-/// What one server has begun to show falsely, another one must not answer for; nor may the first keep the monitor from judging.
+/// One server must not be blamed for false entries that another began to serve. Nor may the dishonest server stop the
+/// monitor from auditing.
 #[test]
 fn a_copy_that_broke_off_accuses_nobody_and_another_server_is_judged() {
     let world = world();
@@ -396,8 +398,8 @@ fn a_copy_that_broke_off_accuses_nobody_and_another_server_is_judged() {
     let watch = Watch::new(&[&half, &whole]);
     let mut monitor = watch.open(&world);
     let rounds: Vec<Round> = (0..4).map(|_| watch.round(&mut monitor, world.time_ms)).collect();
-    let told: Vec<AlarmKind> = rounds.iter().flat_map(kinds).collect();
-    assert_eq!(told, [AlarmKind::Unreachable], "{rounds:?}");
+    let output: Vec<AlarmKind> = rounds.iter().flat_map(kinds).collect();
+    assert_eq!(output, [AlarmKind::Unreachable], "{rounds:?}");
     assert_eq!(monitor.followed(), world.entries.len() as u64);
 }
 
@@ -444,7 +446,7 @@ fn standing_still_lagging_and_clocks_are_told_when_they_last() {
     let round = watch.round(&mut monitor, start_ms + 700_000);
     assert_eq!(kinds(&round), [AlarmKind::Behind, AlarmKind::Stall, AlarmKind::MissingCosigner], "{round:?}");
     assert!(!round.has_lie());
-    // A clock far behind the cosigners'.
+    // The monitor's clock is far behind the cosigners' clocks.
     let round = watch.round(&mut monitor, start_ms - 500_000);
     assert!(kinds(&round).contains(&AlarmKind::StaleTime), "{round:?}");
 }
@@ -473,7 +475,7 @@ fn broken_promises_are_found_in_a_folder_and_kept_ones_are_not() {
     let evidence = watch.evidence(&world);
     assert_eq!((evidence.len(), evidence[0].kind()), (1, EvidenceKind::BrokenPromise));
     assert_eq!(evidence[0].convicted()[0].organisation.as_deref(), Some("university"));
-    // Told once, also by the next process; the one that was not due is found later.
+    // The alarm is not repeated, even after a restart. The promise that was not yet due is found later.
     assert!(kinds(&watch.round(&mut watch.open(&world), now_ms)).is_empty());
     world.time_ms += 120_000;
     phase_filler(&mut world, 1);
@@ -504,7 +506,7 @@ fn a_device_forgets_kept_promises_and_has_a_file_for_broken_ones() {
         names.sort();
         names
     };
-    // A server that cannot show the entries of its checkpoint makes nobody a liar, and nothing is forgotten.
+    // If a server cannot serve its checkpoint's entries, nobody is accused and no promise is forgotten.
     server.behave(ServerBehaviour::AltersEntries);
     assert!(book.check(&server, &election).is_err());
     let left = names();

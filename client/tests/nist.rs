@@ -1,4 +1,4 @@
-//! Results as NIST SP 1500-100, held against the schema of the standard.
+//! Validates NIST SP 1500-100 results against the standard's schema.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -24,17 +24,17 @@ fn report(world: &World) -> Value {
     nist_report(&results(state), state.definition(), election, &stamp, state.time_ms())
 }
 
-/// The schema that NIST publishes; it lies beside the repository, not in it.
+/// Finds the schema that NIST publishes, which is stored outside the repository.
 fn schema() -> Option<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/nist");
     let file = folder.join("NIST_V2_election_results_reporting.json");
     if !file.is_file() {
-        // Not by eprintln, which the test's runner would hold back.
-        let said = format!(
+        // Avoid `eprintln!`, whose output the test runner would capture.
+        let output = format!(
             "\n*** NOT TESTED: the NIST export against its schema, because {} is not there ***\n",
             file.display()
         );
-        std::io::stderr().write_all(said.as_bytes()).unwrap();
+        std::io::stderr().write_all(output.as_bytes()).unwrap();
         return None;
     }
     Some(file)
@@ -69,7 +69,7 @@ fn the_nist_export_is_valid_by_the_schema_of_the_standard() {
     for world in [&World::prepared(), &counted, &finished] {
         assert_eq!(check(&report(world)), Ok(()));
     }
-    // The schema is one that refuses: a field that it does not have, and one that is missing.
+    // Check that the schema is strict, by giving it an unknown field and by omitting a required one.
     let mut wrong = report(&finished);
     wrong["Election"][0]["Contest"][0]["BallotSelection"] = Value::Array(Vec::new());
     assert!(check(&wrong).is_err());

@@ -1,4 +1,4 @@
-//! Under version 2 of the rules an audit lists with what program the nodes say that they judge.
+//! Under rules version 2, an audit lists the program that each node claims to run.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -48,13 +48,13 @@ fn programs_of_nodes_are_held_against_the_releases() {
         submit(&mut state, &id, Submission::public(record.sign(&[&key]).unwrap()));
     }
     let found = programs(&state);
-    let said: Vec<(&str, String)> =
+    let output: Vec<(&str, String)> =
         found.iter().map(|one| (one.organisation.as_str(), program_word(one, Language::En))).collect();
     let due = [
         ("cec", "1.2.0"),
         ("university", "no release that the organisations have named"),
         ("observers", "has not stated any"),
     ];
-    assert_eq!(said, due.map(|(name, said)| (name, said.to_owned())));
+    assert_eq!(output, due.map(|(name, output)| (name, output.to_owned())));
     assert_eq!(found[1].sha256, Some(own.to_string()));
 }

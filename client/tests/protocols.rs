@@ -1,4 +1,4 @@
-//! `tamga protocols check` on tables that ship with the program and on worse ones.
+//! Runs `tamga protocols check` on the shipped tables and on faulty ones.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -49,7 +49,7 @@ fn every_fault_of_the_utf8_sample_is_found_in_its_line() {
             (number("line"), code, number("left"), number("right"))
         })
         .collect();
-    // Line 12 of the form is subtracted, so it stands on the other side.
+    // Line 12 of the form is subtracted, so it appears on the other side of the relation.
     let expected =
         [(8, "R1", 700, 756), (9, "R2", 1253, 1250), (10, "R3", 763, 758), (11, "R4", 739, 738), (10, "S1", 763, 758)];
     assert_eq!(places, expected);
@@ -75,7 +75,7 @@ fn every_fault_of_the_utf8_sample_is_found_in_its_line() {
     let written = std::fs::read_to_string(out).unwrap();
     assert_eq!(written.lines().count(), 1 + 5 + 9, "{written}");
     assert!(!folder.path().join("findings.csv.new").exists());
-    // The same for people.
+    // The human-readable output says the same.
     let sheet = folder.path().join("findings.xlsx");
     run(&mapping, &table, &["--lang", "ru", "--out", sheet.to_str().unwrap()]);
     let columns = [Column::due("station", &["Участок"]), Column::due("what", &["Что"])];
@@ -130,7 +130,7 @@ fn every_fault_of_a_mapping_is_told_by_line_and_column() {
                 [identify]\nregion = 1\n\
                 [lines]\n1 = 0\n13 = 4\n";
     let problems = Mapping::parse("m", text, &form().form).unwrap_err();
-    let told: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
+    let printed: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
     for expected in [
         "m:1:16: form ru-20fz-12 version 1 has no line 77",
         "m:3:12: file.encoding is \"koi8-r\"; it can be \"utf-8\", \"windows-1251\"",
@@ -139,10 +139,10 @@ fn every_fault_of_a_mapping_is_told_by_line_and_column() {
         "m:9:5: columns are numbered 1 to 4096",
         "m:10:1: form ru-20fz-12 version 1 has no line 13",
     ] {
-        assert!(told.iter().any(|problem| problem.starts_with(expected)), "{expected}\n{told:#?}");
+        assert!(printed.iter().any(|problem| problem.starts_with(expected)), "{expected}\n{printed:#?}");
     }
     // Lines 3 to 12 have no column.
-    assert_eq!(told.iter().filter(|problem| problem.contains("has no column")).count(), 10);
+    assert_eq!(printed.iter().filter(|problem| problem.contains("has no column")).count(), 10);
 }
 
 #[test]
@@ -153,7 +153,7 @@ fn every_fault_of_a_form_is_told_by_line_and_column() {
                 [[relation]]\nexpression = \"L1 = 2 + L9\"\nhard = true\n\
                 [[relation]]\nexpression = \"L1 = L9\"\n";
     let problems = FormFile::parse("f", text).unwrap_err();
-    let told: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
+    let printed: Vec<String> = problems.list.iter().map(ToString::to_string).collect();
     for expected in [
         "f:8:8: line 1 is there twice",
         "f:9:9: line[2].title.en is missing",
@@ -161,7 +161,7 @@ fn every_fault_of_a_form_is_told_by_line_and_column() {
         "f:13:1: hard is missing",
         "f:14:14: the form has no line 9",
     ] {
-        assert!(told.iter().any(|problem| problem.starts_with(expected)), "{expected}\n{told:#?}");
+        assert!(printed.iter().any(|problem| problem.starts_with(expected)), "{expected}\n{printed:#?}");
     }
 }
 
@@ -201,7 +201,7 @@ fn findings(table: &[u8]) -> (Report, Vec<Finding>) {
     check_table(MAPPING, table).unwrap()
 }
 
-/// What is told of each line: kinds of faults and relations.
+/// Returns the kinds of error and the relations that are reported for each line.
 fn summarise(found: &[Finding]) -> Vec<(u64, &str)> {
     let one = |finding: &'_ Finding| match finding {
         Finding::Fault(fault) => (fault.place.line, fault.kind.code()),
@@ -212,7 +212,7 @@ fn summarise(found: &[Finding]) -> Vec<(u64, &str)> {
 
 const HEADING: &str = "uik;1;2;3;4;5;6;7;8;9;10;11;12;a;b\n";
 
-/// As people save it, and not as `MAPPING` says: nothing is said of the file.
+/// A file saved in a different format from the one in `MAPPING` is read without complaint.
 #[test]
 fn a_mapping_need_not_say_how_the_file_was_saved() {
     let mapping = MAPPING.replace("encoding = \"utf-8\"\nseparator = \";\"\n", "");
@@ -250,12 +250,12 @@ fn sums_blank_forms_and_other_spellings_are_told() {
     let total = "Всего;3000;2700;0;1506;30;1164;30;1506;15;1521;0;0;1521;0\n";
     let (report, found) = findings(format!("{HEADING}{rows}{total}").as_bytes());
     assert_eq!((report.rows, report.sums, found.len(), &report.notices[0].what), (3, 1, 0, &Unlikely::Sum));
-    // The same without its name; and a sum that is none.
+    // The same total without its name, and then a wrong total.
     let (report, _) = findings(format!("{HEADING}{rows}{}", total.replace("Всего", "")).as_bytes());
     assert_eq!((report.rows, report.sums), (3, 1));
     let (report, _) = findings(format!("{HEADING}{rows}{}", total.replace("3000", "3001")).as_bytes());
     assert_eq!(report.notices[0].what, Unlikely::WrongSum);
-    // A gap in one column, and a form that was not filled in, hide no sum; nothing is tested in the latter.
+    // Neither a gap in one column nor a blank form hides a total. The blank form is not checked.
     let gaps = format!("{}9;{}\n", rows.replacen(";900;", ";;", 1), ["0"; 14].join(";"));
     let (report, _) = findings(format!("{HEADING}{gaps}{}", total.replace("Всего", "")).as_bytes());
     assert_eq!((report.rows, report.sums, report.relations[3].tested), (4, 1, 3));
@@ -285,7 +285,7 @@ fn what_cannot_be_meant_is_one_sentence() {
         "has none of the columns that the mapping names",
     );
     refused(MAPPING, &clean(3).replace(";1000;", ";1,000;"), "1,000 may be 1 or 1000: write decimal");
-    // Without a heading all rows are protocols; two figures in one cell are none.
+    // Without a heading, all rows are protocols. A cell with two figures is not a number.
     assert_eq!(findings(rows.as_bytes()).0.rows, 3);
     assert_eq!(summarise(&findings(clean(1).replace(";900;", ";90 0;").as_bytes()).1), [(2, "not-a-number")]);
 }
@@ -305,7 +305,7 @@ fn the_unlikely_is_told_and_makes_no_table_unclean() {
     assert_eq!(notices("1;500;400;0;300;0;100;0;300;299;1;0;0;200;99\n"), [exchanged, Unlikely::Invalid]);
 }
 
-/// The second candidate of one constituency is as strong as the first of another: no votes have moved.
+/// One constituency's second candidate is as strong as another's first. That does not mean that votes have moved.
 #[test]
 fn votes_are_like_those_of_the_own_constituency() {
     let mapping = MAPPING.replace("precinct = 1\n", "precinct = 1\nconstituency = 17\n");
@@ -362,7 +362,8 @@ fn arbitrary_bytes_never_panic_and_every_row_is_counted_once() {
     });
 }
 
-/// Against the `csv` crate and arithmetic written out: what breaks is what the generator broke.
+/// Compares the result with the `csv` crate and explicit arithmetic. Exactly the rows that the generator broke must
+/// fail.
 #[test]
 fn a_large_table_agrees_with_an_oracle() {
     let mut table = clean(3_000);

@@ -1,4 +1,5 @@
-//! What people hand in as a receipt: whole, changed by a program for mail, of another election, or none at all.
+//! Tests the files that people present as receipts: intact, altered by an email program, from another election, or not
+//! receipts at all.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -34,9 +35,9 @@ fn proofs() -> &'static Proofs {
         let proofs =
             Proofs { folder, election: world.scribe.election().to_string(), record: world.ids[20].to_string() };
         let [copy, out, tlog] = ["copy", "bundle", "leaf.tlog-proof"].map(|name| proofs.path(name));
-        let (code, said) =
+        let (code, printed) =
             tamga(&["prove", &copy, "--leaf", "20", "--out", &out, "--tlog-proof", &tlog], &proofs.election);
-        assert_eq!(code, 0, "{said}");
+        assert_eq!(code, 0, "{printed}");
         proofs
     })
 }
@@ -72,7 +73,7 @@ fn verify(path: &Path) -> (i32, Value) {
     tamga(&["verify", &path.display().to_string()], &proofs().election)
 }
 
-/// As programs for mail and editors write text on Windows.
+/// Converts line endings to CRLF, as email programs and editors do on Windows.
 fn with_returns(bytes: &[u8]) -> Vec<u8> {
     bytes.iter().flat_map(|byte| if *byte == b'\n' { vec![b'\r', b'\n'] } else { vec![*byte] }).collect()
 }
@@ -99,8 +100,8 @@ fn a_receipt_that_was_changed_on_its_way_is_read_as_the_clean_one() {
                 )
                 .unwrap();
             }
-            let (code, said) = verify(&path);
-            assert_eq!((code, &said["record"]), (0, &proofs.record.as_str().into()), "{name}, {what}: {said}");
+            let (code, printed) = verify(&path);
+            assert_eq!((code, &printed["record"]), (0, &proofs.record.as_str().into()), "{name}, {what}: {printed}");
         }
     }
 }
@@ -124,9 +125,9 @@ fn what_is_no_receipt_is_unchecked_and_says_what_it_is() {
         ("newer", b"c2sp.org/tlog-proof@v2\nindex 7\n\n", "newer"),
     ];
     for (name, bytes, words) in cases {
-        let (code, said) = verify(&proofs.write(name, bytes));
-        let error = said["error"].as_str().unwrap_or_default();
-        assert_eq!((code, said["outcome"].as_str()), (2, Some("unchecked")), "{name}: {said}");
+        let (code, printed) = verify(&proofs.write(name, bytes));
+        let error = printed["error"].as_str().unwrap_or_default();
+        assert_eq!((code, printed["outcome"].as_str()), (2, Some("unchecked")), "{name}: {printed}");
         assert!(error.contains(words), "{name}: {error}");
     }
 }
@@ -134,12 +135,12 @@ fn what_is_no_receipt_is_unchecked_and_says_what_it_is() {
 #[test]
 fn a_genesis_record_and_a_checkpoint_are_told_by_their_content() {
     let proofs = proofs();
-    let (code, said) = verify(Path::new(&proofs.path("copy/genesis")));
-    assert_eq!((code, &said["election"]), (0, &proofs.election.as_str().into()), "{said}");
+    let (code, printed) = verify(Path::new(&proofs.path("copy/genesis")));
+    assert_eq!((code, &printed["election"]), (0, &proofs.election.as_str().into()), "{printed}");
     let copy = proofs.path("copy");
     let note = proofs.path("copy/checkpoint");
-    let (code, said) = tamga(&["verify", &note, "--source", &copy], &proofs.election);
-    assert_eq!((code, said["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{said}");
+    let (code, printed) = tamga(&["verify", &note, "--source", &copy], &proofs.election);
+    assert_eq!((code, printed["checkpoint"]["organisations_of"].as_u64()), (0, Some(3)), "{printed}");
 }
 
 #[test]
@@ -147,9 +148,9 @@ fn a_receipt_of_another_election_names_it_and_refutes_nothing() {
     let proofs = proofs();
     let other = "07".repeat(32);
     for file in ["bundle", "leaf.tlog-proof"] {
-        let (code, said) = tamga(&["verify", &proofs.path(file)], &other);
-        let error = said["error"].as_str().unwrap();
-        assert_eq!((code, said["outcome"].as_str()), (2, Some("unchecked")), "{said}");
+        let (code, printed) = tamga(&["verify", &proofs.path(file)], &other);
+        let error = printed["error"].as_str().unwrap();
+        assert_eq!((code, printed["outcome"].as_str()), (2, Some("unchecked")), "{printed}");
         assert!(
             error.contains("another election") && error.contains("a rehearsal") && error.contains(&proofs.election),
             "{error}"
@@ -161,15 +162,15 @@ fn a_receipt_of_another_election_names_it_and_refutes_nothing() {
 fn what_was_signed_and_does_not_hold_is_refuted() {
     let proofs = proofs();
     let ProofFile::Bundle(bundle) = read_proof(&proofs.bytes("bundle")).unwrap().0 else { panic!("a bundle") };
-    // Another entry at this place, and a signature that is not its key's.
+    // A different entry at this leaf, and a signature that does not match its key.
     let mut entry = bundle.clone();
     *entry.receipt.entry.last_mut().unwrap() ^= 1;
     let mut signature = bundle;
     let note = &mut signature.receipt.checkpoint;
     *note = note.replacen("AA", "BA", 1);
     for (name, forged) in [("entry", entry), ("signature", signature)] {
-        let (code, said) = verify(&proofs.write(&format!("forged-{name}"), &ProofBundle::to_bytes(&forged)));
-        assert_eq!((code, said["outcome"].as_str()), (1, Some("refuted")), "{name}: {said}");
+        let (code, printed) = verify(&proofs.write(&format!("forged-{name}"), &ProofBundle::to_bytes(&forged)));
+        assert_eq!((code, printed["outcome"].as_str()), (1, Some("refuted")), "{name}: {printed}");
     }
 }
 

@@ -65,7 +65,7 @@ fn header_long_lines_and_floods_of_faults_are_bounded() {
     assert_eq!((lines.len(), total), (FAULTS_LISTED_MAX, 1_000));
 }
 
-/// What a spreadsheet makes of a table: other separators, blanks that nobody sees, empty rows. The voters are the same.
+/// A spreadsheet may change separators and add invisible spaces or empty rows. The voters must stay the same.
 #[test]
 fn what_a_spreadsheet_adds_to_a_table_changes_no_voter() {
     let plain = FileRegistry::read(&b"pin,station\n10000000000001,1\n10000000000002,2\n"[..], keys(1, 1, 1)).unwrap();
@@ -146,7 +146,7 @@ mod import {
         let registry = again.into_registry(keys(1, 1, 2)).unwrap();
         let home = |number: &str| registry.find(&number.parse().unwrap()).unwrap().map(|entry| entry.home_station);
         assert_eq!((home("10000000000003"), home("10000000000009")), (Some(2), None));
-        // The same as the registry that keeps the table in memory.
+        // The result matches that of the registry that keeps the table in memory.
         let table = FileRegistry::read(TABLE, keys(1, 1, 2)).unwrap();
         assert_eq!(registry.rolls().unwrap(), table.rolls().unwrap());
         // No byte can be changed, left out or added.
@@ -159,7 +159,7 @@ mod import {
         assert!(ImportedRoll::read(&mut &[&bytes[..], b"x"].concat()[..]).is_err());
     }
 
-    /// A register that comes in several tables: nobody is on two rolls, and a table may come again after an
+    /// A register can arrive in several tables. Nobody ends up on two rolls, and a table may be repeated after an
     /// interruption.
     #[test]
     fn a_further_table_is_held_against_those_before() {
@@ -277,13 +277,13 @@ mod import {
         }
         assert_eq!(find("10000000000008\n"), (Some(1), "on no roll\n".to_owned()));
         assert_eq!(find("nonsense\n").0, Some(2));
-        // With both keys one finds out of every voter whether the person has voted, and where.
-        for (mode, told) in [(0o644, true), (0o600, false)] {
+        // Anyone with both keys can find out whether and where each voter has voted.
+        for (mode, printed) in [(0o644, true), (0o600, false)] {
             for key in [&registry, &commission] {
                 std::fs::set_permissions(key, std::fs::Permissions::from_mode(mode)).unwrap();
             }
-            let said = String::from_utf8(import("voters.csv").stderr).unwrap();
-            assert_eq!(said.matches("chmod 600").count(), if told { 2 } else { 0 }, "{said}");
+            let message = String::from_utf8(import("voters.csv").stderr).unwrap();
+            assert_eq!(message.matches("chmod 600").count(), if printed { 2 } else { 0 }, "{message}");
         }
         let same = ["--genesis", &genesis, "--registry-key", &registry, "--commission-key", &registry];
         assert_eq!(tamga(&[&["roll", "find", &out], &same[..]].concat(), "").status.code(), Some(2));

@@ -1,4 +1,4 @@
-//! A president is elected by a majority: what the first round's ledger says, and the second round that is founded from it.
+//! A presidential election that needs a majority: the first round's results, and the second round founded from them.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -14,11 +14,12 @@ use tamga_client::election::{ElectionPlan, Folder};
 use tamga_client::source::download;
 use tamga_platform::disk::OsDisk;
 
-/// 08:00 in Bishkek on 24 January 2027 is when the world's stations open.
+/// Makes the world's stations open at 08:00 Bishkek time on 24 January 2027.
 const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;
 
-/// A finished first round in the folder `first` of a desk, and its id. In constituency 1 two of three candidates have 3 and 2 of 6
-/// papers, one of which is against all; in constituency 2 one vote each of 3, one paper being invalid.
+/// Writes a finished first round to the desk's folder `first`, and returns its id. In constituency 1, two of the three
+/// candidates have 3 and 2 of the 6 ballots, and one ballot is against all. In constituency 2, each has one of the 3
+/// ballots, and one is invalid.
 fn first_round() -> (Desk, World, String) {
     let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, rules: 2 });
     let desk = Desk::new();
@@ -41,16 +42,16 @@ fn results_name_who_goes_on_and_why() {
         ("ru", "во второй тур проходят: К1, К2; больше половины из 6 участвовавших не набрал никто"),
         ("ky", "экинчи турга өтүшөт: К1, К2; катышкан 6 шайлоочунун жарымынан көбүн эч ким алган жок"),
     ] {
-        let said = results(&["--lang", lang]);
-        assert!(said.code == 0 && said.out.contains(words), "{said:?}");
-        assert!(!said.out.contains("* "), "nobody is elected: {said:?}");
+        let output = results(&["--lang", lang]);
+        assert!(output.code == 0 && output.out.contains(words), "{output:?}");
+        assert!(!output.out.contains("* "), "nobody is elected: {output:?}");
     }
     let view = &parse_json(&results(&["--json"]))["results"];
     let row = &view["tally"]["constituencies"][0];
     let going_on = json!([{ "position": 1, "votes": 3 }, { "position": 2, "votes": 2 }]);
     assert_eq!(row["standing"]["second_round"], json!({ "going_on": going_on, "tied": [], "took_part": 6 }));
     assert_eq!(row["seats"], json!({ "outcome": "filled", "elected": [] }), "nobody is elected");
-    // One vote more for the first, from somebody who did not vote: 4 of 7.
+    // One more vote for the first candidate, from someone who did not vote, would make 4 of 7.
     assert_eq!(view["constituencies"][0]["margins"][0], json!({ "position": 1, "elected": false, "votes": 1 }));
     // Without station 2, which voted for the second candidate only, the first has 3 of 5.
     let exported = desk.tamga(&["export", "first", "--genesis", &id, "--out", "tables"]);
@@ -115,7 +116,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     assert_eq!(plan.file().embargo_ms, BASE_MS + common::EMBARGO_MS + 14 * 86_400_000);
     assert!(plan.file().origin_prefix.ends_with(&format!("after-{}", &id[..16])));
 
-    // It is founded as any election, and the roll is made from the same table with the same two keys.
+    // The second round is founded like any election, and its roll is built from the same table with the same two keys.
     let drafted = desk.ceremony("draft", &["--election", "second", "--json"]);
     assert_eq!(drafted.code, 0, "{drafted:?}");
     let new = parse_json(&drafted)["election_id"].as_str().unwrap().to_owned();
@@ -128,7 +129,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     assert_eq!(imported.code, 0, "{imported:?}");
     assert!(made.out.contains("10 voters") && made.out.contains("roll import"), "{made:?}");
 
-    // Whoever had a key is listed with what asks for its registration: a registry, and four keys at each station.
+    // Each earlier key holder is listed with a registration request: the registry, and four keys at each station.
     let list = std::fs::read_to_string(desk.path("second/keys.csv")).unwrap();
     assert_eq!(list.lines().count(), 1 + 1 + 4 * 4, "{list}");
     assert!(list.contains("--class device --station 4 --unit 1"), "{list}");

@@ -1,4 +1,4 @@
-//! The programs of a polling station and its registry, as they are started: from a copy of the ledger, without a line.
+//! Starts the programs of a polling station and its registry offline, from a copy of the ledger.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -21,7 +21,7 @@ use tempfile::TempDir;
 /// A program that serves until the test ends.
 struct ServerProcess {
     child: Child,
-    said: Value,
+    printed: Value,
 }
 
 impl Drop for ServerProcess {
@@ -37,7 +37,7 @@ fn tamga(folder: &Path, arguments: &str) -> Command {
     command
 }
 
-/// A command of docs/guides/station.md without its first word, with these values in place of the page's.
+/// Returns a command from docs/guides/station.md without its first word, with these values substituted.
 fn documented_command(begins: &str, values: &[(&str, &str)]) -> String {
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/guides/station.md");
     let page = String::from_utf8(OsDisk.read(Path::new(page), 1 << 20).unwrap()).unwrap().replace("\\\n", " ");
@@ -60,8 +60,8 @@ fn serve(folder: &Path, arguments: &str) -> ServerProcess {
     let mut text = String::new();
     for line in BufReader::new(child.stdout.take().unwrap()).lines() {
         text += &line.unwrap();
-        if let Ok(said) = serde_json::from_str(&text) {
-            return ServerProcess { child, said };
+        if let Ok(printed) = serde_json::from_str(&text) {
+            return ServerProcess { child, printed };
         }
     }
     panic!("{arguments}: {text}, {:?}", child.wait())
@@ -145,11 +145,11 @@ fn the_same_command_starts_a_station_when_the_ledger_is_unreachable() {
     std::fs::rename(path.join("copy"), path.join("away")).unwrap();
     assert!(refused(path, &start).contains("Start the station once with a connection"));
     std::fs::rename(path.join("away"), path.join("copy")).unwrap();
-    assert_eq!(serve(path, &start).said["from_folder"], false);
+    assert_eq!(serve(path, &start).printed["from_folder"], false);
 
     std::fs::rename(path.join("copy"), path.join("away")).unwrap();
-    let said = serve(path, &start).said.clone();
-    assert!(said["from_folder"] == true && said["pack_signed"] == true, "{said}");
+    let printed = serve(path, &start).printed.clone();
+    assert!(printed["from_folder"] == true && printed["pack_signed"] == true, "{printed}");
 
     let saved = path.join("station-1/election");
     let mut bytes = std::fs::read(&saved).unwrap();
@@ -157,7 +157,7 @@ fn the_same_command_starts_a_station_when_the_ledger_is_unreachable() {
     std::fs::write(&saved, bytes).unwrap();
     assert!(refused(path, &start).contains("is damaged"));
     std::fs::rename(path.join("away"), path.join("copy")).unwrap();
-    assert_eq!(serve(path, &start).said["from_folder"], false);
+    assert_eq!(serve(path, &start).printed["from_folder"], false);
 }
 
 #[test]
@@ -180,12 +180,12 @@ fn a_pack_must_be_signed_by_the_registry_and_cannot_be_downgraded() {
     let with = |pack: &str| format!("{start} --pack {pack}");
 
     assert!(refused(path, &with("unsigned.pack --require-signed-pack")).contains("only signed packs"));
-    assert_eq!(serve(path, &with("unsigned.pack")).said["pack_signed"], false);
+    assert_eq!(serve(path, &with("unsigned.pack")).printed["pack_signed"], false);
     for pack in ["stranger.pack", "chair.pack"] {
         assert!(refused(path, &with(pack)).contains("not a valid registry key"), "{pack}");
     }
     assert!(refused(path, &with("spliced.pack")).contains("damaged"));
-    assert_eq!(serve(path, &with("station-1.pack")).said["pack_signed"], true);
+    assert_eq!(serve(path, &with("station-1.pack")).printed["pack_signed"], true);
     drop(serve(path, &start));
     assert!(refused(path, &with("unsigned.pack")).contains("only signed packs"));
 
@@ -194,7 +194,7 @@ fn a_pack_must_be_signed_by_the_registry_and_cannot_be_downgraded() {
     assert!(refused(path, &with("registry.pack")).contains("not a valid registry key"));
     std::fs::rename(path.join("copy"), path.join("away")).unwrap();
     assert!(refused(path, &with("stranger.pack")).contains("has to be checked against the ledger"));
-    assert_eq!(serve(path, &with("station-1.pack")).said["pack_signed"], true, "the pack in use keeps working");
+    assert_eq!(serve(path, &with("station-1.pack")).printed["pack_signed"], true, "the pack in use keeps working");
 }
 
 fn revoke(world: &mut World, name: &str) {
@@ -210,7 +210,7 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     let path = folder.path();
     let genesis = world.scribe.election().to_string();
     let digest = ("DIGEST", genesis.as_str());
-    // The register's own table has other columns, too: those that are meant are named, as for `roll import`.
+    // The register's table has extra columns, so the relevant ones are named, as for `roll import`.
     let voters = ROLL.lines().skip(1).map(|line| format!("{line},Мисалова\n")).collect::<String>();
     OsDisk.replace(&path.join("register.csv"), format!("ПИН,Участок,ФИО\n{voters}").as_bytes()).unwrap();
     let columns = "--pin-column ПИН --station-column Участок";
@@ -218,15 +218,15 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     let copy = ("kg-2025", "copy");
     let registry =
         serve(path, &documented_command("tamga registry serve", &[copy, digest, ("127.0.0.1:7443", "127.0.0.1:0")]));
-    assert_eq!(registry.said["devices"], 1);
+    assert_eq!(registry.printed["devices"], 1);
 
-    // A node that does not answer: the station starts all the same.
+    // The station starts even though the node does not answer.
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let place = format!("copy --genesis {genesis} --node 1={}", silent.local_addr().unwrap());
-    let known = ("HOST:PORT#SHA256", registry.said["registry"].as_str().unwrap());
+    let known = ("HOST:PORT#SHA256", registry.printed["registry"].as_str().unwrap());
     let starts = documented_command("tamga station run", &[("kg-2025", &place), known]);
     let station = serve(path, &starts);
-    let address = station.said["address"].as_str().unwrap();
+    let address = station.printed["address"].as_str().unwrap();
     let (place, token) = address.split_once("?start=").unwrap();
     let port = place.trim_end_matches('/').rsplit(':').next().unwrap();
     assert!(get(address, "").starts_with("HTTP/1.1 303"));
@@ -234,7 +234,7 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     assert!(page.starts_with("HTTP/1.1 200") && page.contains("Участок 1"), "{page}");
     assert!(page.contains("value=\"4\""), "the pack says how many voters are listed: {page}");
 
-    // Two programs would give out the same numbers.
+    // Two processes would issue the same sequence numbers.
     let output = tamga(path, &starts).output().unwrap();
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(String::from_utf8_lossy(&output.stdout).contains("another program uses"), "{output:?}");

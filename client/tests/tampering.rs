@@ -1,7 +1,7 @@
-//! Every class of tampering with a copy of a ledger is found and named: over a small ledger each file, entry, body, tile hash and byte
-//! of the checkpoint; over a larger one by seed (`TAMGA_TAMPERING_SEED`).
+//! Checks that every kind of tampering with a copy of a ledger is detected and located. In a small ledger, each file,
+//! entry, body, tile hash and checkpoint byte is altered. In a larger one, `TAMGA_TAMPERING_SEED` picks the places.
 //!
-//! What an alteration has to give is said by the alteration: the leaf at which it begins, or that nothing may be believed at all.
+//! Each alteration states its expected result: the leaf at which it begins, or that nothing in the copy can be trusted.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -11,14 +11,14 @@ use copy::{MemoryCopy, governed, large, small};
 use std::collections::BTreeSet;
 use tamga_client::verify::VerifiedSource;
 
-/// The audit names `leaf` first.
+/// Asserts that the audit names `leaf` first.
 fn assert_names_leaf(what: &str, copy: &MemoryCopy, leaf: u64) {
     let report = copy.audit().unwrap_or_else(|| panic!("{what}: nothing could be audited"));
     let first = report.findings.iter().find_map(|finding| finding.leaf);
     assert!(!report.ok && first == Some(leaf), "{what}: leaf {leaf} was due: {:#?}", report.findings);
 }
 
-/// A finding about tiles and about no entry's own leaf, beginning at `leaf`.
+/// Asserts a finding about tiles that begins at `leaf`, and none about an individual entry.
 fn assert_names_tile(what: &str, copy: &MemoryCopy, leaf: u64) {
     let report = copy.audit().unwrap_or_else(|| panic!("{what}: nothing could be audited"));
     let found = report.findings.iter().any(|finding| finding.check.number() == 301 && finding.leaf == Some(leaf));
@@ -39,7 +39,7 @@ fn no_byte_of_checkpoint_or_genesis_can_be_changed() {
     for file in ["checkpoint", "genesis"] {
         for at in 0..copy.files[file].len() {
             let flipped = copy.flipped(file, at, at as u8);
-            // The time in front of the genesis record is no part of what is pinned: entry 0 says which it is.
+            // The pin does not cover the timestamp before the genesis record. Entry 0 determines it.
             let named = || flipped.audit().is_some_and(|report| report.findings.iter().any(|one| one.leaf == Some(0)));
             let refused = VerifiedSource::open(&flipped, &copy.election).is_err();
             assert!(refused || (file == "genesis" && named()), "{file}, byte {at}");
@@ -81,7 +81,7 @@ fn each_hash_of_each_tile_of_a_small_ledger_is_guarded() {
     assert_eq!(tiles.len(), 2, "{tiles:?}");
     for tile in tiles {
         for at in (0..copy.files[&tile].len()).step_by(32) {
-            // One partial tile: the right edge as a whole is not the published one.
+            // Altering one partial tile makes the whole right edge differ from the published one.
             assert_names_tile(&tile, &copy.flipped(&tile, at + 7, 3), copy.size - 1);
         }
         let mut other = copy.clone();
@@ -99,8 +99,8 @@ fn each_byte_of_each_archived_checkpoint_and_of_their_index_is_guarded() {
         for at in 0..copy.files[&name].len() {
             let report = copy.flipped(&name, at, at as u8).audit().unwrap();
             match name.strip_prefix("checkpoints/").unwrap().parse::<u64>() {
-                // Text, cosignatures of all three organisations, the log's signature: each byte counts. Without the last one the file
-                // seems to be cut off.
+                // Every byte of the text, the three cosignatures and the log's signature matters. Without the last
+                // byte, the file looks truncated.
                 Ok(size) => {
                     let due = if at + 1 < copy.files[&name].len() { 201 } else { 208 };
                     let named = report.findings.iter().any(|one| one.number == due && one.leaf == Some(size - 1));
@@ -133,7 +133,7 @@ fn one_cosignature_replaced_by_another_of_the_same_key_is_named() {
         let note = String::from_utf8(copy.files[name].clone()).unwrap();
         note.lines().find(|line| line.starts_with("— university-2 ")).unwrap().to_owned()
     };
-    // Each with the genuine cosignature that the same organisation made for the next one.
+    // Give each checkpoint the genuine cosignature that the same organisation made for the next one.
     for pair in sizes.windows(2) {
         let mut other = copy.clone();
         let note = String::from_utf8(copy.files[&pair[0]].clone()).unwrap();
@@ -141,7 +141,7 @@ fn one_cosignature_replaced_by_another_of_the_same_key_is_named() {
         let size: u64 = pair[0].strip_prefix("checkpoints/").unwrap().parse().unwrap();
         assert_names_leaf("a cosignature of another checkpoint", &other, size - 1);
     }
-    // In the latest one: nothing of the copy is believed.
+    // If the latest checkpoint is affected, nothing in the copy is trusted.
     let mut other = copy.clone();
     let note = String::from_utf8(copy.files["checkpoint"].clone()).unwrap();
     other
@@ -151,7 +151,7 @@ fn one_cosignature_replaced_by_another_of_the_same_key_is_named() {
     assert!(!latest || other.audit().is_none());
 }
 
-/// Every file that a copy has, whatever its name: a kind of file that is new is walked too, and has to be added to the list.
+/// Alters every file in a copy, whatever its name. A new kind of file is covered too, and must be added to the list.
 #[test]
 fn no_byte_of_any_file_of_a_copy_can_be_changed_unseen() {
     let copy = governed();
@@ -169,7 +169,7 @@ fn no_byte_of_any_file_of_a_copy_can_be_changed_unseen() {
     ];
     assert_eq!(kinds.into_iter().collect::<Vec<_>>(), due);
     assert!(copy.audit().unwrap().ok);
-    // Of a decision's checkpoint the history needs no log signature (FORMAT.md §8): that line carries no weight in it.
+    // The history needs no log signature on a decision's checkpoint (FORMAT.md §8), so that line is not checked.
     let history = String::from_utf8_lossy(&copy.files["history"]).into_owned();
     let line = history.rsplit('\n').find(|line| line.starts_with("\u{2014} rehearsal.")).unwrap();
     let weightless = |name: &str, at: usize| {
@@ -183,7 +183,7 @@ fn no_byte_of_any_file_of_a_copy_can_be_changed_unseen() {
         .files
         .iter()
         .flat_map(|(name, bytes)| {
-            // Each entry is walked by itself above; here each seventh byte of them.
+            // Each entry is tested individually above, so only every seventh byte is tested here.
             let step = if kind_of(name) == "tile/entries" { 7 } else { 1 };
             (0..bytes.len()).step_by(step).map(move |at| (name, at))
         })
@@ -197,12 +197,13 @@ fn no_byte_of_any_file_of_a_copy_can_be_changed_unseen() {
         (walk(&places[..half]), other.join().unwrap())
     });
     assert!(first.is_empty() && second.is_empty(), "changed, and nothing found: {first:?} {second:?}");
-    // A file that is not there: what cannot do without it says so.
+    // If a file is missing, whatever needs it must report that.
     for name in copy.files.keys() {
         let mut without = copy.clone();
         without.files.remove(name);
-        // Without an index there is no archive, and without bodies what they would show: both are said in the report. The genesis
-        // record is entry 0 as well, and a history that changes neither policy nor log keys is not needed for anything.
+        // Without an index there is no archive, and without bodies their checks are skipped. The report mentions both.
+        // The genesis record is also entry 0, and a history that changes neither the policy nor the log keys is not
+        // needed.
         let optional = ["checkpoints/index", "genesis", "history", "tile/confidential"].contains(&kind_of(name));
         assert!(
             optional || without.audit().is_none_or(|report| !report.ok),
@@ -211,13 +212,12 @@ fn no_byte_of_any_file_of_a_copy_can_be_changed_unseen() {
     }
 }
 
-/// Behind the end of each file something more: a byte, two, one more item of a bundle. Where the file is read all the same, the audit
-/// names it.
+/// Appends one byte, two bytes or an extra item to each file. If the file can still be read, the audit must name it.
 #[test]
 fn nothing_can_stand_behind_the_end_of_a_file_of_a_copy() {
     let copy = governed();
     for (name, bytes) in &copy.files {
-        // The last: an empty item, an item of one byte, a length without its item; a line for the text files.
+        // The suffixes include an empty item, a one-byte item, a length without its item, and a line for text files.
         for more in [&[0][..], b"\n", &[0, 0], &[0, 1, 7], &[0, 9], b"7\n"] {
             let mut other = copy.clone();
             other.files.insert(name.clone(), [bytes, more].concat());
@@ -231,8 +231,8 @@ fn nothing_can_stand_behind_the_end_of_a_file_of_a_copy() {
     }
 }
 
-/// A source whose ledger has grown may have the full file only: it serves for the partial one (C2SP tlog-tiles), what is behind it is
-/// nobody's affair.
+/// A source whose ledger has grown may only have the full file. It then replaces the partial one (C2SP tlog-tiles), and
+/// its extra content is ignored.
 #[test]
 fn a_full_file_serves_for_a_partial_one() {
     let copy = governed();
@@ -253,7 +253,7 @@ fn a_full_file_serves_for_a_partial_one() {
     assert!(report.ok, "{:#?}", report.findings);
 }
 
-/// A file's kind: its path without what is a number in it.
+/// Returns a file's kind, which is its path without the numbers.
 fn kind_of(name: &str) -> &str {
     let kinds = ["tile/entries", "tile/confidential", "tile", "blake3/tile", "checkpoints/index", "checkpoints"];
     kinds.into_iter().find(|kind| name == *kind || name.starts_with(&format!("{kind}/"))).unwrap_or(name)
@@ -265,7 +265,7 @@ fn is_tile(name: &str) -> bool {
         && !name.contains("confidential")
 }
 
-/// splitmix64: enough to choose places, and the same everywhere.
+/// The SplitMix64 generator, which is good enough for choosing places and is the same on every platform.
 struct Seed(u64);
 
 impl Seed {

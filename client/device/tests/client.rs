@@ -1,4 +1,4 @@
-//! The device client against nodes that are played, over real sockets.
+//! Tests the device client against mock nodes, over real sockets.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -212,7 +212,7 @@ async fn a_receipt_is_believed_only_for_the_record_asked_for() {
     assert!(matches!(error, DeviceError::UnknownRecord(_)), "{error}");
 }
 
-/// A certificate and an election whose node 1 has its key.
+/// Returns a certificate, and an election in which node 1 has that certificate's key.
 fn pinned() -> (rustls::ServerConfig, Trust, ElectionId) {
     let certified = rcgen::generate_simple_self_signed(vec!["tamga-node".to_owned()]).unwrap();
     let spki = Sha256::digest(certified.signing_key.public_key_der_of()).into();
@@ -332,13 +332,13 @@ async fn what_was_kept_without_a_line_arrives_in_its_order_and_what_nodes_refuse
     assert!(matches!(no_line, Err(DeliveryError::Nodes(DeviceError::Deadline { .. }))), "{no_line:?}");
     assert_eq!(device.not_sent(), 2);
 
-    // The line is back, and a voter waits: what was kept goes first.
+    // The connection is back and a voter is waiting. The spooled records are sent first.
     b.behave(NodeBehaviour::Honest);
     assert!(device.submit_for_verdict(&kept[2]).await.unwrap().outcome.is_accepted());
     assert_eq!(b.order(), ids);
     assert_eq!((device.not_sent(), device.waiting().len()), (0, 3));
 
-    // Refused at the door: nothing behind it is held up, and people see it.
+    // A record that is rejected at admission does not block later ones, and the operator can see it.
     b.behave(NodeBehaviour::Refuses("embargo"));
     let refused = records(&world, 1).remove(0);
     assert!(!device.submit_for_verdict(&refused).await.unwrap().outcome.is_accepted());

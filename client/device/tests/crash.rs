@@ -1,5 +1,5 @@
-//! A device's life, cut at every operation on its disk and at many bytes of every write: each record that was kept is in
-//! the ledger once, and no number is used twice.
+//! Crashes a device at every disk operation and at many offsets within each write. Each stored record must end up in
+//! the ledger exactly once, and no number may be used twice.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -24,15 +24,15 @@ use tamga_platform::sim_disk::Plan;
 
 const WAIT: Duration = Duration::from_secs(5);
 
-/// One record, and the places in the disk's journal between which things happened to it.
+/// The positions in the disk's journal at which one record reached each stage.
 struct RecordTimeline {
     id: RecordId,
     counter: u64,
-    /// It was begun to be kept.
+    /// The device began to store the record.
     put: usize,
-    /// It was said to be kept; only then it can be sent.
+    /// The device reported the record as stored. Only then may it be sent.
     kept: usize,
-    /// Its receipt had verified.
+    /// The record's receipt had been verified.
     settled: usize,
 }
 
@@ -47,7 +47,7 @@ async fn life(disk: &MemDisk, client: &DeviceClient, records: &[Submission]) -> 
         let put = disk.recorded();
         let id = device.keep(record).unwrap();
         timelines.push(RecordTimeline { id, counter, put, kept: disk.recorded(), settled: usize::MAX });
-        // The first goes out at once; the others wait for a line.
+        // The first record is sent at once. The others wait for a connection.
         if counter == 1 {
             assert!(device.submit_for_verdict(record).await.unwrap().outcome.is_accepted());
         }
@@ -120,7 +120,8 @@ fn cut_at_each_step(old: bool) {
         let used = check(&device, &timelines, &author, crash.operations);
         let waiting = device.waiting();
         drop(device);
-        // Records found after a crash may be in the page cache only. Opening writes them again, so that a second crash loses none.
+        // Records found after a crash may be in the page cache only. Opening writes them again, so that a second crash
+        // loses none.
         disk.power_loss();
         let device = open(&disk, &client);
         assert_eq!((device.waiting(), device.used_numbers(&author).unwrap()), (waiting, used), "{crash}");
@@ -135,7 +136,7 @@ fn cut_at_each_step(old: bool) {
     assert_eq!(node.order(), ids, "three records, however often they came");
 }
 
-/// Promises are on the disk: what nodes have taken before a restart is not submitted again.
+/// Promises are stored on disk, so records that nodes accepted before a restart are not submitted again.
 #[tokio::test]
 async fn a_device_that_restarts_fetches_receipts_and_submits_nothing_twice() {
     let mut world = World::prepared();
@@ -161,7 +162,7 @@ async fn a_device_that_restarts_fetches_receipts_and_submits_nothing_twice() {
     drop(device);
     disk.power_loss();
     let device = open(&disk, &client);
-    // The third is in no checkpoint yet.
+    // No checkpoint covers the third record yet.
     node.give_receipt(ids[0], source.receipt(first).to_bytes());
     node.give_receipt(ids[1], source.receipt(first + 1).to_bytes());
     let mut timelines = Vec::new();

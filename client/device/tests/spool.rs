@@ -1,4 +1,4 @@
-//! The device's spool, by hazard.
+//! Tests of the device's spool, one for each hazard.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -164,7 +164,7 @@ fn a_long_day_does_not_fill_the_disk() {
     drop(spool);
     let spool = open(&disk, world.scribe.election());
     assert_eq!(spool.waiting(), [last.signed.id()]);
-    // Of an author whose records are all forgotten the newest is known, so that no number is used twice.
+    // An author's newest record is remembered even after all their records are removed, so no number is used twice.
     let author = newest.signed.parse().unwrap().author_key().unwrap();
     assert_eq!(spool.newest_of(&author).unwrap(), Some(newest));
 }

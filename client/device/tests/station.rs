@@ -1,5 +1,5 @@
-//! A unit's day at its desk: with a line, without one, after power cuts, in a browser and through a country's own device. The
-//! ledger's rules judge everything.
+//! A unit's day at its desk: online, offline, after power cuts, in a browser and through a country's own identification
+//! device. The ledger's real rules judge every record.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -50,14 +50,14 @@ async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitte
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     desk.keep_ballot().await.unwrap();
     assert!(matches!(ask(&desk, "10000000000001").await, Answer::StillDue { constituency: 1, .. }));
-    // Whose ballot was announced has it when the next one comes.
+    // A voter whose ballot was announced counts as having received it when the next voter arrives.
     assert_eq!(ask(&desk, "20000000000001").await, Answer::Ballot { constituency: 2, remote: true });
     assert!(matches!(ask(&desk, "10000000000001").await, Answer::HadBallot { .. }));
     assert!(matches!(ask(&desk, "40000000000001").await, Answer::OtherStation { station: 4, .. }));
     assert_eq!(ask(&desk, "99999999999999").await, Answer::NotListed);
     assert_eq!(town.admitted(), 2);
 
-    // The ledger admits a voter, its answer is lost, and then the power.
+    // The ledger admits a voter, its answer is lost, and then the power fails.
     town.node.behave(NodeBehaviour::JudgesUnheard);
     assert_eq!(ask(&desk, "10000000000002").await, Answer::NoAnswer);
     drop(desk);
@@ -67,7 +67,7 @@ async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitte
     assert_eq!(ask(&desk, "10000000000002").await, OWN, "the same question gets the same answer");
     assert_eq!(town.admitted(), 3);
 
-    // No line, while the third voter is admitted elsewhere.
+    // The station is offline while the third voter is admitted elsewhere.
     town.cut(true);
     assert_eq!(ask(&desk, "10000000000003").await, Answer::NoLine);
     assert_eq!(report(&desk, &phase(Phase::OfflineStart)).await, Reported::Kept);
@@ -91,7 +91,7 @@ async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitte
     );
     assert_eq!(desk.not_sent(), 3);
 
-    // The line is back: everything arrives in its order, and the conflict is told.
+    // The connection is back. All records arrive in order, and the conflict is reported.
     town.cut(false);
     assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, Reported::Recorded(vec![]));
     assert!(desk.day().reports.iter().all(|report| report.leaf.is_some()), "all are known to be in the ledger");
@@ -192,13 +192,13 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
         assert!(!page.contains("10000000000001"));
     }
     assert_eq!(town.admitted(), 1);
-    // Enter alone: the voter has the ballot.
+    // Pressing Enter on its own confirms that the voter has the ballot.
     http(&host, "POST /en", &own, "number=").await;
     http(&host, "POST /en", &own, "number=10000000000001").await;
     let (_, page) = http(&host, "GET /en", &cookie, "").await;
     assert!(page.contains("and got the ballot"), "{page}");
 
-    // A foreign device needs its own token, and a browser's page cannot have it.
+    // A third-party device needs its own token, which a page in a browser cannot obtain.
     let json = format!("{named}Content-Type: application/json\r\n");
     let body = r#"{"personal_number":"10000000000002","method":"fingerprint"}"#;
     let (head, _) =
@@ -210,9 +210,9 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
     python.stdin(std::process::Stdio::piped()).stdout(std::process::Stdio::piped());
     let mut python = python.spawn().unwrap();
     python.stdin.take().unwrap().write_all(b"10000000000002\n10000000000002\n99999999999999\n").await.unwrap();
-    let said = String::from_utf8(python.wait_with_output().await.unwrap().stdout).unwrap();
+    let output = String::from_utf8(python.wait_with_output().await.unwrap().stdout).unwrap();
     let due = "print: ballot of constituency 1\nno ballot: had-ballot\nno ballot: not-listed\n";
-    assert_eq!(said, due);
+    assert_eq!(output, due);
     assert_eq!(town.admitted(), 2);
 }
 
@@ -272,7 +272,7 @@ impl Browser {
         http(&self.host, &format!("GET {path}"), &self.headers, "").await.1
     }
 
-    /// Sends a form. What the page says that a browser would show next.
+    /// Submits a form and returns the page that a browser would show next.
     async fn post(&self, path: &str, form: &str) -> String {
         let more = format!("Content-Type: application/x-www-form-urlencoded\r\nOrigin: http://{}\r\n", self.host);
         let (head, page) = http(&self.host, &format!("POST {path}"), &(self.headers.clone() + &more), form).await;
@@ -282,7 +282,7 @@ impl Browser {
         }
     }
 
-    /// Both members type these figures, and sign. What the page says after the last signature.
+    /// Has both members type these figures and sign. Returns the page shown after the last signature.
     async fn protocol(&self, figures: &str) -> String {
         for member in ["chair", "secretary"] {
             self.post(PROTOCOL, &format!("step=type&by={member}{figures}")).await;
@@ -299,7 +299,7 @@ impl Browser {
 }
 
 const PROTOCOL: &str = "/en/protocol";
-/// What the members of a [`closed`] unit have counted.
+/// The hand count of a [`closed`] unit.
 const FIGURES: &str = "&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
 
 /// A unit that has closed after four voters, one of them of constituency 2.
@@ -318,7 +318,7 @@ async fn closed(town: &Town) -> Desk {
 async fn a_machine_whose_clock_stands_in_the_past_sends_its_protocol_by_the_nodes_time() {
     let town = Town::new().await;
     let desk = closed(&town).await;
-    // Counts may be shown. This machine's clock still shows the hour of the opening, and receipts tell it better.
+    // The embargo is over. This machine's clock still shows the opening time, so it takes the time from receipts.
     town.world.lock().unwrap().time_ms = EMBARGO_MS + 60_000;
     desk.deliver().await.unwrap();
     let (host, _folder) = pages(desk).await;
@@ -362,7 +362,7 @@ async fn a_correction_that_is_given_up_leaves_the_part_that_opens_the_protocol_i
     assert!(page.contains("The protocol is in the ledger"), "{page}");
     assert_eq!(opens(), Ok(1), "what is recorded is not drafted anew");
 
-    // The vote on that paper was for another candidate. The members sign nothing yet, and type once more.
+    // The vote on that ballot was for another candidate. The members type the figures again, but do not sign yet.
     let corrected = FIGURES.replace("f2-2=1", "f2-1=1");
     browser.post(PROTOCOL, "step=correct&reason=2").await;
     for member in ["chair", "secretary"] {
@@ -373,7 +373,7 @@ async fn a_correction_that_is_given_up_leaves_the_part_that_opens_the_protocol_i
     assert_eq!(opens(), Ok(1), "a draft is not in the ledger");
     browser.post(PROTOCOL, "step=again").await;
     assert_eq!(opens(), Ok(1));
-    // They were wrong: nothing has to be typed to have the protocol in the ledger printed again.
+    // The correction was a mistake. Reprinting the recorded protocol needs no typing.
     let page = browser.post(PROTOCOL, "step=keep").await;
     assert!(page.contains("The protocol is in the ledger") && page.contains("Print the protocol"), "{page}");
     assert!(town.disk.read(Path::new("/station/unit.hand.next"), 1 << 20).is_err(), "it opens nothing that stays");
@@ -397,13 +397,13 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
     let (host, _folder) = pages(closed(&town).await).await;
     let browser = Browser::open(&host).await;
 
-    // Lines of the form, votes of the own constituency, the one paper of the other one.
+    // The form's lines, the votes for the station's own constituency, and one ballot for the other constituency.
     let lines = |eight: u32, valid: u32| format!("&f0-0=4&f0-1=4&f0-2={eight}&f0-3=1&f0-4={valid}");
     let votes = "&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-0=&f2-1=&f2-2=1&f2-3=&f2-4=";
     let page = browser.get(PAGE).await;
     assert!(page.contains("Votes, constituency 2") && page.contains("1. К1"), "{page}");
-    let said = browser.post("/en/protocol/check", &format!("f0-0=4&f0-1=5{votes}")).await;
-    assert_eq!(said, r#"{"f0-1":"line 1 = 4; line 2 = 5. The first must not be less than the second."}"#);
+    let output = browser.post("/en/protocol/check", &format!("f0-0=4&f0-1=5{votes}")).await;
+    assert_eq!(output, r#"{"f0-1":"line 1 = 4; line 2 = 5. The first must not be less than the second."}"#);
 
     let page = browser.post(PAGE, &format!("step=type&by=chair{}&f1-0=1", lines(4, 2))).await;
     assert!(
@@ -416,7 +416,7 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
     assert!(page.contains("has to be another member"), "{page}");
     let page = browser.post(PAGE, &format!("step=type&by=secretary{}{votes}", lines(4, 2))).await;
     assert!(page.contains("different figures") && page.contains("chair: 7") && page.contains("secretary: 4"), "{page}");
-    // Both members have typed the same, and a relation does not hold: the page offers no signing.
+    // Both members typed the same figures, but a relation fails, so the page does not offer signing.
     let page = browser.post(PAGE, "step=settle&f0-2=5").await;
     assert!(page.contains("it does not add up"), "{page}");
     let page = browser.post(PAGE, "step=settle&f0-2=4&f0-1=4").await;
@@ -492,7 +492,7 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
 
     let page = browser.post(DAY, &format!("phase=8&seals=B1,+B2{SIGNED}")).await;
     assert!(page.contains("The mobile box leaves: recorded."), "{page}");
-    // A slip of the pen is no other seal.
+    // A typing mistake does not count as a different seal.
     let page = browser.post(DAY, &format!("phase=9&seals=B1{SIGNED}")).await;
     assert!(page.contains("Named before: B1, B2. Nothing was signed."), "{page}");
     let page = browser.post(DAY, &format!("phase=9&seals=B2+B1{SIGNED}")).await;
@@ -523,7 +523,7 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     let form = browser.get("/en/paper/protocol?also=2").await;
     assert!(form.contains("1. К1") && form.contains("Votes, constituency 2"), "{form}");
 
-    // The machine fails. Another one goes on, with what the paper list says.
+    // The machine fails. Another one takes over, using the figures from the paper list.
     town.clock.advance(600_000);
     let (host, _folder) = pages(town.another_desk()).await;
     let browser = Browser::open(&host).await;
@@ -598,7 +598,7 @@ async fn a_voter_who_leaves_without_a_ballot_costs_the_unit_no_remark() {
     let page = browser.post(DAY, &format!("{balance}{SIGNED}")).await;
     assert!(page.contains("Balance: recorded."), "{page}");
 
-    // The form of the closing names both. Before it is signed, one of them comes back for the ballot.
+    // The closing form names both voters. Before it is signed, one of them comes back for the ballot.
     let left = page.split(r#"name="left" value=""#).nth(1).unwrap().split('"').next().unwrap().replace(' ', "+");
     let page = browser.post("/en", "number=10000000000002").await;
     assert!(page.contains("The ballot is still due."), "{page}");

@@ -1,4 +1,4 @@
-//! A unit's batches by commands, at a node that says what the ledger would say of them.
+//! Drafts a unit's batches on the command line, against a node that predicts the ledger's verdicts.
 
 use super::tamga;
 use crate::common::mirror::StoreSource;
@@ -27,7 +27,7 @@ pub(super) fn record_in(question: &[u8]) -> Record {
     codec::decode(&BASE64.decode(question["record"].as_str().unwrap()).unwrap(), RECORD_BYTES_MAX).unwrap()
 }
 
-/// What a node answers about a draft, by the ledger's own rules.
+/// Returns a node's answer about a draft, using the ledger's real rules.
 fn answer(state: &State, time_ms: u64, question: &[u8]) -> Vec<u8> {
     let mut record = record_in(question);
     record.sequence = state.next_number(&record.author_key().unwrap()).unwrap();
@@ -41,8 +41,8 @@ fn answer(state: &State, time_ms: u64, question: &[u8]) -> Vec<u8> {
     json!({ "sequence": record.sequence, "refusal": refusal, "flags": flags }).to_string().into_bytes()
 }
 
-/// A node that serves a copy, and answers about drafts; one with an empty ledger does not. The last question stays in a
-/// file beside the copy.
+/// Starts a node that serves a copy and answers questions about drafts, unless its ledger is empty. The last question
+/// is saved in a file next to the copy.
 pub(super) fn node(copy: PathBuf, state: State, time_ms: u64) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
@@ -97,7 +97,7 @@ impl CountingDesk {
         std::fs::read_to_string(self.path(&format!("{station}.part"))).unwrap()
     }
 
-    /// Drafts a batch of a station's unit out of all counts so far; exit code and JSON.
+    /// Drafts a batch for a station's unit from the cumulative counts. Returns the exit code and the JSON.
     fn drafts(&self, station: u32, (number, last): (u32, bool), counts: &str) -> (i32, Value) {
         std::fs::write(self.path("counts.csv"), counts).unwrap();
         let node = node(self.folder.path().join("copy"), self.world.state.clone(), self.world.time_ms);
@@ -123,8 +123,8 @@ impl CountingDesk {
     }
 }
 
-/// The line broke before the verdict came, and the command is given again. A second record would count the papers twice, and close
-/// the nation's sums for good: no part opens twice the commitments.
+/// The connection dropped before the verdict arrived, and the command is repeated. A second record would count the
+/// ballots twice, and the national sums could never be opened, because no part opens the doubled commitments.
 #[test]
 fn a_batch_that_the_ledger_has_is_not_drafted_again() {
     let mut counting = CountingDesk::begin(3);
@@ -136,22 +136,25 @@ fn a_batch_that_the_ledger_has_is_not_drafted_again() {
         if is_lost {
             std::fs::remove_file(counting.path("1.part")).unwrap();
         }
-        let (code, told) = counting.drafts(1, (1, false), first);
-        let why = told["error"].as_str().unwrap();
-        assert!(code == 2 && why.contains("batch 1 of this unit is in the ledger already"), "{told:#}");
-        assert!(why.ends_with("are batch 2"), "{told:#}");
+        let (code, output) = counting.drafts(1, (1, false), first);
+        let why = output["error"].as_str().unwrap();
+        assert!(code == 2 && why.contains("batch 1 of this unit is in the ledger already"), "{output:#}");
+        assert!(why.ends_with("are batch 2"), "{output:#}");
         assert_eq!(counting.part(1), part, "the part is there all the same");
     }
 
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
     assert_eq!(counting.drafts(1, (2, true), both).0, 0);
     assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
-    let (code, told) = counting.drafts(1, (2, true), both);
-    assert!(code == 2 && told["error"].as_str().unwrap().contains("last batch is in the ledger already"), "{told:#}");
+    let (code, output) = counting.drafts(1, (2, true), both);
+    assert!(
+        code == 2 && output["error"].as_str().unwrap().contains("last batch is in the ledger already"),
+        "{output:#}"
+    );
 }
 
-/// The counts of a batch are lost, and it is made again without them. The node has the commitment to the right ones:
-/// with another one under the same blinding it could tell how papers were filled in.
+/// A batch's counts are lost, and it is drafted again without them. The node has the commitment to the right counts. A
+/// second commitment with the same blinding would reveal how ballots were marked.
 #[test]
 fn a_node_is_shown_no_second_commitment_to_a_batch() {
     let mut counting = CountingDesk::begin(3);
@@ -164,17 +167,17 @@ fn a_node_is_shown_no_second_commitment_to_a_batch() {
     assert!(cells.iter().all(|cell| cell.commitment == commitment::sum(&[])), "{cells:?}");
 }
 
-/// It may have the batch in its ledger, as in the test above.
+/// The silent node may already have the batch in its ledger, as in the test above.
 #[test]
 fn no_batch_is_drafted_while_the_node_does_not_answer() {
     let mut counting = CountingDesk::begin(3);
     counting.world.state = State::empty();
-    let (code, told) = counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n");
-    assert!(code == 2 && told["error"].as_str().unwrap().contains("status 503"), "{told:#}");
+    let (code, output) = counting.drafts(1, (1, false), "1,1,2,0,0,0,0\n");
+    assert!(code == 2 && output["error"].as_str().unwrap().contains("status 503"), "{output:#}");
     assert!(!std::fs::exists(counting.path("batch.cbor")).unwrap());
 }
 
-/// Who has one seed for the hall and the mobile box, or takes that of the rehearsal, shows nothing by it.
+/// Using one seed for both the hall and the mobile box, or reusing the rehearsal's seed, reveals nothing.
 #[test]
 fn units_with_one_seed_have_blindings_of_their_own() {
     let counting = CountingDesk::begin(3);
@@ -186,8 +189,8 @@ fn units_with_one_seed_have_blindings_of_their_own() {
     assert_ne!(blindings[0], blindings[1]);
 }
 
-/// Programs that do not know version 3 of the rules take the seed as it is. They have to open what is committed here,
-/// and a unit that began with one of them has to go on.
+/// Programs older than rules version 3 use the seed unchanged. They must be able to open what is committed here, and a
+/// unit that started with such a program must be able to continue.
 #[test]
 fn before_version_3_a_seed_serves_one_unit_as_it_is() {
     for rules in [1, 2] {
@@ -201,11 +204,11 @@ fn serves_one_unit_as_it_is(counting: &CountingDesk) {
     for _ in 0..2 {
         assert_eq!(counting.drafts(1, (1, true), "").0, 0);
         assert_eq!(Part::from_json(counting.part(1).as_bytes()).unwrap().openings, builder.openings());
-        let (code, told) = counting.drafts(4, (1, true), "");
-        assert!(code == 2 && told["error"].as_str().unwrap().contains("belongs to another unit"), "{told:#}");
+        let (code, output) = counting.drafts(4, (1, true), "");
+        assert!(code == 2 && output["error"].as_str().unwrap().contains("belongs to another unit"), "{output:#}");
         assert!(!std::fs::exists(counting.path("4.part")).unwrap());
     }
-    // An earlier program has begun the other unit with it, too: there it is the only one that opens what is committed.
+    // An older program has also started the other unit with this seed. Only that seed opens the unit's commitments.
     let election = counting.world.state.election_id();
     let openings = builder.openings();
     let begun = Part { election, unit: unit(4), basis: Basis::Machine, batches: 1, complete: false, openings };
@@ -213,7 +216,7 @@ fn serves_one_unit_as_it_is(counting: &CountingDesk) {
     assert_eq!(counting.drafts(4, (2, true), "").0, 0);
 }
 
-/// Closed too early, the unit goes on: its voters' papers come after what was its last batch.
+/// A unit that closed too early continues, and its new ballots follow the batch that was marked as the last.
 #[test]
 fn a_unit_that_was_closed_by_mistake_goes_on_counting() {
     let mut counting = CountingDesk::begin(3);
@@ -221,8 +224,8 @@ fn a_unit_that_was_closed_by_mistake_goes_on_counting() {
     assert_eq!(counting.submits(1), Verdict::Accepted(Vec::new()));
     let part = counting.part(1);
     let both = "1,1,2,0,0,0,0\n2,1,0,1,0,0,0\n";
-    let (code, told) = counting.drafts(1, (2, true), both);
-    assert!(code == 2 && told["error"].as_str().unwrap().contains("last batch has been made already"), "{told:#}");
+    let (code, output) = counting.drafts(1, (2, true), both);
+    assert!(code == 2 && output["error"].as_str().unwrap().contains("last batch has been made already"), "{output:#}");
     assert_eq!(counting.part(1), part);
     for report in [close_phase(4, Counters::default(), None), phase(Phase::Resume)] {
         let report = counting.world.report(1, &report);

@@ -1,4 +1,4 @@
-//! What commands say of copies in which something was changed or is missing.
+//! Tests what commands report about copies with altered or missing files.
 
 use super::{ORGANISATIONS, OsDisk, StoreSource, World, bundle, copy, download, ledger, offset_of, run, tamga, walk};
 use std::path::PathBuf;
@@ -75,7 +75,8 @@ fn missing_files_are_unchecked_not_refuted() {
     assert_eq!((code, answer["outcome"].as_str()), (2, Some("unchecked")), "{answer}");
 }
 
-/// A script that looks once has the exit code only. A server that goes back to an old state has not lied, and something is wrong.
+/// A script that polls once only sees the exit code. A server that returns to an older state has not lied, but
+/// something is wrong.
 #[test]
 fn a_look_at_a_server_that_goes_back_does_not_end_as_if_nothing_were_wrong() {
     let mut world = World::prepared();
@@ -95,7 +96,7 @@ fn a_look_at_a_server_that_goes_back_does_not_end_as_if_nothing_were_wrong() {
         let options = ["watch", "--once", "--plain", "--genesis", &genesis, "--state", &state];
         tamga(&[&options[..], sources].concat()).status.code()
     };
-    // The first one has the files by which the other's old state is compared.
+    // The first server has the files needed to compare the other's older state.
     assert_eq!(look(&[&one]), Some(0));
     assert_eq!(look(&[&one, &other]), Some(0));
     std::fs::remove_dir_all(&other).unwrap();

@@ -14,7 +14,7 @@ use tamga_platform::disk::OsDisk;
 /// The stations open in the year 2100.
 pub(super) const BASE_MS: u64 = 4_102_444_800_000;
 
-/// Members draft and sign their protocol at night. The node that gives it a number belongs to one of the organisations.
+/// Members draft and sign their protocol at night. The node that numbers it belongs to one of the organisations.
 #[test]
 fn counts_leave_the_machine_only_after_the_embargo() {
     let mut world = World::founded(0, Setting { base_ms: BASE_MS, rules: 2, ..Setting::default() });
@@ -34,14 +34,14 @@ fn counts_leave_the_machine_only_after_the_embargo() {
     let draft = ["--json", "record", "draft", "protocol", &node, "--genesis", &genesis, "--seed", &seed, "--out", &out];
     let place = ["--station", "1", "--unit", "1", "--by", &by, "--lines", "4,3,3,0,3", "--counts", "2,1,0,0,0"];
     let drafted = tamga(&[&draft[..], &place].concat());
-    let told: Value = serde_json::from_slice(&drafted.stdout).unwrap();
-    assert_eq!(told["expected"], "refused: embargo", "{told:#}");
+    let output: Value = serde_json::from_slice(&drafted.stdout).unwrap();
+    assert_eq!(output["expected"], "refused: embargo", "{output:#}");
     let asked = record_in(&std::fs::read(file("question")).unwrap());
     assert_ne!(asked.kind, Kind::Protocol as u16, "the node has seen {asked:?}");
 
     let signed = Draft::from_bytes(&std::fs::read(&out).unwrap()).unwrap().sign(&[&chair]).unwrap();
     std::fs::write(file("protocol.record"), signed.to_bytes()).unwrap();
     let submitted = tamga(&["record", "submit", &file("protocol.record"), &node, "--genesis", &genesis]);
-    let told = String::from_utf8(submitted.stderr).unwrap();
-    assert!(told.contains("counts are not shown before the embargo ends"), "{told}");
+    let output = String::from_utf8(submitted.stderr).unwrap();
+    assert!(output.contains("counts are not shown before the embargo ends"), "{output}");
 }

@@ -1,4 +1,4 @@
-//! The program `tamga` on copies of a ledger, good and tampered with.
+//! Runs the `tamga` program on intact and tampered copies of a ledger.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -80,7 +80,7 @@ fn tamga(arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_tamga")).args(arguments).output().unwrap()
 }
 
-/// Runs a command with the right digest; exit code and JSON.
+/// Runs a command with the right digest, and returns the exit code and the JSON.
 fn run(command: &str, source: &Path, more: &[&str]) -> (i32, Value) {
     let genesis = ledger().world.scribe.election().to_string();
     let source = source.display().to_string();
@@ -116,7 +116,7 @@ fn a_good_copy_verifies() {
     assert_eq!(results["results"]["sealed"], true);
 }
 
-/// Serves a copy as a node that has just started: to its first questions it has no checkpoint yet.
+/// Serves a copy like a node that has just started, which has no checkpoint for the first few requests.
 fn starting_node(folder: PathBuf, refusals: usize) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
@@ -147,11 +147,11 @@ fn what_is_waited_for_is_said_beside_the_json_document() {
     let genesis = ledger().world.scribe.election().to_string();
     let node = starting_node(ledger().folder.path().to_owned(), 2);
     let output = tamga(&["--json", "--wait", "30", "checkpoint", &node, "--genesis", &genesis]);
-    let said = String::from_utf8(output.stderr).unwrap();
-    let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {said}"));
+    let printed = String::from_utf8(output.stderr).unwrap();
+    let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {printed}"));
     assert_eq!(document["outcome"], "verified", "{document:#}");
-    assert!(said.contains("waiting for the organisations") && said.contains("at most 30 s"), "{said}");
-    // Without patience the answer is a document too.
+    assert!(printed.contains("waiting for the organisations") && printed.contains("at most 30 s"), "{printed}");
+    // Without waiting, the output is still a JSON document.
     let node = starting_node(ledger().folder.path().to_owned(), usize::MAX);
     let output = tamga(&["--json", "--wait", "0", "checkpoint", &node, "--genesis", &genesis]);
     let document: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -194,7 +194,7 @@ fn an_audit_leaves_a_memory_and_a_page() {
     assert!(
         page.contains("Журналды текшерүү") && page.contains("Проверка журнала") && page.contains("Audit of the ledger")
     );
-    // What is found is told in the language that was asked for.
+    // Findings are reported in the requested language.
     let copy = copy();
     let path = bundle(copy.path(), 0);
     let mut bytes = std::fs::read(&path).unwrap();
@@ -240,7 +240,7 @@ fn a_courts_bundle_is_made_and_verified_offline() {
         let text = String::from_utf8(output.stdout).unwrap();
         assert!(output.status.success() && text.starts_with(first) && text.contains(words), "{text}");
     }
-    // With an order; wrong uses; one byte; nothing about it.
+    // Cases: with a court order, wrong usage, one changed byte, and a subject without entries.
     let (code, made) = run("bundle", folder, &["--station", "1", "--order", "7/2026", "--out", &out]);
     assert!(code == 0 && made["bodies"].as_u64() > Some(0), "{made:#}");
     let folder = folder.display().to_string();
@@ -310,7 +310,7 @@ fn exports_name_their_checkpoint_and_say_what_results_say() {
             votes.push(row[column("hand")].parse::<u64>().unwrap());
         }
     }
-    // The rest of the counts is against all and invalid.
+    // The remaining counts are "against all" and invalid ballots.
     let counts: Vec<u64> = [3, 2, 0, 1, 0].into_iter().take(votes.len()).collect();
     assert_eq!(votes, counts);
 }
@@ -347,13 +347,13 @@ fn a_receipt_is_made_found_and_verified_offline() {
     assert!(std::fs::read(files.path().join("leaf.tlog-proof.entry")).is_ok_and(|entry| !entry.is_empty()));
     let (code, verified) = run("verify", &out, &[]);
     assert_eq!((code, verified["record"].as_str()), (0, Some(record.as_str())));
-    // One byte of the file changed, wherever it is: never verified.
+    // A file with any one byte changed never verifies.
     let good = std::fs::read(&out).unwrap();
     for at in (0..good.len()).step_by(good.len() / 40) {
         let mut bad = good.clone();
         bad[at] ^= 1;
         std::fs::write(&out, bad).unwrap();
-        // Refuted, or no receipt any more: that depends on what the byte was.
+        // Depending on the byte, the file is either refuted or no longer a receipt.
         assert_ne!(run("verify", &out, &[]).0, 0, "byte {at}");
     }
     let (code, _) = run("prove", ledger.folder.path(), &["--leaf", "100000", "--out", &out.display().to_string()]);
@@ -364,7 +364,7 @@ fn a_receipt_is_made_found_and_verified_offline() {
 fn another_election_and_an_absent_one_are_unchecked() {
     let folder = ledger().folder.path().display().to_string();
     let other = "00".repeat(32);
-    // It holds, and is not the one that was asked for: nothing about that one is false.
+    // The receipt is valid but is not the requested one, so it refutes nothing about that one.
     assert_eq!(tamga(&["audit", &folder, "--genesis", &other]).status.code(), Some(2));
     assert_eq!(tamga(&["audit", "/nonexistent", "--genesis", &other]).status.code(), Some(2));
     assert_eq!(tamga(&["checkpoint", "http://127.0.0.1:1", "--genesis", &other]).status.code(), Some(2));
@@ -442,7 +442,8 @@ fn evidence_convinces_offline_in_three_languages_and_what_proves_nothing_is_refu
         (0, Some("verified"), Some("broken-promise"))
     );
     assert_eq!(json["evidence"]["consequence"]["keys"][0]["organisation"], "cec");
-    // Without the ledger nothing is known; kept or not due it proves nothing; of another election neither.
+    // Without the ledger, nothing is known. A promise that is kept, not yet due or from another election proves
+    // nothing.
     assert_eq!(verify(&broken, &[]).0, 2);
     let kept = write("kept", claim(world.ids[9], 1_000));
     assert_eq!(verify(&kept, &["--ledger", &copy]).0, 1);
@@ -470,7 +471,7 @@ fn a_unit_is_shown_with_its_balance_protocols_and_codes() {
     assert_eq!((code, tables["tables"].as_array().map(Vec::len)), (0, Some(0)));
 }
 
-/// Each line of what a court reads is in the language that it asked for.
+/// Every line that a court reads is in the requested language.
 #[test]
 fn nothing_but_names_is_english_where_another_language_is_asked_for() {
     let genesis = ledger().world.scribe.election().to_string();
@@ -537,9 +538,9 @@ fn nothing_but_names_is_english_where_another_language_is_asked_for() {
                 "table ",
                 "final",
             ] {
-                // What a programmer looks for stands below each finding, further in.
-                let said: String = text.lines().filter(|line| !line.starts_with("    ")).collect();
-                assert!(!said.contains(word), "{word}: {text}");
+                // Technical details are indented below each finding.
+                let printed: String = text.lines().filter(|line| !line.starts_with("    ")).collect();
+                assert!(!printed.contains(word), "{word}: {text}");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Elections that are known by a name, and questions that go on from the last audit.
+//! Tests elections pinned under a name, and queries that resume from the last audit.
 
 use super::ledger;
 use serde_json::Value;
@@ -35,13 +35,13 @@ fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
     let home = Home(tempfile::tempdir().unwrap());
     let copy = ledger().folder.path().display().to_string();
     let genesis = ledger().world.scribe.election().to_string();
-    // As the gazette has it: sixteen words, in capitals.
+    // The digest as the gazette prints it: sixteen groups, in capitals.
     let groups: Vec<String> = (0..64).step_by(4).map(|at| genesis[at..at + 4].to_uppercase()).collect();
     let add =
         [&["trust", "add", "kg-2025"], &groups.iter().map(String::as_str).collect::<Vec<_>>()[..], &[&copy]].concat();
     let (code, added) = home.runs(&add, "");
     assert_eq!((code, &added["genesis"], &added["seen"]), (0, &genesis.as_str().into(), &true.into()), "{added}");
-    // Another election does not slip in under the name, and a mistyped digest is not kept.
+    // Another election cannot take over the name, and a mistyped digest is not stored.
     let other = "07".repeat(32);
     assert_eq!(home.runs(&["trust", "add", "kg-2025", &other], "").0, 2);
     assert_eq!(home.runs(&["trust", "add", "typo", &other, &copy], "").0, 2);
@@ -49,16 +49,16 @@ fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
 
     let entries = ledger().world.entries.len();
     let asked = |arguments: &[&str]| {
-        let (code, said) = home.runs(arguments, "");
-        assert_eq!(code, 0, "{said}");
-        said["checkpoint"]["from_audit"]["entries"].clone()
+        let (code, printed) = home.runs(arguments, "");
+        assert_eq!(code, 0, "{printed}");
+        printed["checkpoint"]["from_audit"]["entries"].clone()
     };
     assert_eq!(asked(&["audit", "kg-2025"]), Value::Null);
     for question in [&["results", "kg-2025"][..], &["unit", "kg-2025", "--station", "1"], &["anomalies", &copy]] {
         assert_eq!(asked(question), entries, "{question:?}");
     }
     assert_eq!(asked(&["results", "kg-2025", "--afresh"]), Value::Null);
-    // What was changed is not believed, whichever file it is in.
+    // Tampering with any of the files is detected.
     let cache = home.0.path().join("cache/tamga/audits").join(&genesis);
     let head = ["head-a", "head-b"].map(|name| cache.join(name)).into_iter().find(|path| path.exists()).unwrap();
     for file in [head, cache.join("journal"), cache.join("audit")] {
@@ -70,7 +70,7 @@ fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
         assert_eq!(asked(&["results", "kg-2025"]), entries, "{}", file.display());
     }
 
-    // The digest comes from the variable, too.
+    // The digest can also come from the environment variable.
     let nobody = Home(tempfile::tempdir().unwrap());
     assert_eq!((nobody.runs(&["checkpoint", &copy], &genesis).0, nobody.runs(&["checkpoint", &copy], "").0), (0, 2));
     let tables = home.0.path().join("tables");
@@ -122,14 +122,14 @@ fn commands_fall_back_to_the_other_pinned_nodes() {
     // The first node is down, or fails in the middle of the command.
     for answers in [0, 1, 5] {
         first_left.store(answers, Ordering::Relaxed);
-        let (code, said) = home.runs(&["results", "kg", "--afresh"], "");
-        assert_eq!(code, 0, "after {answers} answers: {said}");
+        let (code, printed) = home.runs(&["results", "kg", "--afresh"], "");
+        assert_eq!(code, 0, "after {answers} answers: {printed}");
     }
     first_left.store(0, Ordering::Relaxed);
     third_left.store(0, Ordering::Relaxed);
-    let (code, said) = home.runs(&["checkpoint", "kg"], "");
+    let (code, printed) = home.runs(&["checkpoint", "kg"], "");
     assert_eq!(code, 2);
-    assert!([&first, &second, &third].iter().all(|address| said.to_string().contains(*address)), "{said}");
+    assert!([&first, &second, &third].iter().all(|address| printed.to_string().contains(*address)), "{printed}");
 
     // A node that hangs, in front of one that was down when it was pinned.
     let hanging = TcpListener::bind("127.0.0.1:0").unwrap();

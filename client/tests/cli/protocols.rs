@@ -1,4 +1,4 @@
-//! Tables of protocols: drafts out of them, and observers' own copies against the ledger.
+//! Tests tables of protocols: drafting from them, and comparing observers' copies with the ledger.
 
 use super::{ledger, tamga};
 use crate::common::mirror::StoreSource;
@@ -13,16 +13,16 @@ use tamga_platform::disk::OsDisk;
 use tamga_tables::write::{Cell, Form, Table};
 use tamga_words::Language;
 
-/// Runs `tamga protocols`; exit code and JSON.
+/// Runs `tamga protocols`, and returns the exit code and the JSON.
 fn protocols(world: &World, what: &str, copy: &Path, table: &Path, more: &[&str]) -> (i32, Value) {
     let genesis = world.scribe.election().to_string();
     let copy = copy.to_str().unwrap();
     let table = table.to_str().unwrap();
     let output = tamga(&[&["--json", "protocols", what, copy, table, "--genesis", &genesis], more].concat());
     let text = String::from_utf8(output.stdout).unwrap();
-    let told =
+    let printed =
         serde_json::from_str(&text).unwrap_or_else(|_| panic!("{text:?} {:?}", String::from_utf8(output.stderr)));
-    (output.status.code().unwrap(), told)
+    (output.status.code().unwrap(), printed)
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     std::fs::write(path("scans/1.pdf"), "station 1").unwrap();
     let [scans, secrets, out] = ["scans", "secrets", "drafts"].map(|name| path(name).display().to_string());
     let files = ["--scans", &scans, "--secrets", &secrets, "--out", &out];
-    // As a Russian spreadsheet saves it. The invalid papers stand in the form's line 9 only.
+    // The table as a Russian spreadsheet saves it. Invalid ballots only appear in line 9 of the form.
     let heading = "Протоколы;;;;;;;;;\r\n№ УИК;Строка 1;Строка 2;Строка 8;Строка 9;Строка 10;К1;К2;К3;Против всех\r\n";
     let typed = |rows: &str| {
         let text = format!("{heading}{rows}");
@@ -54,26 +54,26 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
         path("typed.csv")
     };
 
-    // Every fault at once, and no draft.
+    // All errors are reported at once, and no draft is written.
     let wrong = typed("1;3;3;3;0;3;2;1;0\r\n04.янв;1;1;1;0;1;0;0;0;1\r\n9;1;1;1;0;1;0;0;0;1\r\n1;3;3;3;0;;2;1;0;0\r\n");
-    let (code, told) = protocols(&world, "enter", &copy, &wrong, &files);
-    let faults: Vec<_> = told["list"].as_array().unwrap().iter().map(|one| one.to_string()).collect();
-    assert_eq!((code, faults.len()), (2, 4), "{told:#}");
+    let (code, printed) = protocols(&world, "enter", &copy, &wrong, &files);
+    let faults: Vec<_> = printed["list"].as_array().unwrap().iter().map(|one| one.to_string()).collect();
+    assert_eq!((code, faults.len()), (2, 4), "{printed:#}");
     for (fault, words) in faults.iter().zip(["Против всех: a figure is missing", "04.янв", "no unit 9/1", "twice"])
     {
         assert!(fault.contains(words), "{fault}: {words}");
     }
     let rows = "1;3;3;3;0;3;2;1;0;0\r\n4;1;1;1;0;1;0;0;0;1\r\n2;;;;;;;;;\r\nИтого;4;4;4;0;4;2;1;0;1\r\n";
-    let (code, told) = protocols(&world, "enter", &copy, &typed(rows), &files);
+    let (code, printed) = protocols(&world, "enter", &copy, &typed(rows), &files);
     assert!(
-        code == 2 && told.to_string().contains("there is no scan") && told.to_string().contains("4-1.*"),
-        "{told:#}"
+        code == 2 && printed.to_string().contains("there is no scan") && printed.to_string().contains("4-1.*"),
+        "{printed:#}"
     );
     assert!(!path("drafts").exists() && !path("secrets").exists());
 
     std::fs::write(path("scans/4-1.jpg"), "station 4").unwrap();
-    let (code, told) = protocols(&world, "enter", &copy, &typed(rows), &files);
-    assert_eq!((code, &told["blank"][0], &told["sums"][0]), (0, &5.into(), &6.into()), "{told:#}");
+    let (code, printed) = protocols(&world, "enter", &copy, &typed(rows), &files);
+    assert_eq!((code, &printed["blank"][0], &printed["sums"][0]), (0, &5.into(), &6.into()), "{printed:#}");
     for file in ["1-1.cbor", "4-1.cbor"] {
         let draft = Draft::from_bytes(&std::fs::read(path("drafts").join(file)).unwrap()).unwrap();
         let verdict = world.submit(draft.sign(&[&key("cec/record")]).unwrap());
@@ -81,7 +81,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
         assert!(path("secrets").join(file).with_extension("part").exists());
     }
 
-    // An observer's copies: votes of station 1 have changed places; station 4 had three papers, and its counts are not shown.
+    // An observer's copies. Station 1's votes are swapped. Station 4 had three ballots, so its counts are not shown.
     let copy = published(&world, "after");
     let compared = |rows: &[[u32; 6]], more: &[&str]| {
         let columns = ["Копии наблюдателя", "", "", "", "", "", ""];
@@ -91,36 +91,41 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
         std::fs::write(path("copies.xlsx"), table.write(Form::Workbook).unwrap()).unwrap();
         protocols(&world, "compare", &copy, &path("copies.xlsx"), more)
     };
-    let (code, told) = compared(&[[1, 2, 1, 0, 0, 0], [4, 0, 0, 0, 1, 0], [2, 1, 1, 0, 0, 1]], &[]);
-    assert_eq!((code, &told["compared"], &told["without_protocol"][0]), (0, &2.into(), &"2/1".into()), "{told:#}");
-    assert_eq!(told["unused_columns"][0], "Заметки");
+    let (code, printed) = compared(&[[1, 2, 1, 0, 0, 0], [4, 0, 0, 0, 1, 0], [2, 1, 1, 0, 0, 1]], &[]);
+    assert_eq!(
+        (code, &printed["compared"], &printed["without_protocol"][0]),
+        (0, &2.into(), &"2/1".into()),
+        "{printed:#}"
+    );
+    assert_eq!(printed["unused_columns"][0], "Заметки");
     let list = path("differences.csv").display().to_string();
-    let (code, told) = compared(&[[1, 1, 2, 0, 0, 0], [4, 0, 0, 0, 3, 0]], &["--out", &list, "--lang", "ru"]);
-    assert_eq!((code, told["differing"].as_array().unwrap().len()), (1, 2), "{told:#}");
-    let first = &told["differing"][0];
-    assert_eq!((&first["unit"], &first["figures"][0]["copy"]), (&"4/1".into(), &3.into()), "{told:#}");
+    let (code, printed) = compared(&[[1, 1, 2, 0, 0, 0], [4, 0, 0, 0, 3, 0]], &["--out", &list, "--lang", "ru"]);
+    assert_eq!((code, printed["differing"].as_array().unwrap().len()), (1, 2), "{printed:#}");
+    let first = &printed["differing"][0];
+    assert_eq!((&first["unit"], &first["figures"][0]["copy"]), (&"4/1".into(), &3.into()), "{printed:#}");
     let list = std::fs::read_to_string(list).unwrap();
     assert!(
         list.starts_with('\u{feff}') && list.contains("Station 1;К1;1;1;1;2;") && list.lines().count() == 4,
         "{list}"
     );
 
-    // Nothing was compared: that is no clean result.
+    // Comparing nothing is not a clean result.
     assert_eq!(compared(&[[2, 1, 1, 0, 0, 1]], &[]).0, 2);
     std::fs::write(path("other.csv"), "УИК;Голоса\n1;5\n").unwrap();
-    let (code, told) = protocols(&world, "compare", &copy, &path("other.csv"), &[]);
-    assert!(code == 2 && told["error"].as_str().unwrap().contains("not read: Голоса"), "{told:#}");
+    let (code, printed) = protocols(&world, "compare", &copy, &path("other.csv"), &[]);
+    assert!(code == 2 && printed["error"].as_str().unwrap().contains("not read: Голоса"), "{printed:#}");
 
-    // Headings that are no candidate's name: no votes are read, and the command must not say that everything agrees.
+    // If the headings name no candidate, no votes are read, and the command must not report that everything agrees.
     std::fs::write(path("lines.csv"), "УИК;Строка 1;Первый;Второй\n1;3;99;1\n").unwrap();
-    let (code, told) = protocols(&world, "compare", &copy, &path("lines.csv"), &[]);
-    assert_eq!((code, &told["compared"], &told["with_votes"]), (0, &1.into(), &0.into()), "{told:#}");
+    let (code, printed) = protocols(&world, "compare", &copy, &path("lines.csv"), &[]);
+    assert_eq!((code, &printed["compared"], &printed["with_votes"]), (0, &1.into(), &0.into()), "{printed:#}");
     let genesis = world.scribe.election().to_string();
     let lines = path("lines.csv");
-    let said = tamga(&["protocols", "compare", copy.to_str().unwrap(), lines.to_str().unwrap(), "--genesis", &genesis]);
-    assert!(String::from_utf8(said.stdout).unwrap().contains("NO VOTES were read"));
+    let message =
+        tamga(&["protocols", "compare", copy.to_str().unwrap(), lines.to_str().unwrap(), "--genesis", &genesis]);
+    assert!(String::from_utf8(message.stdout).unwrap().contains("NO VOTES were read"));
 
-    // What the ledger flags, and which units have no protocol yet, as a table.
+    // The table lists the ledger's flags and the units that have no protocol yet.
     let genesis = world.scribe.election().to_string();
     let list = path("anomalies.csv");
     let arguments = ["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--listed", "0", "--out"];
@@ -129,7 +134,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     assert!(list.contains("transcribed;") && list.contains("Station 2;without a hand protocol;2;1;"), "{list}");
 }
 
-/// A copy is given out at night, and the protocol corrected in the morning; or the paper is the machine's.
+/// A copy is handed out at night and the protocol is corrected in the morning, or the copy is of the machine count.
 #[test]
 fn a_copy_that_differs_leads_to_the_entry_that_has_its_figures() {
     let mut world = World::prepared();
@@ -164,28 +169,28 @@ fn a_copy_that_differs_leads_to_the_entry_that_has_its_figures() {
     let same_as = |votes: &str| {
         let text = format!("УИК;К1;К2;К3;Против всех;Недействительные\n1;{votes};0;0;0\n");
         std::fs::write(&table, text).unwrap();
-        let (code, told) = protocols(&world, "compare", &copy, &table, &[]);
-        assert_eq!(code, 1, "{told:#}");
-        told["differing"][0]["same_as"].clone()
+        let (code, printed) = protocols(&world, "compare", &copy, &table, &[]);
+        assert_eq!(code, 1, "{printed:#}");
+        printed["differing"][0]["same_as"].clone()
     };
     assert_eq!(same_as("2;1"), serde_json::json!({ "leaf": leaves[0], "basis": "machine" }));
     assert_eq!(same_as("1;2"), serde_json::json!({ "leaf": leaves[1], "basis": "hand" }));
     assert_eq!(same_as("3;0"), Value::Null, "nobody has signed these");
-    // The copies of two observers are compared each.
+    // Each of two observers' copies is compared.
     std::fs::write(&table, "УИК;К1;К2;К3;Против всех;Недействительные\n1;0;3;0;0;0\n1;2;1;0;0;0\n").unwrap();
-    let (code, told) = protocols(&world, "compare", &copy, &table, &[]);
-    assert_eq!((code, &told["compared"], &told["differing"][0]["row"]), (1, &2.into(), &3.into()), "{told:#}");
-    // What is illegible on one of them keeps nothing else from being compared.
+    let (code, printed) = protocols(&world, "compare", &copy, &table, &[]);
+    assert_eq!((code, &printed["compared"], &printed["differing"][0]["row"]), (1, &2.into(), &3.into()), "{printed:#}");
+    // An illegible figure on one copy does not stop the rest from being compared.
     std::fs::write(&table, "УИК;К1;К2;К3;Против всех;Недействительные\n1;0;?;0;0;0\n1;2;1;0;0;0\n").unwrap();
-    let (code, told) = protocols(&world, "compare", &copy, &table, &[]);
-    assert_eq!((code, &told["compared"], &told["differing"][0]["row"]), (1, &2.into(), &3.into()), "{told:#}");
-    assert_eq!(told["illegible"], serde_json::json!([[2, "К2: not a whole number"]]));
-    // And where nothing can be read, nothing was compared.
+    let (code, printed) = protocols(&world, "compare", &copy, &table, &[]);
+    assert_eq!((code, &printed["compared"], &printed["differing"][0]["row"]), (1, &2.into(), &3.into()), "{printed:#}");
+    assert_eq!(printed["illegible"], serde_json::json!([[2, "К2: not a whole number"]]));
+    // If nothing is legible, nothing was compared.
     std::fs::write(&table, "УИК;К1;К2;К3;Против всех;Недействительные\n1;?;?;?;?;?\n").unwrap();
     assert_eq!(protocols(&world, "compare", &copy, &table, &[]).0, 2);
 }
 
-/// Papers and `tamga protocols check` speak of R4. In the ledger it has the number 3.
+/// The printed form and `tamga protocols check` call this relation R4. The ledger numbers it 3.
 #[test]
 fn a_broken_relation_is_called_as_on_the_form() {
     let mut world = World::prepared();
@@ -197,7 +202,7 @@ fn a_broken_relation_is_called_as_on_the_form() {
     world.time_ms = EMBARGO_MS;
     let [chair, secretary] = World::members(1);
     let (mut body, _) = protocol(&world, 1, Basis::Hand);
-    // R1: line 1 is not below line 2. R4: line 10 has the valid papers.
+    // R1: line 1 is at least line 2. R4: line 10 is the number of valid ballots.
     body.lines[0].value = 0;
     body.lines[4].value += 1;
     let signed = world.scribe.protocol_unchecked(&[&chair, &secretary], unit(1), &body, None).unwrap();
@@ -209,13 +214,13 @@ fn a_broken_relation_is_called_as_on_the_form() {
         .unwrap();
     let genesis = world.scribe.election().to_string();
     let file = list.to_str().unwrap();
-    let said = tamga(&["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--out", file]);
-    for text in [String::from_utf8(said.stdout).unwrap(), std::fs::read_to_string(&list).unwrap()] {
+    let message = tamga(&["anomalies", copy.to_str().unwrap(), "--genesis", &genesis, "--out", file]);
+    for text in [String::from_utf8(message.stdout).unwrap(), std::fs::read_to_string(&list).unwrap()] {
         assert!(text.contains("soft-relation-broken (R1)") && text.contains("hard-relation-broken (R4)"), "{text}");
     }
 }
 
-/// A slip in a number that is typed, or a command that is pasted for the next unit, takes away nothing that was there before.
+/// A mistyped number, or a command pasted for the next unit, must not overwrite existing data.
 #[test]
 fn a_protocol_by_hand_replaces_no_votes_and_no_other_part() {
     let folder = tempfile::tempdir().unwrap();
@@ -233,14 +238,14 @@ fn a_protocol_by_hand_replaces_no_votes_and_no_other_part() {
         (ran.status.code().unwrap(), String::from_utf8(ran.stdout).unwrap())
     };
     for second in ["2=0,1,0,0,0", "1=0,1,0,0,0"] {
-        let (code, told) = draft("1", &["--remote", "2=1,0,0,0,0", "--remote", second]);
-        assert!(code == 2 && told.contains("are given twice") && !part.exists(), "{second}: {told}");
+        let (code, printed) = draft("1", &["--remote", "2=1,0,0,0,0", "--remote", second]);
+        assert!(code == 2 && printed.contains("are given twice") && !part.exists(), "{second}: {printed}");
     }
-    let (code, told) = draft("1", &["--remote", "2=1,0,0,0,0"]);
-    assert_eq!(code, 0, "{told}");
+    let (code, printed) = draft("1", &["--remote", "2=1,0,0,0,0"]);
+    assert_eq!(code, 0, "{printed}");
     let kept = std::fs::read(&part).unwrap();
-    let (code, told) = draft("4", &[]);
-    assert!(code == 2 && told.contains("another count would be lost, Part(unit 1/1, Hand"), "{told}");
+    let (code, printed) = draft("4", &[]);
+    assert!(code == 2 && printed.contains("another count would be lost, Part(unit 1/1, Hand"), "{printed}");
     assert_eq!(std::fs::read(&part).unwrap(), kept);
     assert_eq!(draft("1", &[]).0, 0, "the unit's own part goes with its protocol");
     assert_ne!(std::fs::read(&part).unwrap(), kept);

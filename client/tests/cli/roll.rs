@@ -1,8 +1,8 @@
-//! The voters' roll beside a ledger.
+//! Tests the voter roll against a ledger.
 
 use super::{ledger, tamga};
 
-/// The first of two tables is submitted too early: a station's roll is taken once, an empty one too.
+/// The first of two tables is submitted too early. A station's roll is accepted only once, even if it is empty.
 #[test]
 fn stations_without_voters_are_named_before_their_rolls_are_submitted() {
     let folder = tempfile::tempdir().unwrap();
@@ -27,8 +27,8 @@ fn stations_without_voters_are_named_before_their_rolls_are_submitted() {
         let place = ["roll", "submit", &roll, &copy, "--genesis", &genesis, "--key", &key, "--records", &records];
         String::from_utf8(tamga(&place).stderr).unwrap()
     };
-    let told = submitted("10000000000001,1\n");
-    assert!(told.contains("(2, 4)") && told.contains("--continue"), "{told}");
-    let told = submitted("10000000000001,1\n10000000000002,2\n10000000000003,4\n");
-    assert!(!told.contains("--continue"), "{told}");
+    let output = submitted("10000000000001,1\n");
+    assert!(output.contains("(2, 4)") && output.contains("--continue"), "{output}");
+    let output = submitted("10000000000001,1\n10000000000002,2\n10000000000003,4\n");
+    assert!(!output.contains("--continue"), "{output}");
 }

@@ -1,4 +1,4 @@
-//! The sums of the machines' counts by commands, on a copy of the ledger.
+//! Sums the machine counts on the command line, using a copy of the ledger.
 
 use super::batches::node;
 use super::tamga;
@@ -70,21 +70,21 @@ impl Desk {
         self.folder.path().join(name).display().to_string()
     }
 
-    /// Whether a draft was made, and what was said to its drafter.
+    /// Returns whether a draft was written, and the program's output.
     fn asks(&self, what: &[&str]) -> (bool, String) {
         let out = self.file("draft.cbor");
         let ran = tamga(&[&["record", "draft"][..], what, &["--genesis", &self.genesis, "--out", &out]].concat());
         (ran.status.success(), String::from_utf8(ran.stderr).unwrap())
     }
 
-    /// A draft, and what was said to its drafter.
+    /// Returns a draft and the program's output.
     fn drafts(&self, what: &[&str]) -> (Draft, String) {
-        let (is_made, said) = self.asks(what);
-        assert!(is_made, "{said}");
-        (Draft::from_bytes(&std::fs::read(self.file("draft.cbor")).unwrap()).unwrap(), said)
+        let (is_made, output) = self.asks(what);
+        assert!(is_made, "{output}");
+        (Draft::from_bytes(&std::fs::read(self.file("draft.cbor")).unwrap()).unwrap(), output)
     }
 
-    /// The nation's sum of constituency 1.
+    /// Drafts the national sum for constituency 1.
     fn sums(&self) -> (Draft, String) {
         let [copy, first, second, third] = ["copy", "1.part", "2.part", "3.part"].map(|name| self.file(name));
         self.drafts(&["total", &first, &second, &third, &copy, "--constituency", "1", "--basis", "machine"])
@@ -107,7 +107,8 @@ fn units_that_lost_their_machine_keep_no_sum_shut() {
     assert_eq!(world.submit(sum), Verdict::Accepted(Vec::new()));
 }
 
-/// The total by hand has the paper of station 4, whose machine failed, and the one by machine has not: the difference is a vote.
+/// The hand total includes the one ballot from station 4, whose machine failed, and the machine total does not. Their
+/// difference reveals a vote.
 #[test]
 fn totals_that_show_a_single_paper_together_are_warned_of() {
     let (mut world, parts) = without_two_machines();
@@ -118,8 +119,8 @@ fn totals_that_show_a_single_paper_together_are_warned_of() {
         let signed = world.scribe.protocol(&[&chair, &secretary], unit(station), &form(), &body, None).unwrap();
         assert!(world.submit(signed).is_accepted());
     }
-    let (_, said) = Desk::new(&world, &parts).sums();
-    assert!(said.contains("by machine or by hand (1): both totals together show"), "{said}");
+    let (_, output) = Desk::new(&world, &parts).sums();
+    assert!(output.contains("by machine or by hand (1): both totals together show"), "{output}");
 }
 
 /// Parts come from thousands of units, and each run audits the whole ledger first.
@@ -134,11 +135,11 @@ fn all_parts_that_do_not_open_are_named_at_once() {
     std::fs::write(&second, other.to_json().as_bytes()).unwrap();
     std::fs::write(&third, "damaged").unwrap();
     let sum = ["total", &copy, "--constituency", "1", "--basis", "machine"];
-    let (is_made, said) = desk.asks(&[&sum[..1], &[&second, &third], &sum[1..]].concat());
-    assert!(!is_made && said.contains("3.part: this is not the part of a unit"), "{said}");
-    assert!(said.contains("2.part: it does not open what the ledger holds of constituency 1"), "{said}");
+    let (is_made, output) = desk.asks(&[&sum[..1], &[&second, &third], &sum[1..]].concat());
+    assert!(!is_made && output.contains("3.part: this is not the part of a unit"), "{output}");
+    assert!(output.contains("2.part: it does not open what the ledger holds of constituency 1"), "{output}");
 
-    // The unit hands its part in again, and the first one is still there.
+    // The unit hands in its part again, while the first one is still there.
     std::fs::write(&again, whole).unwrap();
     std::fs::write(&third, parts[2].to_json().as_bytes()).unwrap();
     desk.drafts(&[&sum[..1], &[&second, &again, &third], &sum[1..]].concat());
@@ -157,7 +158,7 @@ fn a_total_that_the_ledger_would_now_reject_is_not_sent() {
         let node = node(desk.file("copy").into(), world.state.clone(), world.time_ms);
         tamga(&["record", "submit", &desk.file("total.record"), &node, "--genesis", &desk.genesis, "--yes"])
     };
-    // The played node answers questions about drafts but takes no records, so passing the check ends in this error.
+    // The mock node answers questions about drafts but accepts no records, so passing the check ends in this error.
     let sent = submit(&world);
     assert!(String::from_utf8_lossy(&sent.stderr).contains("--node"), "{sent:?}");
 

@@ -15,7 +15,7 @@ pub const ORGANISATIONS: [&str; 3] = ["cec", "university", "observers"];
 
 pub struct Desk(TempDir);
 
-/// How a command ended.
+/// The exit code and output of a command.
 #[derive(Debug)]
 pub struct Ran {
     pub code: i32,
@@ -41,7 +41,7 @@ impl Desk {
         std::fs::write(self.path(name), text).unwrap();
     }
 
-    /// The record key of an organisation, in the clear.
+    /// Returns an organisation's unencrypted record key.
     pub fn keys(&self, name: &str) -> String {
         let folder = format!("{name}-keys");
         std::fs::create_dir_all(self.path(&folder)).unwrap();
@@ -56,7 +56,7 @@ impl Desk {
         Ran { code: output.status.code().unwrap(), out: text(output.stdout), err: text(output.stderr) }
     }
 
-    /// A step of the ceremony on `draft.cbor` with all cards.
+    /// Runs a step of the ceremony on `draft.cbor` with all cards.
     pub fn ceremony(&self, step: &str, more: &[&str]) -> Ran {
         let cards = ORGANISATIONS.map(|name| format!("{name}.card.json"));
         let cards: Vec<&str> = cards.iter().flat_map(|card| ["--card", card.as_str()]).collect();

@@ -40,12 +40,12 @@ impl Source for MemoryCopy {
 }
 
 impl MemoryCopy {
-    /// With an archive of these checkpoints, and of the latest.
+    /// Copies a world, with an archive of these checkpoints and the latest one.
     pub fn new(world: &World, published: &CheckpointArchive) -> Self {
         Self::with(world, published, None)
     }
 
-    /// With the organisations' decisions too.
+    /// Like [`new`](Self::new), but also includes the organisations' decisions.
     pub fn with(world: &World, published: &CheckpointArchive, history: Option<History>) -> Self {
         let mut source = StoreSource::new(world, world.checkpoint(&ORGANISATIONS));
         let mut archive = published.clone();
@@ -57,7 +57,7 @@ impl MemoryCopy {
         Self { files: files_in(folder.path()), election: *world.scribe.election(), size: world.entries.len() as u64 }
     }
 
-    /// What an audit says; none if nothing of the copy may be believed.
+    /// Audits the copy. Returns `None` if nothing in it can be trusted.
     pub fn audit(&self) -> Option<Report> {
         let opened = VerifiedSource::open(self, &self.election).ok()?;
         audit(&opened, |_, _| {}).ok().map(|audited| audited.report)
@@ -76,7 +76,7 @@ impl MemoryCopy {
         (0..bundles).flat_map(|index| bundle(index).collect::<Vec<_>>()).collect()
     }
 
-    /// Writes items in the same bundles; what is too many is left out, what is too few leaves the last one short.
+    /// Writes items into the same bundles. Extra items are dropped, and too few leave the last bundle short.
     pub fn set_items(&mut self, kind: &str, items: &[Vec<u8>]) {
         for index in 0..bundle_count(TreeSize::new(self.size).unwrap()) {
             let first = 256 * index as usize;
@@ -87,7 +87,7 @@ impl MemoryCopy {
         }
     }
 
-    /// Entries and their bodies together.
+    /// Applies `change` to both the entries and their bodies.
     pub fn rearranged(&self, change: impl Fn(&mut Vec<Vec<u8>>)) -> Self {
         let mut copy = self.clone();
         for kind in ["entries", "confidential"] {
@@ -104,7 +104,7 @@ impl MemoryCopy {
         copy
     }
 
-    /// Where item `place` begins in its bundle file, its length prefix left out.
+    /// Locates an item in its bundle file, after its length prefix.
     pub fn offset(&self, kind: &str, leaf: u64) -> (String, usize, usize) {
         let path = self.bundle_path(kind, leaf / 256);
         let items = self.items(kind);
@@ -114,13 +114,13 @@ impl MemoryCopy {
     }
 }
 
-/// Every file below a folder; none if there is no such folder.
+/// Lists every file under a folder. The list is empty if the folder does not exist.
 pub fn walk(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
     entries.flat_map(|path| if path.is_dir() { walk(&path) } else { vec![path] }).collect()
 }
 
-/// Their bytes by their names inside the folder.
+/// Reads every file under a folder, keyed by relative path.
 pub fn files_in(folder: &Path) -> BTreeMap<String, Vec<u8>> {
     let name = |path: &PathBuf| path.strip_prefix(folder).unwrap().to_str().unwrap().to_owned();
     walk(folder).iter().map(|path| (name(path), std::fs::read(path).unwrap())).collect()
@@ -145,7 +145,7 @@ pub fn small() -> MemoryCopy {
     MemoryCopy::new(&world, &published)
 }
 
-/// A short day on which the organisations decide something: a copy with every file that a copy can have.
+/// A short day with a governance decision, so that the copy has every kind of file.
 pub fn governed() -> MemoryCopy {
     let mut world = World::prepared();
     let mut published = CheckpointArchive::new();

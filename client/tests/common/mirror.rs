@@ -1,4 +1,4 @@
-//! A ledger store as a source, so that copies and the program can be tried on what a node would serve.
+//! A ledger store as a source, for testing copies and the program against what a node would serve.
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
@@ -21,9 +21,9 @@ pub struct StoreSource {
     store: Store,
     note: String,
     pub confidential_public: bool,
-    /// Published checkpoints by size; none: this source shows no archive.
+    /// The published checkpoints by size, or `None` if this source has no archive.
     pub archive: Option<BTreeMap<TreeSize, String>>,
-    /// The organisations' decisions; none: nothing was decided.
+    /// The organisations' decisions, or `None` if there were none.
     pub history: Option<History>,
 }
 
@@ -55,7 +55,7 @@ impl StoreSource {
         Self { store, note, confidential_public: true, archive: None, history: None }
     }
 
-    /// As `tamga-node erase` leaves it.
+    /// Erases the confidential bodies, as `tamga-node erase` does.
     pub fn erase(&self) {
         self.store.erase_confidential(ConfidentialClass::UntilVotingSeal as u8).unwrap();
     }

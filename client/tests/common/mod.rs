@@ -1,9 +1,10 @@
-//! A tiny election, walked through the ledger's own judging state by the client's builders.
+//! A tiny election, built by the client's record builders and judged by the ledger's real rules.
 //!
-//! `tests/election` makes its records by hand, so that the ledger's tests need no client. Here the builders are what is tested.
+//! `tests/election` builds its records by hand, so that the ledger's tests need no client. Here, the builders
+//! themselves are under test.
 //!
-//! Constituency 1: stations 1 and 4. Constituency 2: station 2. Station 3: remote voting only. Cells of two papers may be
-//! shown.
+//! Constituency 1 has stations 1 and 4, and constituency 2 has station 2. Station 3 is only for remote voting. Cells of
+//! two ballots may be shown.
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
@@ -43,10 +44,10 @@ pub const EMBARGO_MS: u64 = 2_000_000;
 pub const OPENS_MS: u64 = 1_000_000;
 pub const CLOSES_MS: u64 = 1_900_000;
 
-/// Which election a world is of.
+/// The parameters of a world's election.
 #[derive(Debug, Clone, Copy)]
 pub struct Setting {
-    /// When its clock begins.
+    /// The time at which its clock starts.
     pub base_ms: u64,
     /// One seat in each constituency, for which a majority is needed.
     pub majority: bool,
@@ -60,7 +61,7 @@ impl Default for Setting {
     }
 }
 
-/// A key that belongs to a name.
+/// Derives a key from a name.
 pub fn key(name: &str) -> SigningKey {
     SigningKey::from_bytes(blake3::hash(name.as_bytes()).as_bytes())
 }
@@ -168,7 +169,7 @@ pub const ROLL: &str = "pin,station\n\
     20000000000001,2\n20000000000002,2\n20000000000003,2\n\
     40000000000001,4\n40000000000002,4\n40000000000003,4\n";
 
-/// Everything that takes part, and the ledger they make.
+/// All participants, and the ledger that they produce.
 pub struct World {
     pub scribe: Scribe,
     pub state: State,
@@ -185,12 +186,12 @@ pub struct World {
 }
 
 impl World {
-    /// Genesis, definition, keys, roll.
+    /// Creates a world with its genesis record, definition, keys and roll.
     pub fn prepared() -> Self {
         Self::with_voters(0)
     }
 
-    /// As [`prepared`](Self::prepared), with so many more voters at station 1, whom nobody can identify.
+    /// Like [`prepared`](Self::prepared), with `more` extra voters at station 1, whom nobody can identify.
     pub fn with_voters(more: usize) -> Self {
         Self::founded(more, Setting::default())
     }
@@ -276,7 +277,7 @@ impl World {
         grants
     }
 
-    /// Submits; returns the verdict.
+    /// Submits a record and returns its verdict.
     pub fn submit(&mut self, submission: Submission) -> Verdict {
         let election = self.state.election_id();
         let authentic = authenticate(&submission.to_bytes(), &election, &self.state).unwrap();
@@ -343,7 +344,7 @@ impl World {
         self.scribe.identification(&key(&format!("device {station}")), &facts).unwrap()
     }
 
-    /// The head at which the next record's time will cut: what a published checkpoint would have.
+    /// Returns the tree head that a checkpoint cut at the next record's time would have.
     pub fn cut_head(&mut self) -> tamga_ledger::tree::TreeHead {
         self.time_ms += 1_000;
         self.state.head()
@@ -383,7 +384,7 @@ impl World {
     }
 }
 
-/// What each unit's scanner and its members counted, by constituency and position (three candidates, against all, invalid).
+/// Returns a unit's machine and hand counts, by constituency and position: three candidates, against all and invalid.
 pub fn counted(station: u32) -> CountsByConstituency {
     match station {
         1 => BTreeMap::from([(1, vec![2, 1, 0, 0, 0])]),
@@ -401,7 +402,7 @@ pub fn home(station: u32) -> Option<u32> {
     [Some(1), Some(2), None, Some(1)][station as usize - 1]
 }
 
-/// A protocol that keeps all relations.
+/// Returns a protocol that satisfies all relations.
 pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Opening>) {
     let counts = counted(station);
     let own = home(station).and_then(|home| counts.get(&home)).filter(|own| own.iter().sum::<u64>() >= 2);
@@ -437,7 +438,8 @@ pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Ope
 }
 
 impl World {
-    /// Voting as it should be: three at home in 1, three in 2 with one remote, one remote in 3, one offline in 4.
+    /// Admits three local voters at station 1, three voters at station 2 (one remote), one remote voter at station 3,
+    /// and one offline at station 4.
     pub fn vote(&mut self) {
         for (station, number) in [
             (1, "10000000000001"),
@@ -461,7 +463,7 @@ impl World {
         self.accept(report);
     }
 
-    /// Batches and closing reports; returns what opens the machine's cells of each unit.
+    /// Submits the batches and closing reports, and returns the builders that open each unit's machine cells.
     pub fn count_and_close(&mut self) -> BTreeMap<u32, BatchBuilder> {
         let mut builders = BTreeMap::new();
         for station in 1..=4 {

@@ -1,4 +1,4 @@
-//! A desk's pages on loopback, asked as a browser asks them.
+//! Serves a desk's pages on loopback, and requests them as a browser would.
 
 use super::key;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use tempfile::TempDir;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-/// Serves the pages of a desk with these members, two of whom sign. The host, and the folder of the members' keys.
+/// Serves the pages of a desk with these members, two of whom sign. Returns the host and the folder of the members'
+/// keys.
 pub async fn serve(desk: Desk, members: &[&str]) -> (String, TempDir) {
     let keys = tempfile::tempdir().unwrap();
     let member = |name: &&str| {
@@ -37,7 +38,7 @@ pub async fn serve(desk: Desk, members: &[&str]) -> (String, TempDir) {
     (host, keys)
 }
 
-/// What the protocol's page sends when a member signs: a form for each one who has not signed.
+/// Returns the form data that the protocol's page sends for each member who has not signed yet.
 pub fn signatures(page: &str) -> Vec<String> {
     let value = |form: &str, name: &str| {
         let field = format!(r#"name="{name}" value=""#);
@@ -47,7 +48,7 @@ pub fn signatures(page: &str) -> Vec<String> {
     page.split(r#"name="step" value="sign""#).skip(1).map(filled).collect()
 }
 
-/// One request as a browser or a device sends it; status line and headers, then the body.
+/// Sends one request as a browser or device would. Returns the status line with the headers, and the body.
 pub async fn http(host: &str, request: &str, headers: &str, body: &str) -> (String, String) {
     let mut stream = TcpStream::connect(host).await.unwrap();
     let length = body.len();

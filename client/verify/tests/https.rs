@@ -1,4 +1,5 @@
-//! Reading over TLS from a server with a certificate of its own: what an unknown one may be asked, and how much an answer may hold.
+//! Tests reading over TLS from a server with a self-signed certificate: which requests an unknown server may get, and
+//! how large a response may be.
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
@@ -68,7 +69,7 @@ fn packed(bytes: &[u8]) -> Vec<u8> {
     packer.finish().unwrap()
 }
 
-/// A record of nobody: only where the question goes matters.
+/// Returns a dummy record. Only the request's destination matters.
 fn record() -> Record {
     Record {
         format: 1,
@@ -93,7 +94,7 @@ fn an_unknown_certificate_may_be_read_from_and_not_relied_on() {
     let source = HttpSource::new(&format!("https://{}", server.address)).unwrap();
     assert_eq!(source.fetch(&Resource::Checkpoint).unwrap(), FetchOutcome::Found(b"{\"number\":7}".to_vec()));
     assert_eq!(source.unknown_certificate().map(|key| key.to_string()), Some(server.key.clone()));
-    // What it says about a draft, nobody has signed.
+    // The server's answer about a draft is unsigned.
     let record = record();
     let question = DraftQuestion { record: &record, numbers: 1, reservation: None, language: Language::En };
     let refused = source.draft(&question).unwrap_err().to_string();
@@ -118,7 +119,7 @@ fn a_compressed_answer_is_read_and_has_the_same_limit() {
     let server = serve(packed(b"a checkpoint"), true);
     let source = HttpSource::new(&format!("https://{}", server.address)).unwrap();
     assert_eq!(source.fetch(&Resource::Checkpoint).unwrap(), FetchOutcome::Found(b"a checkpoint".to_vec()));
-    // 64 MiB in 64 KiB.
+    // 64 MiB, compressed to 64 KiB.
     let small = packed(&vec![0; 64 << 20]);
     assert!(small.len() < 100_000);
     let server = serve(small, true);

@@ -1,4 +1,4 @@
-//! A node that is played: answers as it is told, over real sockets.
+//! A mock node with configurable behaviour, served over real sockets.
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
@@ -55,9 +55,9 @@ pub enum NodeBehaviour {
     Drops(u64),
     /// Says "try again" to every other submission once.
     OftenBusy,
-    /// Judges by the rules, in the world that it was given.
+    /// Judges records by the real rules, in the world that it was given.
     Judges,
-    /// The same, and the answers are lost on their way.
+    /// Like `Judges`, but its answers never arrive.
     JudgesUnheard,
     /// Belongs to a cluster that decides nothing before this time. Like a real node, it waits as long as the request
     /// allows, and then answers with a pending promise or an error.
@@ -68,13 +68,13 @@ struct MockState {
     node: u32,
     election: ElectionId,
     behaviour: Mutex<NodeBehaviour>,
-    /// How often each record came.
+    /// How many times each record was received.
     seen: Mutex<BTreeMap<RecordId, u64>>,
     answered: AtomicU64,
     receipts: Mutex<BTreeMap<RecordId, Vec<u8>>>,
-    /// Whether it gives out many receipts at once, as older versions did not.
+    /// Whether it serves receipts in batches, which older versions did not.
     many: AtomicBool,
-    /// Where records are that are not at leaf 7.
+    /// The leaves of records that are not at the default leaf 7.
     leaves: Mutex<BTreeMap<RecordId, LeafIndex>>,
     order: Mutex<Vec<RecordId>>,
     world: Mutex<Option<Arc<Mutex<World>>>>,
@@ -126,7 +126,7 @@ impl MockNode {
         (Self { inner, address: SocketAddr::from(([127, 0, 0, 1], 0)), task }, connect)
     }
 
-    /// The same behind TLS with this certificate.
+    /// Starts a node behind TLS with this certificate.
     pub async fn start_tls(node: u32, election: ElectionId, tls: rustls::ServerConfig) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -135,7 +135,7 @@ impl MockNode {
         let (send, receive) = mpsc::unbounded_channel::<std::io::Result<TlsIo>>();
         let accepting = async move {
             while let Ok((stream, _)) = listener.accept().await {
-                // A client that does not like the certificate goes away; others are served on.
+                // A client that rejects the certificate disconnects. Keep serving the others.
                 if let Ok(stream) = acceptor.accept(stream).await {
                     let _ = send.send(Ok(TlsIo(stream)));
                 }
@@ -164,12 +164,12 @@ impl MockNode {
         })
     }
 
-    /// Records that were answered with a promise, in the order in which they came first.
+    /// Returns the records that were answered with a promise, in order of first arrival.
     pub fn order(&self) -> Vec<RecordId> {
         self.inner.order.lock().unwrap().clone()
     }
 
-    /// From now on this world's state judges ([`NodeBehaviour::Judges`]) and gives receipts.
+    /// Uses this world's state for later verdicts ([`NodeBehaviour::Judges`]) and receipts.
     pub fn judge_in(&self, world: &Arc<Mutex<World>>) {
         *self.inner.world.lock().unwrap() = Some(Arc::clone(world));
         self.behave(NodeBehaviour::Judges);
@@ -179,7 +179,7 @@ impl MockNode {
         *self.inner.behaviour.lock().unwrap() = behaviour;
     }
 
-    /// From now on it is of a version that gives out receipts one by one.
+    /// Makes the node behave like an older version, which serves receipts one at a time.
     pub fn grow_old(&self) {
         self.inner.many.store(false, Ordering::Relaxed);
     }
@@ -188,7 +188,7 @@ impl MockNode {
         self.inner.seen.lock().unwrap().get(record).copied().unwrap_or(0)
     }
 
-    /// From now on the record is at this leaf.
+    /// Places the record at this leaf.
     pub fn place(&self, record: RecordId, leaf: u64) {
         self.inner.leaves.lock().unwrap().insert(record, LeafIndex::new(leaf).unwrap());
     }
@@ -217,7 +217,7 @@ impl Service {
         receipt.or_else(|| self.0.receipts.lock().unwrap().get(&id).cloned())
     }
 
-    /// From the world in which it judges.
+    /// Builds a receipt from the world in which the node judges.
     fn receipt_at(&self, leaf: u64) -> Option<Vec<u8>> {
         let world = self.0.world.lock().unwrap().clone()?;
         let world = world.lock().unwrap();
@@ -285,7 +285,7 @@ impl Service {
         })
     }
 
-    /// The same record gets the same verdict, however often it comes.
+    /// Returns the same verdict for a record, however often it is submitted.
     fn judge(&self, submission: Submission) -> Judged {
         let world = Arc::clone(self.0.world.lock().unwrap().as_ref().unwrap());
         let (id, mut world, mut verdicts) =
@@ -514,7 +514,7 @@ impl generated::reading_server::Reading for Service {
     }
 }
 
-/// What the client sends and gets, so that both sides' types are used.
+/// Names the client's request and reply types, so that the types of both sides are used.
 pub type Wire = (SubmitRequest, SubmitReply);
 
 #[derive(Debug)]

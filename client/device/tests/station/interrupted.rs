@@ -1,4 +1,4 @@
-//! Line and power break in the middle of an identification: the ledger has the voter once.
+//! The connection and the power fail during an identification. The ledger must record the voter exactly once.
 
 use crate::common::unit;
 use crate::node::NodeBehaviour;
@@ -33,7 +33,7 @@ async fn whichever_step_without_a_line_the_power_cut_hits_the_voter_is_identifie
     }
 }
 
-/// The line breaks while the ledger is asked about a voter, who gets the ballot without it then.
+/// Drops the connection while the ledger is asked about a voter, who then gets a ballot offline.
 async fn broken(town: &Town, behaviour: NodeBehaviour) -> Desk {
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
@@ -62,7 +62,7 @@ async fn a_question_that_comes_too_late_becomes_the_fact_that_the_voter_was_here
     for delivers_first in [false, true] {
         let town = Town::new().await;
         let desk = broken(&town, NodeBehaviour::Hangs).await;
-        // The registry's word holds for ten minutes.
+        // The registry's attestation is valid for ten minutes.
         town.world.lock().unwrap().time_ms += 700_000;
         town.cut(false);
         if delivers_first {

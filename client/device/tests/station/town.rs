@@ -32,10 +32,10 @@ const OPTIONS: DeviceOptions = DeviceOptions {
     window: 8,
 };
 
-/// The key of the machine that takes the place of the first one.
+/// The key of the machine that replaces the first one.
 const SPARE: &str = "device 1, spare";
 
-/// The registry of the tests' election, on a line that can be cut.
+/// The test election's registry, behind a connection that can be cut.
 pub(crate) struct Line {
     registry: LocalRegistry<FileRegistry>,
     cut: AtomicBool,
