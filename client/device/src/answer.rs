@@ -97,7 +97,7 @@ const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 pub(super) struct Responder {
     pub(super) node: u32,
     pub(super) key: PublicKey,
-    /// The same key, precomputed for verifying many promises.
+    /// The promise key, precomputed for verifying many promises.
     prepared: VerificationKey,
 }
 

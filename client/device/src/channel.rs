@@ -27,7 +27,7 @@ const REPLY_BYTES_MAX: usize = 16 * 1024;
 /// The transport used to reach a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Transport {
-    /// TLS 1.3, the server's key pinned to the one the organisations have registered.
+    /// TLS 1.3, with the server's key pinned to the one that the organisations registered.
     Tls,
     /// Unencrypted HTTP/2, for use on one machine or inside a tunnel. Replies are still signed.
     Plaintext,
@@ -40,7 +40,7 @@ pub struct NodeEndpoint {
     pub node: u32,
     /// `host:port`.
     pub address: String,
-    /// How to talk to it.
+    /// The transport for this address.
     pub transport: Transport,
 }
 

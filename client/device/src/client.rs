@@ -60,9 +60,9 @@ pub struct DeviceClient {
 
 #[derive(Debug)]
 pub(super) struct ClientState {
-    /// The trust that the caller supplied.
+    /// The trusted keys and policy that the caller supplied.
     pub(super) trust: Arc<Trust>,
-    /// The trust after the policy changes that nodes have proven since, with their history.
+    /// The trusted keys and policy after the changes that nodes have since proven, with the history of those changes.
     learned: RwLock<(Arc<Trust>, Arc<History>)>,
     pub(super) nodes: Vec<NodeChannel>,
     pub(super) options: DeviceOptions,
@@ -154,7 +154,7 @@ impl DeviceClient {
         self
     }
 
-    /// Returns the trust that this client was created with, which is the basis for verifying answers.
+    /// Returns the trusted keys and policy that this client was created with, against which answers are verified.
     #[must_use]
     pub fn trust(&self) -> &Arc<Trust> {
         &self.inner.trust

@@ -31,7 +31,8 @@ use tamga_platform::disk::{Disk, LockGuard};
 /// ```no_run
 /// # use std::{path::Path, sync::Arc, time::Duration};
 /// # use tamga_device::{DeliveryError, Device, DeviceClient};
-/// # async fn run(client: DeviceClient, submission: tamga_ledger::submission::Submission) -> Result<(), DeliveryError> {
+/// # use tamga_ledger::submission::Submission;
+/// # async fn run(client: DeviceClient, submission: Submission) -> Result<(), DeliveryError> {
 /// let disk = Arc::new(tamga_platform::disk::OsDisk);
 /// let (device, _) = Device::open(disk, Path::new("/var/lib/station"), client)?;
 ///
@@ -263,7 +264,7 @@ impl Device {
         Ok(self.spool().submission(record)?)
     }
 
-    /// Records without a verified receipt, the oldest first.
+    /// Returns the records without a verified receipt, oldest first.
     #[must_use]
     pub fn waiting(&self) -> Vec<RecordId> {
         self.spool().waiting()
@@ -296,8 +297,8 @@ impl Device {
 
     /// Delivers all spooled records, oldest first, and removes each once its receipt verifies.
     ///
-    /// `wait` is the timeout for one receipt. `on_delivered` is called for each record before it is removed, and may be called
-    /// for it again after a crash.
+    /// `wait` is the timeout for one receipt. `on_delivered` is called for each record before it is removed, and may be
+    /// called for it again after a crash.
     ///
     /// # Errors
     /// [`DeliveryError::Nodes`] if the device is offline, or [`DeliveryError::Spool`] if the spool fails. The remaining

@@ -62,7 +62,7 @@ pub enum DeviceError {
     TooLong {
         /// The submission's size in bytes.
         bytes: usize,
-        /// The limit.
+        /// The maximum size, in bytes.
         max: usize,
     },
     /// The stream was closed.

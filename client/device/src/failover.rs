@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep_until};
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// Time for a request and its answer to travel, on top of the time that the node was allowed to wait.
 const ROUND_TRIP: Duration = Duration::from_millis(300);
-/// The step for requests that a node answers without waiting for anything.
+/// The delay before another node is asked, for requests that a node answers immediately.
 const READ_STEP: Duration = Duration::from_secs(1);
 
 /// The failure message for a node that timed out.
@@ -42,7 +42,7 @@ impl DeviceOptions {
     }
 }
 
-/// When the nodes are asked.
+/// The timing of one call's requests to the nodes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Schedule {
     /// How long the latest request may stay open before another node is asked as well.
@@ -61,7 +61,7 @@ impl Schedule {
         Self { step, ask_all_at: began + budget * 3 / 4, retry_until: Some(deadline) }
     }
 
-    /// Asks each node once, for something that the node may wait for as long as `wait`.
+    /// Creates a schedule that asks each node once. A node may take up to `wait` to produce its answer.
     pub(super) fn once(wait: Duration) -> Self {
         Self { step: wait + READ_STEP, ask_all_at: Instant::now() + ANSWER_WITHIN * 3 / 4, retry_until: None }
     }

@@ -3,6 +3,30 @@
 //!
 //! Start with [`Device`], which combines all the parts. They can also be used separately.
 //!
+//! ```no_run
+//! use std::{error::Error, path::Path, sync::Arc, time::Duration};
+//! use tamga_device::{Device, DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
+//! use tamga_ledger::{submission::Submission, trust::Trust};
+//! use tamga_platform::{disk::OsDisk, entropy::OsEntropy};
+//!
+//! async fn identify_voter(trust: Arc<Trust>, identification: &Submission) -> Result<(), Box<dyn Error>> {
+//!     let node = NodeEndpoint { node: 1, address: "node1.example:8443".to_owned(), transport: Transport::Tls };
+//!     let options = DeviceOptions::default();
+//!     let client = DeviceClient::new(trust, &[node], options, Arc::new(TcpDial), Arc::new(OsEntropy))?;
+//!     let (device, _) = Device::open(Arc::new(OsDisk), Path::new("/var/lib/station"), client)?;
+//!
+//!     // The record is on disk before it is sent.
+//!     let answer = device.submit_for_verdict(identification).await?;
+//!     println!("issue a ballot: {}", answer.outcome.is_accepted());
+//!
+//!     // Later, fetch the receipts. Each record stays on disk until its receipt verifies.
+//!     device.deliver(Duration::from_secs(30), |record| println!("{}", record.judged.verdict)).await?;
+//!     Ok(())
+//! }
+//! ```
+//!
+//! Each record takes this path:
+//!
 //! ```text
 //! record ─► spool (fsync) ─► submit ─► verify promise or refusal ─► verify receipt ─► remove from spool
 //!                             │ no answer, bad answer, unavailable, no verdict: resend the same bytes to the next node

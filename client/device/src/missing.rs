@@ -3,7 +3,7 @@
 use super::client::DeviceClient;
 use serde::Deserialize;
 
-/// The endpoint that lists them.
+/// The endpoint that lists the missing cosigners.
 const NODES: &str = "/api/v1/nodes";
 /// A cosignature missing for less than this is assumed to be on its way.
 const SIGNED_WITHIN_MS: u64 = 2_000;

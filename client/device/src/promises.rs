@@ -33,7 +33,7 @@ pub struct Broken {
     pub record: RecordId,
     /// The node that made the promise.
     pub node: u32,
-    /// The file that convicts the node.
+    /// The evidence file that proves the breach.
     pub file: PathBuf,
     /// The verified evidence, or `None` if verifying it needs a copy of the ledger.
     pub evidence: Option<VerifiedEvidence>,
@@ -146,10 +146,10 @@ impl PromiseBook {
                     let mut file = Evidence::new(*pinned, genesis, claim);
                     // A verifier starts from the genesis record and needs the governance decisions since then.
                     file.receipts = ledger.history.receipts();
-                    let kept = self.path(&promise, "evidence");
-                    self.disk.replace(&kept, &file.to_bytes()).map_err(fault(&kept))?;
+                    let evidence_path = self.path(&promise, "evidence");
+                    self.disk.replace(&evidence_path, &file.to_bytes()).map_err(fault(&evidence_path))?;
                     let evidence = file.trust(pinned).and_then(|trust| file.verify(&trust)).ok();
-                    broken.push(Broken { record: promise.record, node: promise.node, file: kept, evidence });
+                    broken.push(Broken { record: promise.record, node: promise.node, file: evidence_path, evidence });
                 }
             }
             // After a crash before this line, the promise is checked again with the same result.

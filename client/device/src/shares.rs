@@ -18,7 +18,7 @@ use super::error::Attempt;
 use super::failover::{Failover, NO_ANSWER, Schedule};
 use crate::proto::GetSharesRequest;
 
-/// How long a node that is busy or limits this address is left alone.
+/// The pause before retrying a node that is busy or is rate-limiting this address.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 
 /// A ciphertext to fetch.
@@ -29,7 +29,7 @@ pub struct WantedShare {
 }
 
 impl WantedShare {
-    /// Names a CellProof record, and the digest that it states for this holder's ciphertext.
+    /// Creates a request from a CellProof record's id and the digest that it states for this holder's ciphertext.
     #[must_use]
     pub const fn new(record: RecordId, digest: Digest) -> Self {
         Self { record, digest }
@@ -50,7 +50,7 @@ pub struct FetchedShares {
 
 /// Why a node returned no ciphertexts.
 enum PageFailure {
-    /// The node asks the caller to come back.
+    /// The node asked the caller to retry later.
     Busy(String),
     Failed(String),
 }

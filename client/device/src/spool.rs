@@ -21,7 +21,7 @@ use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-/// Largest spool file.
+/// The maximum size of a spool file, in bytes.
 pub const SPOOL_BYTES_MAX: u64 = 64 << 20;
 /// Smaller files are not worth compacting.
 const COMPACT_BYTES_MIN: u64 = 1 << 20;
@@ -63,7 +63,7 @@ pub enum SpoolError {
     OtherElection {
         /// The spool file.
         path: PathBuf,
-        /// Its election.
+        /// The election that the file belongs to.
         found: ElectionId,
     },
     /// The spool has reached its maximum size.
@@ -74,7 +74,7 @@ pub enum SpoolError {
     TooLong {
         /// The submission's size in bytes.
         bytes: usize,
-        /// The limit.
+        /// The maximum size, in bytes.
         max: usize,
     },
     /// An earlier write failed.
@@ -107,11 +107,11 @@ pub struct Spool {
     end: u64,
     /// The locations of waiting submissions, in order of arrival.
     waiting: BTreeMap<u64, (RecordId, FrameLocation)>,
-    /// Their total size.
+    /// The total size of the waiting submissions, in bytes.
     waiting_bytes: u64,
     orders: BTreeMap<RecordId, u64>,
     next: u64,
-    /// The record with the highest number of each author, waiting or not.
+    /// Each author's highest-numbered record, whether or not it is still waiting.
     newest: BTreeMap<KeyId, NewestRecord>,
     failed: bool,
 }
@@ -241,13 +241,13 @@ impl Spool {
         self.waiting.range(from..to.max(from)).map(|(_, (id, _))| *id).collect()
     }
 
-    /// How many records wait.
+    /// Returns the number of records awaiting delivery.
     #[must_use]
     pub fn len(&self) -> usize {
         self.waiting.len()
     }
 
-    /// Whether nothing waits.
+    /// Returns whether no records are awaiting delivery.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty()

@@ -13,13 +13,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Once the device has a promise, further nodes may wait this many times `wait` for the verdict. Their requests stay
-/// open, so the first healthy one answers as soon as the cluster has decided, without being polled.
+/// Once the device has a promise, other nodes may wait this many times `DeviceOptions::wait` for the verdict. Their
+/// requests stay open, so the first healthy one answers as soon as the cluster has decided, without being polled.
 const LONG_WAITS: u32 = 4;
-/// A caller who accepts a pending promise gets it after this many times `wait`: 10 s by default.
+/// A caller that accepts a pending promise gets it after this many times `DeviceOptions::wait` (10 s by default).
 const WAITS_FOR_VERDICT: u32 = 5;
 
-/// Which answers end a submission, apart from a refusal.
+/// The answers that complete a submission, in addition to a refusal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Accept {
     /// Only a verdict.

@@ -10,7 +10,7 @@ pub(crate) mod court {
 }
 
 pub(crate) mod evidence {
-    pub use crate::evidence::{describe_evidence as tell};
+    pub use crate::evidence::describe_evidence as tell;
 }
 
 #[cfg(feature = "reports")]
@@ -22,20 +22,30 @@ pub(crate) mod mirror {
 
 #[cfg(feature = "reports")]
 pub(crate) mod report {
-    pub use crate::report::{FigureChange as Change, ProtocolFigure as Figure, AnomalyFinding as Finding, AnomalyGroup as Group, CsvExport as Table, CountersignLine as Word};
+    pub use crate::report::{
+        AnomalyFinding as Finding, AnomalyGroup as Group, CountersignLine as Word, CsvExport as Table,
+        FigureChange as Change, ProtocolFigure as Figure,
+    };
 }
 
 #[cfg(feature = "reports")]
 pub(crate) mod report_audit {
-    pub use crate::report::audit::{AuditPage as Page};
+    pub use crate::report::audit::AuditPage as Page;
 }
 
 pub(crate) mod source {
-    pub use crate::source::{BundleContents as Bundle, DownloadSummary as Downloaded, FetchOutcome as Fetched, LedgerFiles as Files, CheckpointListing as Listed};
+    pub use crate::source::{
+        BundleContents as Bundle, CheckpointListing as Listed, DownloadSummary as Downloaded, FetchOutcome as Fetched,
+        LedgerFiles as Files,
+    };
 }
 
 pub(crate) mod verify {
-    pub use crate::verify::{ActSubject as About, AuditOutcome as Audited, TransitChange as Change, AuditCache as Memory, VerifiedSource as Opened, FailureKind as Weight, audit_with_cache as audit_remembering, cited_checkpoint as cited};
+    pub use crate::verify::{
+        ActSubject as About, AuditCache as Memory, AuditOutcome as Audited, FailureKind as Weight,
+        TransitChange as Change, VerifiedSource as Opened, audit_with_cache as audit_remembering,
+        cited_checkpoint as cited,
+    };
 }
 
 impl LedgerFiles<'_> {
@@ -53,5 +63,4 @@ impl LedgerFiles<'_> {
     pub fn archived(&self, size: TreeSize) -> Result<Vec<u8>, SourceError> {
         self.fetch_archived(size)
     }
-
 }

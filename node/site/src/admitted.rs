@@ -33,7 +33,7 @@ use crate::record_index::{Line, Lists};
 /// Sorted roll leaves, each with the leaf index of its admission.
 #[derive(Debug)]
 enum Rows {
-    /// Takes 24 bytes per voter.
+    /// The rows are in memory, at 24 bytes per voter.
     InMemory(Vec<(RollLeaf, u64)>),
     InFile(AdmittedList),
 }
@@ -111,7 +111,7 @@ impl Buckets {
         self.rows.get(first..first.checked_add(path.width().count() as u64)?)
     }
 
-    /// The bytes of one tile.
+    /// Returns the bytes of one tile.
     #[must_use]
     pub fn tile(&self, path: &TilePath) -> Option<Vec<u8>> {
         if path.kind() == TileKind::Hashes(0) {
@@ -125,14 +125,14 @@ impl Buckets {
         }
     }
 
-    /// The bytes of one bucket.
+    /// Returns the bytes of one bucket.
     #[must_use]
     pub fn bucket(&self, path: &TilePath) -> Option<Vec<u8>> {
         let row = |(leaf, entry): &(RollLeaf, u64)| [leaf.as_ref(), &entry.to_be_bytes()[..]].concat();
         Some(self.rows(path)?.iter().flat_map(row).collect())
     }
 
-    /// First roll leaf of each bucket.
+    /// Returns the index file, which has the first roll leaf of each bucket.
     #[must_use]
     pub fn index(&self) -> Vec<u8> {
         self.index.clone()

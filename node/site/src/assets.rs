@@ -8,7 +8,7 @@ use maud::{Markup, html};
 use sha2::{Digest as _, Sha384};
 
 use super::answer::{Response, respond, tag_of, with_etag};
-use super::guarded;
+use super::with_security_headers;
 
 /// A static file of the site.
 #[derive(Debug, Clone, Copy)]
@@ -35,7 +35,7 @@ pub(super) const VERIFY: Asset = asset!("verify.js", "text/javascript; charset=u
 pub(super) const COURT: Asset = asset!("court.js", "text/javascript; charset=utf-8");
 /// Handles the buttons of the verification page.
 pub(super) const VERIFY_PAGE: Asset = asset!("verify-page.js", "text/javascript; charset=utf-8");
-/// Does in the browser what a static file server cannot do.
+/// Provides search and protocol comparison in the browser, because a mirror has no server to do them.
 const FILES: Asset = asset!("files.js", "text/javascript; charset=utf-8");
 const ICON: Asset = asset!("icon.svg", "image/svg+xml");
 
@@ -80,5 +80,5 @@ pub fn asset(file: &str, query: Option<&str>) -> Option<Response> {
         None => "no-cache",
     };
     let answer = respond([(header::CONTENT_TYPE, asset.media)], asset.text);
-    Some(guarded(with_etag(answer, tag, cache), "default-src 'none'; style-src 'unsafe-inline'"))
+    Some(with_security_headers(with_etag(answer, tag, cache), "default-src 'none'; style-src 'unsafe-inline'"))
 }

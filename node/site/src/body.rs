@@ -423,7 +423,7 @@ mod tests {
     fn every_part_of_a_definition_is_told() {
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
         let part = DefinitionPart { part_kind: 5, number: 3, content };
-        let told = to_json(Kind::DefinitionPart as u16, &part.to_bytes());
-        assert_eq!((&told["part_kind"], &told["content"]), (&json!("majority-rule"), &json!({ "rule": 1 })));
+        let rendered = to_json(Kind::DefinitionPart as u16, &part.to_bytes());
+        assert_eq!((&rendered["part_kind"], &rendered["content"]), (&json!("majority-rule"), &json!({ "rule": 1 })));
     }
 }

@@ -11,7 +11,7 @@ use super::answer::{Response, respond, tag_of, with_etag};
 use super::frame::not_found;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Scene, certain, constituency, guarded, overview, words};
+use super::{Scene, certain, constituency, overview, with_security_headers, words};
 use crate::view::Hour;
 
 /// The chart is narrow, so that its text stays readable on a 360-pixel phone.
@@ -160,8 +160,9 @@ pub(super) fn picture(scene: Scene) -> Response {
             let place = scene.constituency_name(race.constituency);
             if matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
-                let said = html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
-                return standalone_svg(&scene, (WIDTH, 34), &place, &said, None);
+                let status_line =
+                    html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
+                return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, None);
             }
             let (size, drawing) = bars(&scene, race);
             let basis = scene.t(if race.by_hand { words::COUNTED_HAND } else { words::COUNTED_MACHINE });
@@ -178,7 +179,7 @@ pub(super) fn picture(scene: Scene) -> Response {
     let tag = tag_of(drawn.as_bytes());
     let answer = respond([(header::CONTENT_TYPE, "image/svg+xml")], drawn);
     let policy = "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors *";
-    let mut answer = guarded(with_etag(answer, tag, "public, max-age=30"), policy);
+    let mut answer = with_security_headers(with_etag(answer, tag, "public, max-age=30"), policy);
     // This is the only response that may be shown in a frame.
     answer.headers_mut().remove(header::X_FRAME_OPTIONS);
     answer
@@ -222,7 +223,7 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     let is_struck = |candidate: &Candidate| race.row.standing.struck.contains(&candidate.position);
     let most = order.iter().filter(|(candidate, _)| !is_struck(candidate)).map(|(_, votes)| *votes).max();
     let most = most.unwrap_or(1).max(1);
-    let room = u64::from(WIDTH) - 16;
+    let bar_width = u64::from(WIDTH) - 16;
     let shares = ShareColumn::for_race(scene, race, race.by_hand);
     let has_half_line = scene.definition.needs_majority();
     let has_shares = has_half_line || race.certain.is_some();
@@ -241,11 +242,11 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
             // Only votes that count get a bar.
             @if is_struck(candidate) { text.small x="8" y=(line * 34 + 27) { (constituency::struck_out(scene)) } }
             @else if has_half_line {
-                @let width = u64::from(shares.get(place).unwrap_or(0)) * room / u64::from(WHOLE);
+                @let width = u64::from(shares.get(place).unwrap_or(0)) * bar_width / u64::from(WHOLE);
                 rect.bar x="8" y=(line * 34 + 19) width=(width) height="6" {}
                 line.half x1=(WIDTH / 2) x2=(WIDTH / 2) y1=(line * 34 + 17) y2=(line * 34 + 29) {}
             }
-            @else { rect.bar x="8" y=(line * 34 + 19) width=(votes * room / most) height="6" {} }
+            @else { rect.bar x="8" y=(line * 34 + 19) width=(votes * bar_width / most) height="6" {} }
         }
     };
     ((WIDTH, bars_height + notes.len() as u32 * 14), drawing)

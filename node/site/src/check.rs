@@ -14,7 +14,7 @@ use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::frame::{PageContent, constant, organisation};
 use super::lang::Lang;
-use super::{OPENAPI, Scene, files, guarded, lists, words};
+use super::{OPENAPI, Scene, files, lists, with_security_headers, words};
 
 /// The placeholder used when the page does not know a node's address.
 const NODE: &str = "https://NODE";
@@ -22,7 +22,7 @@ const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, asse
 
 /// Embeds the script's translated messages as a non-executable JSON element.
 pub(super) fn embed_script_messages(lang: Lang) -> Markup {
-    html! { script #said type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
+    html! { script #messages type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
 }
 
 /// Returns the script's messages by name, and under `kinds` the names of the record kinds by number. All are built-in
@@ -32,9 +32,9 @@ fn script_messages(lang: Lang) -> Value {
         .filter(|number| Kind::from_number(*number).is_some())
         .map(|number| (number.to_string(), lang.phrase(lists::kind_word(number))))
         .collect();
-    let mut said: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.phrase(*word))).collect();
-    said["kinds"] = json!(kinds);
-    said
+    let mut messages: Value = words::SCRIPT.iter().map(|(name, word)| (*name, lang.phrase(*word))).collect();
+    messages["kinds"] = json!(kinds);
+    messages
 }
 
 /// Returns the base address that the page was requested from, so that its commands work when pasted.
@@ -218,7 +218,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
         (header::CONTENT_TYPE, "text/html; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"tamga-verify.html\""),
     ];
-    guarded(with_etag(respond(fields, whole), tag, "no-cache"), "default-src 'none'; sandbox")
+    with_security_headers(with_etag(respond(fields, whole), tag, "no-cache"), "default-src 'none'; sandbox")
 }
 
 /// `GET /{lang}/api` renders the OpenAPI document as a page. A mirror also marks the endpoints that need a node.
@@ -322,13 +322,13 @@ mod tests {
         }
         for (lang, working) in [(Lang::Ky, "Текшерилүүдө…"), (Lang::Ru, "Проверяется…"), (Lang::En, "Checking…")]
         {
-            let said = script_messages(lang);
-            assert!(!said.to_string().contains("</"), "it stands inside a script element");
-            assert_eq!(said["kinds"]["20"], lang.phrase(lists::kind_word(20)));
+            let messages = script_messages(lang);
+            assert!(!messages.to_string().contains("</"), "it stands inside a script element");
+            assert_eq!(messages["kinds"]["20"], lang.phrase(lists::kind_word(20)));
             let unnamed =
-                said["kinds"].as_object().unwrap().values().filter(|name| *name == lang.phrase(words::KIND_OTHER));
+                messages["kinds"].as_object().unwrap().values().filter(|name| *name == lang.phrase(words::KIND_OTHER));
             assert_eq!(unnamed.count(), 0, "every kind has a name of its own");
-            assert_eq!(said["working"], working);
+            assert_eq!(messages["working"], working);
         }
     }
 }

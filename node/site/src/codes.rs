@@ -54,7 +54,7 @@ mod tests {
 
     #[test]
     fn a_broken_relation_is_called_as_on_the_form() {
-        let said = |detail| flag(Lang::En, Flag::with(FlagCode::HardRelationBroken, detail)).into_string();
-        assert!(said(0).ends_with(" R1") && said(3).ends_with(" R4"), "{}", said(3));
+        let render = |detail| flag(Lang::En, Flag::with(FlagCode::HardRelationBroken, detail)).into_string();
+        assert!(render(0).ends_with(" R1") && render(3).ends_with(" R4"), "{}", render(3));
     }
 }

@@ -53,7 +53,7 @@ pub(super) fn for_station(scene: &Scene, station: u32, constituency: u32) -> Mar
     })
 }
 
-/// Acts, cases and tables about a constituency and its stations.
+/// Renders the acts, cases and tables about a constituency and its stations.
 pub(super) fn for_constituency(scene: &Scene, number: u32) -> Markup {
     let within = |station| scene.definition.shown_constituency(station) == number;
     let its = |table: &&TableView| table.constituency == Some(number);
@@ -119,7 +119,7 @@ pub(super) fn annulment_citations(scene: &Scene, unit: UnitId) -> Markup {
     html! { @for act in acts { (citation(scene, act)) " " } }
 }
 
-/// `Decision № 12/3 of 05.12.2025, Central commission`, with a link to the record.
+/// Renders a citation with a link to the record, such as `Decision № 12/3 of 05.12.2025, Central commission`.
 pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
     let number = &act.number;
     let date = scene.lang.date(&act.date);
@@ -205,7 +205,7 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
     }
 }
 
-/// Candidates by name, in the act's order.
+/// Joins the names of an act's candidates, in the act's order.
 fn names(scene: &Scene, act: &ActView) -> String {
     let constituency = act.about.constituency.and_then(|number| scene.definition.constituency(number));
     let name = |position: &u32| {

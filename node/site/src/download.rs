@@ -16,7 +16,8 @@ pub struct TableFile {
     pub(crate) name: &'static str,
     pub(crate) form: Form,
     lang: Lang,
-    /// Names come from the definition, which a node reads in the background and may not have finished.
+    /// The number of definition parts read so far. Tables take their names from the definition, which a node reads in
+    /// the background.
     definition_parts: usize,
 }
 

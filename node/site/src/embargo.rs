@@ -28,7 +28,8 @@ pub(super) fn is_per_station(scene: &Scene) -> bool {
     scene.definition.choices().embargo == EmbargoRule::OwnStation
 }
 
-/// Renders what still waits for the last station. It is empty once the last embargo has ended.
+/// Renders a notice about the figures that are withheld until the last station closes. It is empty once the last
+/// embargo has ended.
 pub(super) fn for_election(scene: &Scene) -> Markup {
     let end_ms = last_end_ms(scene);
     if !is_per_station(scene) {

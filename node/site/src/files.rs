@@ -33,7 +33,7 @@ pub use crate::compat::files::*;
 /// Maximum number of pages written, so that the ledger remains the bulk of a mirror. A national election has about
 /// 25,000 pages of 12 KB.
 const FILES_MAX: usize = 40_000;
-/// Sections that are not written, by the first path segment after the language. See the table above.
+/// The sections that a mirror omits because they need a server, by the first path segment after the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
 /// Sections that are also written for past moments, along with all tables except the large one of stations. Links to
 /// other pages lead to their current version.

@@ -8,7 +8,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::lang::{Lang, Phrase};
-use super::{Scene, Site, check, encoded, files, guarded, has_rules_4, is_single_office, words};
+use super::{Scene, Site, check, encoded, files, has_rules_4, is_single_office, with_security_headers, words};
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -103,7 +103,7 @@ impl<'a> PageContent<'a> {
         let frame = PageLayout { path: &path, title: self.title, about, time_ms };
         let whole = document(&scene.site, lang, &frame, &main, self.scripts).into_string();
         let tag = tag_of(whole.as_bytes());
-        let mut answer = guarded(with_etag(html_response(lang, whole), tag, CACHE), policy);
+        let mut answer = with_security_headers(with_etag(html_response(lang, whole), tag, CACHE), policy);
         *answer.status_mut() = self.status;
         answer
     }
@@ -156,7 +156,7 @@ fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, t
     let mut response = html_response(lang, whole);
     *response.status_mut() = status;
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    guarded(response, POLICY)
+    with_security_headers(response, POLICY)
 }
 
 /// Returns the page shown before the first checkpoint is published.

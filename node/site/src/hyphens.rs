@@ -9,7 +9,7 @@ const SOFT_HYPHEN: char = '\u{ad}';
 /// Shorter words fit without hyphenation.
 const LETTERS_MIN: usize = 7;
 
-/// The text with soft hyphens in its long words.
+/// Returns the text with soft hyphens inserted into its long words.
 pub(super) fn soft(text: &str) -> String {
     text.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }

@@ -61,7 +61,7 @@ impl Lang {
         }
     }
 
-    /// The language with this code.
+    /// Returns the language with this code.
     pub fn parse(code: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|lang| lang.code() == code)
     }
@@ -84,7 +84,7 @@ impl Lang {
         best.0
     }
 
-    /// The phrase in this language.
+    /// Returns a phrase in this language.
     pub(super) const fn phrase(self, word: Phrase) -> &'static str {
         let Phrase([ky, ru, en]) = word;
         match self {
@@ -112,7 +112,7 @@ impl Lang {
         }
     }
 
-    /// `1 584 446`, in English `1,584,446`.
+    /// Formats a number as `1 584 446`, or `1,584,446` in English.
     pub(super) fn number(self, number: u64) -> String {
         let digits = number.to_string();
         let gap = if self == Self::En { ',' } else { '\u{a0}' };
@@ -126,7 +126,7 @@ impl Lang {
         text
     }
 
-    /// A difference with its sign.
+    /// Formats `to - from` with its sign.
     pub(super) fn difference(self, from: u64, to: u64) -> String {
         match to.cmp(&from) {
             std::cmp::Ordering::Less => format!("−{}", self.number(from - to)),
@@ -135,7 +135,7 @@ impl Lang {
         }
     }
 
-    /// `36,90 %`, in English `36.90 %`.
+    /// Formats hundredths of a per cent as `36,90 %`, or `36.90 %` in English.
     pub(super) fn hundredths(self, hundredths: u32) -> String {
         self.language().share(hundredths)
     }
@@ -145,7 +145,7 @@ impl Lang {
         share(part, whole).map_or_else(|_| "–".to_owned(), |hundredths| self.hundredths(hundredths))
     }
 
-    /// `12 / 40`.
+    /// Formats coverage as `12 / 40`.
     pub(super) fn coverage(self, coverage: Coverage) -> String {
         format!("{}\u{a0}/\u{a0}{}", self.number(coverage.n.into()), self.number(coverage.of.into()))
     }

@@ -1,7 +1,22 @@
 //! The public results site, at `/ky/`, `/ru/` and `/en/`. Nodes serve it, and mirrors publish it as static files.
 //!
 //! Pages are rendered here, use one stylesheet and work without scripts. [`Ledger`] is the interface to the node or to
-//! a mirror's copy.
+//! a mirror's copy. To render a page, pass a [`Scene`] to one of the functions in [`pages`]:
+//!
+//! ```
+//! use std::sync::Arc;
+//! use tamga_site::{Lang, PublishedState, Request, Response, Scene, Site, pages};
+//!
+//! fn results_page(site: &Arc<Site>, latest: Arc<PublishedState>) -> Option<Response> {
+//!     let (_, render) = pages().find(|(route, _)| *route == "/{lang}/results")?;
+//!     let own = "https://results.example".to_owned();
+//!     let request = Request { lang: Lang::En, segments: Vec::new(), query: Vec::new(), own };
+//!     match Scene::new(site, latest, request) {
+//!         Ok(scene) => Some(render(scene)),
+//!         Err(error_page) => Some(*error_page),
+//!     }
+//! }
+//! ```
 //!
 //! | file | contents |
 //! |---|---|
@@ -172,11 +187,11 @@ pub struct PublishedState {
     pub organisations: Vec<String>,
     /// The cosigners, in the policy's order.
     pub cosigners: Vec<Cosigner>,
-    /// When this node published it, ms UTC by its clock.
+    /// When this node published it, in Unix milliseconds by the node's clock.
     pub published_ms: u64,
-    /// Sequenced time of the last leaf it covers, ms UTC.
+    /// The sequenced time of the last entry that it covers, in Unix milliseconds.
     pub sequenced_ms: u64,
-    /// Figures at exactly this size.
+    /// The public figures at exactly this checkpoint's size.
     pub view: Arc<View>,
 }
 
@@ -209,7 +224,7 @@ pub struct Cosigner {
     pub name: String,
     /// The organisation it counts for, if any.
     pub organisation: Option<String>,
-    /// When it signed, seconds since 1970 by its own clock.
+    /// When it signed, in Unix seconds by its own clock.
     pub time_s: u64,
 }
 
@@ -222,7 +237,7 @@ pub struct CheckpointInfo {
     sha256: Hash,
     blake3: Hash,
     sequenced: String,
-    /// Sequenced time of the last of them, ms UTC.
+    /// The sequenced time of the last entry that it covers, in Unix milliseconds.
     pub sequenced_ms: u64,
     published_ms: u64,
     /// The earlier size at which the figures were computed, if computing them at this size failed.
@@ -254,9 +269,9 @@ pub trait Ledger: Debug + Send + Sync {
     fn trust(&self) -> &Trust;
     /// Returns the trust configuration after all published decisions of the organisations.
     fn trust_now(&self) -> Arc<Trust>;
-    /// An entry's canonical bytes; none if it cannot be read. Blocks.
+    /// Returns an entry's canonical bytes, or `None` if it cannot be read. Blocks.
     fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>>;
-    /// The leaf of a record.
+    /// Returns a record's leaf index.
     fn lookup(&self, id: &RecordId) -> Option<LeafIndex>;
     /// Whether the ledger has this checkpoint's roots at its size. Blocks.
     fn has(&self, checkpoint: &Checkpoint) -> bool;
@@ -276,7 +291,7 @@ pub struct SeenNode {
     pub id: u32,
     /// Its organisation.
     pub organisation: String,
-    /// Whether it is the one that shows the page.
+    /// Whether this is the node that serves the page.
     pub own: bool,
     /// The number of entries that it has, if known.
     pub size: Option<u64>,
@@ -287,7 +302,7 @@ pub struct SeenNode {
 /// The data sources shared by all pages.
 #[derive(Debug)]
 pub struct Site {
-    /// The node's core, or a mirror's copy.
+    /// The ledger, as provided by a node or by a mirror's copy.
     pub core: Arc<dyn Ledger>,
     /// Lists of published records.
     pub record_index: Arc<RecordIndex>,

@@ -124,7 +124,7 @@ pub(super) fn is_sealed(scene: &Scene, stage: Stage) -> bool {
     scene.site.record_index.now().kind(Kind::Seal as u16).iter().any(of_stage)
 }
 
-/// Seals and decisions of the organisations, as a table.
+/// Renders the stage seals and the organisations' decisions as a table.
 pub(super) fn seals(scene: &Scene) -> Markup {
     let (mut lines, covered) = {
         let lists = scene.site.record_index.now();
@@ -138,7 +138,7 @@ pub(super) fn seals(scene: &Scene) -> Markup {
     }
 }
 
-/// A station's own records.
+/// Renders a table of a station's records.
 pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
     let (lines, more, covered) = {
         let lists = scene.site.record_index.now();

@@ -27,7 +27,8 @@ use crate::{CheckpointInfo, Cosigner, PublishedState};
 const LAYOUT: u32 = 1;
 /// Maximum length of the header line.
 const HEAD_BYTES_MAX: usize = 4_096;
-/// Maximum size of a file and (below) of the decompressed state. A national election needs less than a tenth of this.
+/// The maximum size of a snapshot file. The next constant limits its decompressed state. A national election needs less
+/// than a tenth of this.
 const FILE_BYTES_MAX: u64 = 32 << 20;
 const STATE_BYTES_MAX: u64 = 256 << 20;
 
@@ -89,7 +90,7 @@ impl MomentFiles {
         Ok(found)
     }
 
-    /// Writes a state. Blocks.
+    /// Saves a snapshot of a published state. Blocks.
     pub(super) fn put(&self, published: &Arc<PublishedState>, supplements: &Supplements) -> std::io::Result<()> {
         let size = published.checkpoint.size.get();
         let (disk, folder) = match self {

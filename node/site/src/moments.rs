@@ -38,7 +38,7 @@ pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 #[derive(Debug)]
 pub struct Moments {
     files: MomentFiles,
-    kept: RwLock<MomentIndex>,
+    index: RwLock<MomentIndex>,
     open: Mutex<LruCache<u64, Arc<PublishedState>>>,
     /// Held while a state is read from disk, which takes several times the memory of the state itself.
     loading: Mutex<()>,
@@ -48,7 +48,7 @@ pub struct Moments {
 #[derive(Debug, Default)]
 struct MomentIndex {
     last: Option<Arc<PublishedState>>,
-    /// Ascending by size.
+    /// The saved moments, in ascending order of size.
     moments: Vec<CheckpointInfo>,
 }
 
@@ -71,7 +71,7 @@ impl Moments {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
         Self {
             files,
-            kept: RwLock::default(),
+            index: RwLock::default(),
             open: Mutex::new(LruCache::new(OPEN_MAX)),
             loading: Mutex::default(),
             supplements: Arc::default(),
@@ -94,18 +94,18 @@ impl Moments {
     /// Finds the moments saved by earlier runs. Blocks.
     pub fn open(&self) {
         match self.files.open() {
-            Ok(found) => self.kept.write().moments = found,
+            Ok(found) => self.index.write().moments = found,
             Err(error) => tracing::warn!(%error, "pages of earlier moments cannot be kept"),
         }
     }
 
     /// Records a newly published checkpoint, and returns the states that should now be passed to [`keep`](Self::keep).
     pub fn follow(&self, next: &Arc<PublishedState>) -> Vec<Arc<PublishedState>> {
-        let mut kept = self.kept.write();
-        if kept.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
+        let mut index = self.index.write();
+        if index.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
             return Vec::new();
         }
-        let Some(last) = kept.last.replace(Arc::clone(next)) else { return Vec::new() };
+        let Some(last) = index.last.replace(Arc::clone(next)) else { return Vec::new() };
         let hour = |published: &PublishedState| published.sequenced_ms / HOUR_MS;
         let decided = decisions(&last) != decisions(next);
         let before = (decided || hour(&last) != hour(next)).then_some(last);
@@ -115,19 +115,19 @@ impl Moments {
     /// Saves a moment. Blocks.
     pub fn keep(&self, published: &Arc<PublishedState>) {
         let size = published.checkpoint.size.get();
-        if self.kept.read().moments.iter().any(|moment| moment.size == size) {
+        if self.index.read().moments.iter().any(|moment| moment.size == size) {
             return;
         }
         if let Err(error) = self.files.put(published, &self.supplements) {
             tracing::warn!(%error, size, "this moment is not kept: pages cannot be shown as they were then");
             return;
         }
-        let mut kept = self.kept.write();
-        let place = kept.moments.partition_point(|moment| moment.size < size);
-        kept.moments.insert(place, CheckpointInfo::new(published));
+        let mut index = self.index.write();
+        let place = index.moments.partition_point(|moment| moment.size < size);
+        index.moments.insert(place, CheckpointInfo::new(published));
         let most = if matches!(self.files, MomentFiles::Memory(_)) { KEPT_IN_MEMORY_MAX } else { KEPT_MAX };
-        let oldest = (kept.moments.len() > most).then(|| kept.moments.remove(0));
-        drop(kept);
+        let oldest = (index.moments.len() > most).then(|| index.moments.remove(0));
+        drop(index);
         if let Some(Err(error)) = oldest.map(|oldest| self.files.remove(oldest.size)) {
             tracing::warn!(%error, "an old moment could not be removed");
         }
@@ -135,7 +135,7 @@ impl Moments {
 
     /// Sets the newest checkpoint, relative to which times of day are resolved.
     pub fn reach(&self, latest: &Arc<PublishedState>) {
-        self.kept.write().last = Some(Arc::clone(latest));
+        self.index.write().last = Some(Arc::clone(latest));
     }
 
     /// Returns the size of the moment that `asked` names.
@@ -143,8 +143,8 @@ impl Moments {
     /// `asked` is an exact size, a time like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`, meaning its
     /// most recent occurrence. A time selects the latest moment that is not after it.
     pub fn find(&self, asked: &str) -> Option<u64> {
-        let kept = self.kept.read();
-        let now = kept.last.as_ref()?;
+        let index = self.index.read();
+        let now = index.last.as_ref()?;
         let until_ms = match parse_time_of_day(asked) {
             Some(of_day_ms) => {
                 let local = now.sequenced_ms + BISHKEK_MS;
@@ -154,25 +154,25 @@ impl Moments {
             None if asked.len() > 12 => parse_utc(asked)?,
             None => {
                 let size: u64 = asked.parse().ok()?;
-                let known = now.checkpoint.size.get() == size || kept.moments.iter().any(|moment| moment.size == size);
+                let known = now.checkpoint.size.get() == size || index.moments.iter().any(|moment| moment.size == size);
                 return known.then_some(size);
             }
         };
-        kept.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
+        index.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
     /// Returns the default starting moment for showing changes: the one at 21:00, or else the first one saved.
     pub fn usual(&self) -> Option<u64> {
-        self.find(SINCE).or_else(|| self.kept.read().moments.first().map(|first| first.size))
+        self.find(SINCE).or_else(|| self.index.read().moments.first().map(|first| first.size))
     }
 
     /// Returns the state of a moment if it is in memory.
     pub fn loaded(&self, size: u64) -> Option<Arc<PublishedState>> {
-        let latest = self.kept.read().last.clone().filter(|latest| latest.checkpoint.size.get() == size);
+        let latest = self.index.read().last.clone().filter(|latest| latest.checkpoint.size.get() == size);
         latest.or_else(|| self.open.lock().get(&size).cloned())
     }
 
-    /// The state of a moment, if the ledger still has the same roots there. Loads one moment at a time. Blocks.
+    /// Returns the state of a moment, if the ledger still has the same roots there. Loads one moment at a time. Blocks.
     pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<PublishedState>> {
         if let Some(loaded) = self.loaded(size) {
             return Some(loaded);
@@ -190,9 +190,9 @@ impl Moments {
         Some(found)
     }
 
-    /// All moments kept, ascending.
+    /// Returns all saved moments, in ascending order of size.
     pub fn all(&self) -> Vec<CheckpointInfo> {
-        self.kept.read().moments.clone()
+        self.index.read().moments.clone()
     }
 }
 
@@ -214,7 +214,7 @@ const SINCE: &str = "21:00";
 
 /// The changes between two published checkpoints.
 pub struct Changes<'a> {
-    /// Legal acts.
+    /// The legal acts recorded in between.
     pub acts: Vec<&'a ActView>,
     /// Protocols that replace another one, and recounts.
     pub corrections: Vec<Line>,

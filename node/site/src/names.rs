@@ -49,8 +49,8 @@ impl Lang {
 
     /// Returns a station's title, with the station's number in front unless the title contains it.
     ///
-    /// Only a [`StationLabel`] is shortened or translated. Any other title names a place, such as "Бишкек, школа № 5", and is
-    /// shown whole: its number is the school's.
+    /// Only a [`StationLabel`] is shortened or translated. Any other title names a place, such as "Бишкек, школа № 5",
+    /// and is shown whole: its number is the school's.
     pub(super) fn station(self, station: &Station) -> String {
         let title = match (self, StationLabel::parse(&station.title)) {
             (Self::Ky, Some(label)) => format!("{} № {}", label.ky, label.rest),

@@ -12,7 +12,7 @@ use tamga_words::say;
 
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
-use super::{Scene, check, decisions, embargo, find, guarded, lists, station, unit_notes, words};
+use super::{Scene, check, decisions, embargo, find, lists, station, unit_notes, with_security_headers, words};
 use crate::record_index::check_leaf;
 
 /// The number of characters in a code, excluding the hyphen.
@@ -51,7 +51,7 @@ pub(super) fn code_in(text: &str) -> Option<String> {
     (code.len() == CODE_LEN + 1).then_some(code)
 }
 
-/// Leaf of the protocol with this code.
+/// Returns the leaf index of the protocol with this code.
 pub(super) fn find_leaf(scene: &Scene, code: &str) -> Option<u64> {
     scene.site.record_index.now().coded(code)
 }
@@ -121,8 +121,9 @@ fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
         FigureRow { typed: typed(&field), field, name: place + &name, code: None, value: *value }
     };
     let counts = scene.lang.count_labels(candidates).zip(&found.protocol.counts).enumerate().map(count);
-    let told = |line: &&tamga_ledger::kinds::LineValue| !station::is_withheld(form, &found.protocol.counts, &line.code);
-    counts.chain(found.protocol.lines.iter().filter(told).enumerate().map(line)).collect()
+    let is_shown =
+        |line: &&tamga_ledger::kinds::LineValue| !station::is_withheld(form, &found.protocol.counts, &line.code);
+    counts.chain(found.protocol.lines.iter().filter(is_shown).enumerate().map(line)).collect()
 }
 
 /// `GET /{lang}/p/{code}`: the protocol, with a field beside each figure for the one on the paper.
@@ -322,7 +323,7 @@ pub(super) fn copy(scene: Scene) -> Response {
         found.id,
     );
     let fields = [(header::CONTENT_TYPE, "text/plain; charset=utf-8"), (header::CACHE_CONTROL, "no-cache")];
-    guarded(respond(fields, text), "default-src 'none'")
+    with_security_headers(respond(fields, text), "default-src 'none'")
 }
 
 #[cfg(test)]

@@ -18,11 +18,11 @@ use crate::view::{ProtocolView, Supplement, View};
 pub(super) enum Outlook {
     /// Nothing has been counted yet.
     Nothing,
-    /// They have the most votes so far.
+    /// The leaders have the most votes so far.
     Ahead,
-    /// They are elected. Other seats may still be undecided.
+    /// The leaders are elected. Other seats may still be undecided.
     Elected,
-    /// They advance to a second round.
+    /// The leaders advance to a second round.
     SecondRound,
     /// The vote is annulled, has failed or is not held.
     Annulled,
@@ -337,73 +337,75 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
     let standing = &race.row.standing;
-    let mut said = Vec::new();
+    let mut statements = Vec::new();
     if let Some(declared) = standing.declared.as_ref().filter(|declared| !declared.as_computed) {
         let what = scene.say("declared elected by the act at leaf");
-        said.push(format!("{what} {}: {}", declared.leaf, names(&declared.positions)));
+        statements.push(format!("{what} {}: {}", declared.leaf, names(&declared.positions)));
     }
     if elected != standing.seated {
-        said.push(format!("{}: {}", scene.say("seats are held by"), names(&standing.seated)));
+        statements.push(format!("{}: {}", scene.say("seats are held by"), names(&standing.seated)));
     }
     if !standing.vacant.is_empty() {
-        said.push(format!("{}: {}", scene.say("given back, no successor yet"), names(&standing.vacant)));
+        statements.push(format!("{}: {}", scene.say("given back, no successor yet"), names(&standing.vacant)));
     }
-    said
+    statements
 }
 
 /// Returns one sentence for each thing that is still unknown, with the reason.
 pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let lang = scene.lang;
     let row = race.row;
-    let mut said = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
+    let mut statements = race.certain.map(|result| explain_open_outcome(scene, race, result)).unwrap_or_default();
     if race.outlook == Outlook::Annulled {
-        return said;
+        return statements;
     }
     let stations = |units: &[UnitId]| lang.number(overview::stations(units));
     if !row.standing.annulled_units.is_empty() {
         let places = stations(&row.standing.annulled_units);
-        said.push(say!(scene, "Votes of annulled stations are not counted: {places}", places));
+        statements.push(say!(scene, "Votes of annulled stations are not counted: {places}", places));
     }
     let recounts = row.recounts();
     if !recounts.is_empty() {
         let places = stations(&recounts);
-        said.push(say!(scene, "Stations where papers are being counted again: {places}", places));
+        statements.push(say!(scene, "Stations where papers are being counted again: {places}", places));
     }
     match &row.seats {
         _ if race.certain.is_some() => {}
         Seats::Uncertain { papers } if scene.is_single_office() => {
             let papers = lang.number(*papers);
-            said.push(say!(scene, "Not decided: {papers} disputed ballots could change the outcome", papers));
+            statements.push(say!(scene, "Not decided: {papers} disputed ballots could change the outcome", papers));
         }
         Seats::Uncertain { papers } => {
             let papers = lang.number(*papers);
-            said.push(match race.outlook {
+            statements.push(match race.outlook {
                 Outlook::Ahead => say!(scene, "The seats wait: {papers} disputed ballots can decide them", papers),
                 _ => say!(scene, "The other seats wait: {papers} disputed ballots can decide them", papers),
             });
         }
-        Seats::NeedsLot { .. } if recounts.is_empty() => said.push(scene.say("A tie: a lot has to decide").to_owned()),
+        Seats::NeedsLot { .. } if recounts.is_empty() => {
+            statements.push(scene.say("A tie: a lot has to decide").to_owned())
+        }
         _ => {}
     }
-    said.extend(since_elected(scene, race));
+    statements.extend(since_elected(scene, race));
     if row.hand.is_complete() {
-        return said;
+        return statements;
     }
     let coverage = row.hand.coverage;
     if race.by_hand || race.outlook == Outlook::Nothing || coverage.is_complete() {
         if !coverage.is_complete() {
             let n = lang.number(coverage.n.into());
             let of = lang.number(coverage.of.into());
-            said.push(say!(scene, "Counted by hand: {n} of {of} protocols", n, of));
+            statements.push(say!(scene, "Counted by hand: {n} of {of} protocols", n, of));
         }
     } else {
         let n = lang.number(row.machine.coverage.n.into());
         let of = lang.number(row.machine.coverage.of.into());
         let hand = lang.number(coverage.n.into());
-        said.push(say!(scene, "Counted by machine: {n} of {of} protocols, by hand: {hand}", n, of, hand));
+        statements.push(say!(scene, "Counted by machine: {n} of {of} protocols, by hand: {hand}", n, of, hand));
     }
     if coverage.is_complete() && !row.hand.remote_opened && race.certain.is_none() {
-        said.push(if lists::is_sealed(scene, Stage::Results) {
+        statements.push(if lists::is_sealed(scene, Stage::Results) {
             scene
                 .say("The results were sealed without the sum of remote votes: sums of few ballots stay secret, so that nobody learns who voted how")
                 .to_owned()
@@ -411,7 +413,7 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
             scene.say("Waiting for the sum of remote votes").to_owned()
         });
     }
-    said
+    statements
 }
 
 /// Explains why a candidate with fewer votes has a seat, or would have one on the current count. Renders nothing if

@@ -33,8 +33,8 @@ impl ShareColumn {
         Self::from_tally(race.row, by_hand, kind, roll)
     }
 
-    /// `roll` is only used if the base is the roll. A scanner's count has no protocol lines, so all ballots take the
-    /// place of a line.
+    /// Computes the shares from a tally. `roll` is only used if the base is the roll. A scanner's count has no protocol
+    /// lines, so all ballots take the place of a line.
     fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
         let basis = if by_hand { &row.hand } else { &row.machine };
         let valid = row.valid_of(basis);
@@ -88,7 +88,7 @@ impl ShareColumn {
         say!(scene, "The line marks 50 %. Votes needed for a majority on this count: {needed}.", needed)
     }
 
-    /// Draws a share as a bar, optionally against the 50 % line. It is decorative, because the figure stands next to
+    /// Draws a share as a bar, optionally against the 50 % line. It is decorative, because the figure is shown next to
     /// it.
     pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Markup {
         html! {

@@ -31,7 +31,7 @@ pub(super) struct ChangedStations {
 }
 
 impl ChangedStations {
-    /// Returns the stations that differ between what was drawn and `now`, or `None` if any page may have changed.
+    /// Returns the stations that differ between the rendered state and `now`, or `None` if any page may have changed.
     pub(super) fn since(rendered: &RenderedPages, now: &PublishedState, site: &Site) -> Option<Self> {
         let before = &*rendered.shown;
         let supplement = site.supplement(now);

@@ -184,8 +184,8 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let path = format!("stations/{number}");
     let json = format!("/api/v1/stations/{number}");
-    let said: Vec<String> = units_of(&scene, number).map(|unit| summary_line(&scene, station, unit)).collect();
-    PageContent::new(&path, &title, main).about(said.join(" ")).json(&json).answer(&scene)
+    let statements: Vec<String> = units_of(&scene, number).map(|unit| summary_line(&scene, station, unit)).collect();
+    PageContent::new(&path, &title, main).about(statements.join(" ")).json(&json).answer(&scene)
 }
 
 /// Returns a one-line summary for sharing: the leading candidates, or else the unit's status.
@@ -405,7 +405,7 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
     }
 }
 
-/// Why a protocol replaces another.
+/// Describes why a protocol replaces another.
 pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
     match explanation {
         1 => scene.say("an error of arithmetic"),
@@ -421,13 +421,13 @@ pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
 
 /// Renders the statements of observers and others about the unit's protocols.
 fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
-    let said = &unit.countersigned;
+    let statements = &unit.countersigned;
     let rows = [
-        (words::ASSENTS, said.assents),
-        (words::COPIES_SAME, said.copies_same),
-        (words::COPIES_DIFFER, said.copies_differing),
-        (words::COPIES_REFUSED, said.copies_refused),
-        (words::NOT_POSTED, said.not_posted),
+        (words::ASSENTS, statements.assents),
+        (words::COPIES_SAME, statements.copies_same),
+        (words::COPIES_DIFFER, statements.copies_differing),
+        (words::COPIES_REFUSED, statements.copies_refused),
+        (words::NOT_POSTED, statements.not_posted),
     ];
     html! {
         @if rows.iter().any(|(_, many)| *many > 0) {

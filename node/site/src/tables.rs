@@ -14,7 +14,9 @@ use super::download::TableFile;
 use super::frame::{PageContent, not_found, server_error};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Scene, certain, chart, check, constituency, decisions, files, find, guarded, lists, station, words};
+use super::{
+    Scene, certain, chart, check, constituency, decisions, files, find, lists, station, with_security_headers, words,
+};
 
 /// The maximum number of acts, and of protocols, in the feed.
 const FEED_MAX: usize = 50;
@@ -96,7 +98,7 @@ pub(super) fn file(scene: Scene) -> Response {
     let tag = file.tag(size.get());
     let disposition = format!("attachment; filename=\"{name}-{size}.{}\"", form.ending());
     let fields = [(header::CONTENT_TYPE, form.media_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)];
-    guarded(with_etag(respond(fields, bytes), tag, "no-cache"), "default-src 'none'")
+    with_security_headers(with_etag(respond(fields, bytes), tag, "no-cache"), "default-src 'none'")
 }
 
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
@@ -180,7 +182,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     table
 }
 
-/// The heading of the table of stations; [`station_rows`] has its rows.
+/// Builds the header of the stations table. [`station_rows`] produces its rows.
 fn stations(scene: &Scene) -> Table {
     let columns = [
         ("station", "№"),
@@ -206,7 +208,7 @@ fn station_territories(scene: &Scene, station: u32) -> Vec<Cell> {
     territories.into_iter().flatten().map(|one| Cell::Text(scene.lang.title(&one.title).to_owned())).collect()
 }
 
-/// A row for each unit and candidate: tens of thousands in a national election, so they are produced on demand.
+/// Yields a row for each unit and candidate. A national election has tens of thousands, so they are built lazily.
 fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     let units = scene.view().units.iter().filter_map(|unit| {
         let station = scene.definition.station(unit.unit.station)?;
@@ -378,5 +380,5 @@ pub(super) fn feed(scene: Scene) -> Response {
     .into_string();
     let tag = tag_of(feed.as_bytes());
     let answer = respond([(header::CONTENT_TYPE, "application/atom+xml; charset=utf-8")], feed);
-    guarded(with_etag(answer, tag, "public, max-age=30"), "default-src 'none'")
+    with_security_headers(with_etag(answer, tag, "public, max-age=30"), "default-src 'none'")
 }

@@ -157,8 +157,8 @@ impl<'a> Signers<'a> {
                 None => counted.push((name, 1)),
             }
         }
-        let said = |(name, count): (String, usize)| if count > 1 { format!("{name} ({count})") } else { name };
-        counted.into_iter().map(said).collect::<Vec<_>>().join("; ")
+        let with_count = |(name, count): (String, usize)| if count > 1 { format!("{name} ({count})") } else { name };
+        counted.into_iter().map(with_count).collect::<Vec<_>>().join("; ")
     }
 
     fn name(&self, key: &KeyId, language: Language) -> String {

@@ -3,7 +3,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `copy` | [`SourceCopy`]: entries for claims that refer to a whole ledger |
-//! | `describe` | [`describe_evidence`]: who signed what, and what that does and does not prove, in Kyrgyz, Russian and English |
+//! | `describe` | [`describe_evidence`]: who signed what, and what that does and does not prove, in three languages |
 
 mod copy;
 mod describe;

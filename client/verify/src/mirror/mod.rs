@@ -6,7 +6,7 @@
 //! | `mod` | the steps of an update |
 //! | `layered` | a view of the published files together with the newly downloaded ones |
 //! | `publish` | moves files into place and cleans up |
-//! | `site` | [`SiteGenerator`]: generates the HTML pages. The `tamga` program uses it to write the same site as nodes |
+//! | `site` | [`SiteGenerator`]: generates the HTML pages; `tamga` uses it to write the same site as nodes |
 //! | `pages` | superseded: the plain pages that [`Mirror::update`] still writes |
 //!
 //! ```text

@@ -62,7 +62,7 @@ impl AlarmKind {
     }
 }
 
-/// An alarm.
+/// A problem that the monitor has detected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Alarm {
     /// The kind of problem.
@@ -96,7 +96,7 @@ pub enum Event {
     },
     /// A larger checkpoint was verified.
     Checkpoint {
-        /// Its size.
+        /// The checkpoint's size.
         size: u64,
         /// The organisations that cosigned it.
         organisations: Vec<String>,
@@ -108,7 +108,7 @@ pub enum Event {
 }
 
 impl Event {
-    /// The alarm, if it is one.
+    /// Returns the alarm if this event raises one.
     #[must_use]
     pub const fn alarm(&self) -> Option<&Alarm> {
         match self {

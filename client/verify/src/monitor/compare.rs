@@ -12,9 +12,9 @@ use tamga_ledger::tree::{Blake3Tree, Hash, Sha256Tree, TreeHash, TreeSize};
 /// The result of comparing two checkpoints.
 #[derive(Debug)]
 pub(super) enum CheckpointComparison {
-    /// The larger one extends the smaller one, in both trees.
+    /// The larger checkpoint extends the smaller one, in both trees.
     Extends,
-    /// They cannot both be true.
+    /// The checkpoints contradict each other.
     Contradicts(Claim),
     /// The source's tiles do not match the larger checkpoint.
     FalseFiles(String),

@@ -11,7 +11,7 @@ use tamga_ledger::trust::Trust;
 
 pub(super) struct Follower {
     auditor: Auditor,
-    told: usize,
+    reported: usize,
     /// The sources that supplied the entries that no checkpoint has confirmed yet.
     shown_by: BTreeSet<String>,
 }
@@ -26,7 +26,7 @@ pub(super) struct FollowOutcome {
 
 impl Follower {
     pub(super) fn new(trust: Trust) -> Self {
-        Self { auditor: Auditor::new(trust), told: 0, shown_by: BTreeSet::new() }
+        Self { auditor: Auditor::new(trust), reported: 0, shown_by: BTreeSet::new() }
     }
 
     pub(super) fn renew_trust(&mut self, trust: Trust) {
@@ -70,8 +70,8 @@ impl Follower {
             followed.last_ms = times.next_back().or(followed.last_ms);
         }
         let all = self.auditor.findings();
-        followed.findings = all.get(self.told..).unwrap_or_default().to_vec();
-        self.told = all.len();
+        followed.findings = all.get(self.reported..).unwrap_or_default().to_vec();
+        self.reported = all.len();
         Ok(followed)
     }
 

@@ -85,9 +85,9 @@ impl Default for MonitorOptions {
 pub struct Monitor {
     /// The trust state, derived from the pinned digest and every decision that a source has proven.
     trust: Trust,
-    /// Those decisions, as saved in the monitor's folder.
+    /// The governance decisions proven so far, as saved in the monitor's folder.
     history: History,
-    /// Signed genesis record, for evidence.
+    /// The signed genesis record, which evidence files include.
     genesis: Vec<u8>,
     disk: Arc<dyn Disk>,
     folder: PathBuf,
@@ -161,7 +161,7 @@ impl Monitor {
         &self.trust
     }
 
-    /// Size of the largest checkpoint it has verified.
+    /// Returns the size of the largest checkpoint verified so far.
     #[must_use]
     pub fn size(&self) -> u64 {
         self.saved.newest().map_or(0, |newest| newest.checkpoint().size.get())

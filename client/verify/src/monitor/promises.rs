@@ -1,7 +1,7 @@
 //! Checks the promises given to the monitor. Each is looked up in the published ledger, and a missing record is proven
 //! to be absent.
 
-use super::{AlarmKind, Event, Monitor, happened};
+use super::{AlarmKind, Event, Monitor, incident};
 use crate::source::{LedgerFiles, Source};
 use crate::verify::{FailureKind, VerifiedSource, VerifyError, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
@@ -179,7 +179,7 @@ impl Monitor {
                     now_ms,
                 );
                 self.saved.settled.insert(digest, "broken".to_owned());
-                events.push(happened(AlarmKind::BrokenPromise, &about, text, evidence, now_ms));
+                events.push(incident(AlarmKind::BrokenPromise, &about, text, evidence, now_ms));
             }
             Err(error) => {
                 // Retry with another source or in the next round. Being unreadable does not make data false.

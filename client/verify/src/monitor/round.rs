@@ -2,7 +2,7 @@
 
 use super::compare::{CheckpointComparison, compare};
 use super::follow::Follower;
-use super::{AlarmKind, Event, Monitor, MonitorError, happened};
+use super::{AlarmKind, Event, Monitor, MonitorError, incident};
 use crate::source::{LedgerFiles, Source, SourceError};
 use serde::Serialize;
 use tamga_ledger::evidence::{Claim, signers_of};
@@ -37,9 +37,9 @@ pub struct Round {
 /// One source's status in a round.
 #[derive(Debug, Clone, Serialize)]
 pub struct SourceView {
-    /// Its name.
+    /// The source's name.
     pub name: String,
-    /// Size of the checkpoint that it shows, if that verifies.
+    /// The size of the source's checkpoint, if that verifies.
     pub size: Option<u64>,
     /// A description of the problem with this source, if any.
     pub problem: Option<String>,
@@ -193,7 +193,7 @@ impl Monitor {
                 "{name} shows a checkpoint of {size} entries, but has shown {before} before: it replays an old one, has lost \
                  what it had, or several servers answer under this address and one lags"
             );
-            events.push(happened(AlarmKind::Regress, name, text, None, now_ms));
+            events.push(incident(AlarmKind::Regress, name, text, None, now_ms));
         }
     }
 
@@ -262,8 +262,8 @@ impl Monitor {
         let texts = [first, second].map(|note| note.split("\n\n").next().unwrap_or_default().to_owned());
         if self.accused.len() < ACCUSED_MAX && self.accused.insert(*blake3::hash(texts.concat().as_bytes()).as_bytes())
         {
-            let (told, evidence) = self.attach_evidence(&text, claim, now_ms);
-            events.push(happened(AlarmKind::SplitView, name, told, evidence, now_ms));
+            let (message, evidence) = self.attach_evidence(&text, claim, now_ms);
+            events.push(incident(AlarmKind::SplitView, name, message, evidence, now_ms));
         }
         text
     }
@@ -303,7 +303,7 @@ impl Monitor {
         self.set(AlarmKind::FalseFiles, name, None, now_ms, events);
         for finding in followed.findings {
             let about = finding.leaf.map_or_else(|| "the ledger".to_owned(), |leaf| format!("entry {leaf}"));
-            events.push(happened(AlarmKind::Finding, &about, finding.text, None, now_ms));
+            events.push(incident(AlarmKind::Finding, &about, finding.text, None, now_ms));
         }
         self.check_timestamps(newest, followed.last_ms, now_ms, events);
     }

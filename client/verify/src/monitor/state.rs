@@ -162,7 +162,7 @@ pub(super) fn genesis(
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(fault(error)),
     }
-    let mut said = "no source was named".to_owned();
+    let mut last_error = "no source was named".to_owned();
     for source in sources {
         let read: Result<Vec<u8>, SourceError> = LedgerFiles::new(&**source).genesis(None);
         match read {
@@ -172,10 +172,10 @@ pub(super) fn genesis(
                     disk.replace(&path, &entry).map_err(fault)?;
                     return Ok((entry, trust));
                 }
-                Err(error) => said = format!("{}: {error}", source.name()),
+                Err(error) => last_error = format!("{}: {error}", source.name()),
             },
-            Err(error) => said = error.to_string(),
+            Err(error) => last_error = error.to_string(),
         }
     }
-    Err(MonitorError::NoGenesis(said))
+    Err(MonitorError::NoGenesis(last_error))
 }

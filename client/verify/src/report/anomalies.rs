@@ -36,9 +36,9 @@ pub enum AnomalyKind {
     PapersAboveVoters,
     /// A unit worked offline without declaring it, or beyond what is allowed.
     OfflineUndeclared,
-    /// A device's or a scanner's numbers have gaps.
+    /// A device's or a scanner's sequence numbers have gaps.
     NumberGap,
-    /// A hard relation of a protocol does not hold.
+    /// A protocol fails a mandatory control relation between its lines.
     RelationBroken,
     /// A protocol that replaces an earlier one.
     Correction,
@@ -48,7 +48,7 @@ pub enum AnomalyKind {
     Dissent,
     /// An observer's copy differs from the protocol.
     CopyDiffers,
-    /// A copy was refused, or the protocol was not posted.
+    /// An observer was refused a copy of the protocol, or the protocol was not posted.
     CopyWithheld,
     /// A summary table does not equal the sum of its sources.
     TableFlagged,
@@ -185,7 +185,7 @@ pub struct Anomalies {
     pub never_opened: Vec<String>,
     /// Units that opened and have no final report.
     pub never_closed: Vec<String>,
-    /// Units that owe a hand-count protocol.
+    /// Units whose hand-count protocol is still missing.
     pub without_hand_protocol: Vec<String>,
     /// Units still in an offline phase.
     pub still_offline: Vec<String>,

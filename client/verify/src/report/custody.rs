@@ -21,20 +21,20 @@ pub struct PieceLine {
     pub item: Item,
     /// Its custody status.
     pub stand: Stand,
-    /// Where it is.
+    /// Its location.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
     /// The name of the store.
     pub place: String,
     /// The key of the person responsible for it.
     pub holder: KeyId,
-    /// Whether it carries seals.
+    /// Whether it carries physical seals.
     pub sealed: bool,
     /// The key that it holds, and whether that key is still unrevoked.
     pub key: Option<(KeyId, bool)>,
     /// The checklist items that failed or have not been checked since it was last deployed.
     pub missing: Vec<&'static str>,
-    /// Leaf of its last event.
+    /// The leaf index of the item's last custody event.
     pub leaf: u64,
 }
 
@@ -56,7 +56,7 @@ pub struct Inventory {
 /// One event in a piece's history.
 #[derive(Debug, Clone, Serialize)]
 pub struct Event {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// The sequenced time, in milliseconds (UTC).
     pub time_ms: u64,

@@ -21,7 +21,8 @@ pub const fn issuer_word(issuer: Issuer, language: Language) -> &'static str {
     }
 }
 
-/// Describes an act's effect, given its machine-readable name (docs/reference/RULES.md). Unknown names are returned unchanged.
+/// Describes an act's effect, given its machine-readable name (docs/reference/RULES.md). Unknown names are returned
+/// unchanged.
 #[must_use]
 pub fn effect_word(effect: &str, language: Language) -> &str {
     match effect {

@@ -20,7 +20,7 @@ pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, languag
     };
     let names = |positions: &mut dyn Iterator<Item = u32>| positions.map(name).collect::<Vec<_>>().join(", ");
     let certain = names(&mut going_on.iter().map(|one| one.position));
-    let mut said = say!(
+    let mut sentence = say!(
         language,
         "go on to a second round: {certain}; nobody has more than half of the {took_part} who took part",
         certain,
@@ -28,8 +28,8 @@ pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, languag
     );
     if !tied.is_empty() {
         let tied = names(&mut tied.iter().copied());
-        said += language.say("; a lot has to decide between ");
-        said += &tied;
+        sentence += language.say("; a lot has to decide between ");
+        sentence += &tied;
     }
-    Some(said)
+    Some(sentence)
 }

@@ -1,8 +1,8 @@
 //! Exports results as JSON in NIST SP 1500-100 version 2 (Election Results Reporting Common Data Format).
 //!
 //! Only the classes that these results need are used: a report with one election, its contests (constituencies),
-//! candidates and reporting units (the nation, constituencies, stations and units). docs/reference/exports.md describes the
-//! conventions for what the format cannot express:
+//! candidates and reporting units (the nation, constituencies, stations and units). docs/reference/exports.md describes
+//! the conventions for what the format cannot express:
 //! - Machine counts have a `DeviceClass`, and hand counts do not.
 //! - Remote ballots are reported for the constituency with the type `other`.
 //! - A unit whose counts are withheld is marked `IsSuppressedForPrivacy`, and its count is a placeholder.

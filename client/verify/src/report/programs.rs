@@ -8,7 +8,7 @@ use tamga_ledger::state::State;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Program {
-    /// The node.
+    /// The node's id.
     pub node: u32,
     /// Its organisation.
     pub organisation: String,
@@ -16,7 +16,7 @@ pub struct Program {
     pub sha256: Option<String>,
     /// The version of the release that contains this executable, or `None` if no release does.
     pub release: Option<String>,
-    /// Leaf of the statement.
+    /// The leaf index of the node's statement.
     pub leaf: Option<u64>,
 }
 

@@ -24,7 +24,7 @@ pub struct UnitReport {
     pub status: UnitStatus,
     /// Whether the unit has declared itself offline.
     pub offline: bool,
-    /// Whether the mobile box is out.
+    /// Whether the mobile ballot box is away from the station.
     pub box_out: bool,
     /// Voters admitted with a ballot for the station's own constituency.
     pub identified_local: u32,
@@ -56,14 +56,14 @@ pub struct UnitReport {
 pub struct PresentMember {
     /// The member's key.
     pub key: KeyId,
-    /// 1 chair, 2 secretary, 3 member.
+    /// The member's role: 1 for chair, 2 for secretary, 3 for member.
     pub role: u8,
 }
 
 /// A recorded phase report.
 #[derive(Debug, Clone, Serialize)]
 pub struct PhaseLine {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// The sequenced time, in milliseconds (UTC).
     pub time_ms: u64,
@@ -82,7 +82,7 @@ pub struct PhaseLine {
 /// One version of a protocol.
 #[derive(Debug, Clone, Serialize)]
 pub struct Version {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// The sequenced time, in milliseconds (UTC).
     pub time_ms: u64,
@@ -107,7 +107,7 @@ pub struct Version {
     pub flags: Vec<u16>,
     /// Leaf of the version that it replaces.
     pub replaces: Option<u64>,
-    /// Figures that it changes.
+    /// The figures that differ from the replaced version.
     pub changes: Vec<FigureChange>,
 }
 
@@ -153,7 +153,7 @@ pub struct FigureChange {
 /// A countersignature on a protocol.
 #[derive(Debug, Clone, Serialize)]
 pub struct CountersignLine {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
     pub protocol: Option<u64>,
@@ -276,7 +276,7 @@ fn countersign_line(one: &tamga_ledger::state::Countersigned) -> CountersignLine
 /// The result of checking a summary table against its current sources.
 #[derive(Debug, Clone, Serialize)]
 pub struct TableReport {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// Its record id.
     pub id: String,

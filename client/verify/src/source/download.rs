@@ -1,8 +1,8 @@
 //! Downloads a copy of a ledger: a checkpoint and everything it covers, including partial tiles.
 //!
 //! Several files are fetched concurrently. Each is synced, and the checkpoint is written last, so a copy that has a
-//! checkpoint is complete. An interrupted download resumes where it stopped (`intact`). The files are not audited here. A
-//! mirror ([`crate::mirror`]) downloads new files into a separate folder and audits them before publishing them.
+//! checkpoint is complete. An interrupted download resumes where it stopped (`intact`). The files are not audited here.
+//! A mirror ([`crate::mirror`]) downloads new files into a separate folder and audits them before publishing them.
 
 use super::files::bundle_count;
 use super::intact::{bodies_match, entries_match, intact_checkpoints, merge_signatures};
@@ -82,7 +82,7 @@ pub fn download(
 /// An existing verified copy that a download builds on without modifying it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BaseCopy<'a> {
-    /// Its folder.
+    /// The folder that holds the copy.
     pub(crate) folder: &'a Path,
 }
 

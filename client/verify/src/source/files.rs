@@ -17,7 +17,7 @@ pub struct LedgerFiles<'a> {
 /// A bundle's entries, and any problem found while splitting it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BundleContents {
-    /// Always the expected number of entries. In a damaged bundle, those after the damage are empty.
+    /// The entries, always as many as expected. In a damaged bundle, those after the damage are empty.
     pub entries: Vec<Vec<u8>>,
     /// The number of entries that could be read. This is all of them unless the bundle is damaged or short.
     pub whole: usize,
@@ -26,7 +26,7 @@ pub struct BundleContents {
 }
 
 impl<'a> LedgerFiles<'a> {
-    /// Reads from `source`.
+    /// Creates a reader for the files of `source`.
     #[must_use]
     pub const fn new(source: &'a dyn Source) -> Self {
         Self { source, latest: None }
@@ -39,7 +39,7 @@ impl<'a> LedgerFiles<'a> {
         Self { latest: Some(latest), ..self }
     }
 
-    /// The source.
+    /// Returns the underlying source.
     #[must_use]
     pub const fn source(&self) -> &'a dyn Source {
         self.source
@@ -262,7 +262,7 @@ pub fn leaf_hashes(sha256: &[Hash], blake3: &[Hash]) -> Vec<LeafHashes> {
     sha256.iter().zip(blake3).map(|(sha256, blake3)| LeafHashes { sha256: *sha256, blake3: *blake3 }).collect()
 }
 
-/// How many bundles a ledger of that size has.
+/// Returns the number of entry bundles in a ledger of this size.
 #[must_use]
 pub const fn bundle_count(size: TreeSize) -> u64 {
     size.get().div_ceil(TILE_WIDTH)

@@ -44,7 +44,7 @@ struct BundleBytes2 {
 /// An unverified receipt, together with the genesis entry and the decisions needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProofBundle {
-    /// Entry 0.
+    /// The genesis entry (entry 0).
     pub genesis: Vec<u8>,
     /// The receipt.
     pub receipt: Receipt,

@@ -54,9 +54,9 @@ pub enum VerifyError {
     /// The source's tiles show that two published checkpoints contradict each other.
     #[error("the checkpoint of size {to} does not extend the one of size {from}: {what}")]
     NotExtended {
-        /// Size of the earlier one.
+        /// The size of the earlier checkpoint.
         from: TreeSize,
-        /// Size of the later one.
+        /// The size of the later checkpoint.
         to: TreeSize,
         /// A description of the contradiction.
         what: String,
@@ -134,8 +134,8 @@ impl VerifyError {
         super::classify::failure_kind(self)
     }
 
-    /// Returns the audit check (docs/reference/audit.md) that this error corresponds to, for checks that fail before any entry is
-    /// read.
+    /// Returns the audit check (docs/reference/audit.md) that this error corresponds to, for checks that fail before
+    /// any entry is read.
     #[must_use]
     pub const fn check(&self) -> Option<Check> {
         match self {

@@ -15,9 +15,9 @@ pub struct VerifiedSource<'a> {
     pub files: LedgerFiles<'a>,
     /// The trust state, derived from the pinned digest and every governance decision that the source provides.
     pub trust: Trust,
-    /// Those decisions with their proofs.
+    /// The governance decisions with their proofs.
     pub history: History,
-    /// Entry 0.
+    /// The genesis entry (entry 0).
     pub genesis: Vec<u8>,
     /// The latest published checkpoint.
     pub checkpoint: VerifiedCheckpoint,

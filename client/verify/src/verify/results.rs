@@ -28,7 +28,7 @@ pub struct HourTurnout {
     pub hundredths: Option<u32>,
 }
 
-/// Everything `tamga results` shows.
+/// The turnout and results that `tamga results` prints.
 #[derive(Debug, Clone, Serialize)]
 pub struct ResultsView {
     /// Voters on the roll.
@@ -66,7 +66,7 @@ pub struct ResultsView {
 /// Figures derived from one constituency's result.
 #[derive(Debug, Clone, Serialize)]
 pub struct ConstituencyView {
-    /// Its number.
+    /// The constituency's number.
     pub constituency: u32,
     /// One share per candidate, followed by "against all". They are shares of the valid votes under rules versions 1
     /// to 3, and of the base that the definition names since version 4.
@@ -86,7 +86,7 @@ pub struct ConstituencyView {
 /// A legal act, prepared for display and for JSON.
 #[derive(Debug, Clone, Serialize)]
 pub struct ActView {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// Its record's id.
     pub id: String,
@@ -252,11 +252,11 @@ mod tests {
     fn an_hour_that_is_to_come_is_marked() {
         let hour = |(label, at_ms): (&str, u64)| OfficialHour { label: label.to_owned(), at_ms };
         let hours = [("10:00", 1_000), ("12:00", 2_000), ("14:00", 3_000)].map(hour);
-        let told = |now_ms| {
+        let rows_at = |now_ms| {
             let rows = cumulative_turnout(&hours, &[(10, 1), (5, 0), (0, 0), (0, 0)], 100, now_ms);
             rows.into_iter().map(|row| (row.local + row.remote, row.to_come)).collect::<Vec<_>>()
         };
-        assert_eq!(told(1_500), [(11, false), (16, true), (16, true), (16, false)]);
-        assert!(told(3_000).iter().all(|(_, to_come)| !to_come));
+        assert_eq!(rows_at(1_500), [(11, false), (16, true), (16, true), (16, false)]);
+        assert!(rows_at(3_000).iter().all(|(_, to_come)| !to_come));
     }
 }

@@ -13,7 +13,7 @@ use tamga_ledger::submission::record_of;
 /// One station's roll, as recorded in the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RecordedRoll {
-    /// Version of the list.
+    /// The version of the voter list.
     pub list_version: u32,
     /// The number of amendments applied.
     pub amendments: u32,

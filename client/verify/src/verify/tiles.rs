@@ -105,7 +105,7 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
     }
 }
 
-/// The first leaf below a tile.
+/// Returns the index of the first leaf under a tile.
 fn first_leaf(level: u8, index: u64) -> u64 {
     index.saturating_mul(TILE_WIDTH.saturating_pow(u32::from(level) + 1))
 }

@@ -22,7 +22,7 @@ use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
-/// Maximum number of entries and (below) bytes per read.
+/// The maximum number of entries per read. The next constant limits their size.
 const STEP_ENTRIES: u64 = 1_024;
 const STEP_BYTES: usize = 4 << 20;
 /// Maximum number of lines across all lists, at about 40 bytes each. Further lines are only counted. A national
@@ -32,32 +32,32 @@ const LINES_MAX: usize = 2_000_000;
 /// seconds' worth of entries at peak.
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
-/// One entry in a list.
+/// The summary of one record in a list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Encode, Decode)]
 pub struct Line {
-    /// Its leaf.
+    /// The record's leaf index.
     #[n(0)]
     pub leaf: u64,
-    /// Sequenced time, ms UTC.
+    /// The sequenced time, in Unix milliseconds.
     #[n(1)]
     pub time_ms: u64,
-    /// Its kind's number.
+    /// The number of the record's kind.
     #[n(2)]
     pub kind: u16,
-    /// 0 accepted, 1 accepted with flags, 2 refused.
+    /// The verdict: 0 for accepted, 1 for accepted with flags, 2 for refused.
     #[n(3)]
     pub verdict: u8,
     /// The number of the phase, basis, stage or custody event, or 0 if the kind has none. Bases are numbered from 1
     /// here.
     #[n(4)]
     pub detail: u8,
-    /// Station; 0 for none.
+    /// The station's number, or 0 if there is none.
     #[n(5)]
     pub station: u32,
-    /// Unit; 0 for none.
+    /// The unit's number, or 0 if there is none.
     #[n(6)]
     pub unit: u32,
-    /// Number of the refusal; 0 for none.
+    /// The refusal code, or 0 if the record was accepted.
     #[n(7)]
     pub refusal: u16,
     /// A bit for each flag below 64, by its number. [`Lists::remarks_of`] also has the others.
@@ -73,7 +73,7 @@ impl Line {
     }
 }
 
-/// The lists at one size.
+/// The record lists at one ledger size.
 #[derive(Debug, Default, Encode, Decode)]
 pub struct Lists {
     #[n(0)]
@@ -129,22 +129,22 @@ impl Lists {
         self.dropped
     }
 
-    /// The election's definition, as far as it is published.
+    /// Returns the election's definition, as far as it is published.
     pub const fn definition(&self) -> &Arc<Definition> {
         &self.definition
     }
 
-    /// Records of a station, ascending.
+    /// Returns a station's records, in leaf order.
     pub fn station(&self, station: u32) -> &[Line] {
         self.by_station.get(&station).map_or(&[], Vec::as_slice)
     }
 
-    /// Records of a kind, ascending; identifications and roll chunks are not listed.
+    /// Returns the records of one kind, in leaf order. Identifications and roll chunks are not listed.
     pub fn kind(&self, kind: u16) -> &[Line] {
         self.by_kind.get(&kind).map_or(&[], Vec::as_slice)
     }
 
-    /// Everything with a flag, and everything refused, ascending.
+    /// Returns all flagged or refused records, in leaf order.
     pub fn irregular(&self) -> &[Line] {
         &self.irregular
     }

@@ -14,7 +14,7 @@ fn rows(scene: &Scene) -> impl Iterator<Item = (&Territory, &TerritoryResult)> {
     results.filter_map(|result| Some((scene.definition.territory(result.territory)?, result)))
 }
 
-/// The first columns of both tables. The region lets readers avoid adding a region to its own districts.
+/// Returns the first columns of both tables. The region lets readers avoid adding a region to its own districts.
 const fn territory_columns(scene: &Scene) -> [(&'static str, &'static str); 3] {
     [("territory", "№"), ("territory_title", scene.say("Territory")), ("region", scene.say("Part of region"))]
 }

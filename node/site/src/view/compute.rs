@@ -1,5 +1,5 @@
-//! Computes a [`View`] from the judging state. This runs in apply for every pending checkpoint. Each view shares its
-//! unchanged parts with the previous one, which keeps unpublished views cheap.
+//! Computes a [`View`] from the judging state. This runs in the node's apply stage for every pending checkpoint. Each
+//! view shares its unchanged parts with the previous one, which keeps unpublished views cheap.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -39,7 +39,7 @@ struct ViewCache {
     results: Option<([u64; 15], Vec<u64>, Results)>,
     /// The last view whose figures were computed.
     whole: Option<Arc<View>>,
-    /// The supplement of that view.
+    /// The supplement of the last fully computed view.
     supplement: Arc<Supplement>,
     /// No figures are computed before this sequenced time.
     rests_until_ms: u64,
@@ -48,7 +48,7 @@ struct ViewCache {
 type Results = (Arc<Tally>, Arc<Decisions>);
 
 impl Views {
-    /// Creates a computer of views that registers their supplements in `supplements`.
+    /// Creates an instance that registers each view's supplement in `supplements`.
     #[must_use]
     pub fn with_supplements(supplements: Arc<Supplements>) -> Self {
         Self { last: Mutex::default(), supplements }

@@ -21,16 +21,16 @@ pub struct Decisions {
 /// The subject of a decision. If all fields are `None`, it is the whole election.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DecisionSubject {
-    /// A constituency.
+    /// The constituency's number, if the subject is one.
     pub constituency: Option<u32>,
-    /// A station.
+    /// The station's number, if the subject is a station or one of its units.
     pub station: Option<u32>,
-    /// One unit of that station.
+    /// The unit's number, if the subject is one unit of a station.
     pub unit: Option<u32>,
 }
 
 impl DecisionSubject {
-    /// The unit, if it is about one.
+    /// Returns the unit's id if the subject is a unit.
     #[must_use]
     pub fn whole_unit(&self) -> Option<UnitId> {
         Some(UnitId { station: self.station?, unit: self.unit? })
@@ -53,11 +53,11 @@ impl From<Scope> for DecisionSubject {
 /// A legal act.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ActView {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// Its record's id, hexadecimal.
     pub id: String,
-    /// Sequenced time of its leaf, ms UTC.
+    /// The record's sequenced time, in Unix milliseconds.
     pub recorded_ms: u64,
     /// The place that the act concerns.
     pub about: DecisionSubject,
@@ -96,7 +96,7 @@ pub struct CaseView {
     pub leaf: u64,
     /// The place that the case concerns.
     pub about: DecisionSubject,
-    /// 1 complaint, 2 incident, 3 disputed identification.
+    /// The category: 1 for a complaint, 2 for an incident, 3 for a disputed identification.
     pub category: u8,
     /// The case's state, or `None` for a state added in a later version.
     pub state: Option<CaseState>,
@@ -114,7 +114,7 @@ pub struct CaseView {
 /// signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableView {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// Its record's id, hexadecimal.
     pub id: String,
@@ -145,7 +145,7 @@ pub struct Unequal {
     pub due: u64,
 }
 
-/// Everything decided at the state's size.
+/// Collects the acts, cases and summary tables at the state's size.
 pub(super) fn decisions(state: &State, legal: &Legal) -> Decisions {
     let mut cases: Vec<CaseView> = state.cases().values().map(case).collect();
     cases.sort_by_key(|case| case.leaf);

@@ -15,7 +15,7 @@ use super::DecisionSubject;
 pub struct PieceView {
     /// The leaf that added it to the inventory.
     pub entered: u64,
-    /// Leaf of its last event.
+    /// The leaf index of the item's last custody event.
     pub leaf: u64,
     /// Serial number.
     pub serial: String,

@@ -44,25 +44,25 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 pub struct View {
     /// The tree size and roots that this view describes.
     pub head: TreeHead,
-    /// Sequenced time of the last leaf, ms UTC.
+    /// The sequenced time of the last entry, in Unix milliseconds.
     pub time_ms: u64,
-    /// Identifications by official hour.
+    /// The turnout at each official reporting hour.
     pub turnout: Turnout,
-    /// Results.
+    /// The vote counts and seats.
     pub results: Arc<Tally>,
-    /// Legal acts, cases, summary tables.
+    /// The legal acts, cases and summary tables.
     #[serde(default)]
     pub decisions: Arc<Decisions>,
     /// Equipment in custody, in the order of entering the inventory.
     #[serde(default)]
     pub equipment: Arc<Vec<Arc<PieceView>>>,
-    /// Units, ascending.
+    /// The figures of each unit, in ascending order of id.
     pub units: Vec<Arc<UnitView>>,
     /// Counters over the whole ledger.
     pub counts: Counts,
     /// The number of registered keys.
     pub keys: u64,
-    /// Whether the Voting seal is included, which makes class V bodies public.
+    /// Whether the Voting seal is included, which makes confidential (class V) bodies public.
     pub voting_sealed: bool,
     /// When the first polling station opens, in Unix milliseconds. Only set while the roll must be sealed by then and
     /// is not (docs/reference/RULES.md §16).
@@ -105,7 +105,7 @@ impl View {
         results.awaiting_recount.iter().filter(|unit| !void.contains(unit)).copied().collect()
     }
 
-    /// A unit's figures.
+    /// Returns a unit's figures.
     #[must_use]
     pub fn unit(&self, id: UnitId) -> Option<&UnitView> {
         let place = self.units.binary_search_by_key(&id, |unit| unit.unit).ok()?;
@@ -129,9 +129,9 @@ pub struct Turnout {
     /// The official hours, in ascending order. Each list of counts has one extra element for the time after the last
     /// hour.
     pub hours: Vec<Hour>,
-    /// Whole country: identifications in the interval that ends at each hour.
+    /// The nationwide number of identifications in the interval that ends at each hour.
     pub nation: Vec<HourCount>,
-    /// By constituency of the *station*, ascending; number 0 is stations without one.
+    /// The turnout grouped by the *station's* constituency, in ascending order. Number 0 groups stations without one.
     pub constituencies: Vec<ConstituencyTurnout>,
 }
 
@@ -153,11 +153,11 @@ impl From<&OfficialHour> for Hour {
 /// Turnout at the stations of one constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConstituencyTurnout {
-    /// Its number; 0 for stations without one.
+    /// The constituency's number, or 0 for stations without one.
     pub constituency: u32,
     /// Voters on the rolls of its stations.
     pub roll: u64,
-    /// Identifications by interval.
+    /// The number of identifications in each reporting interval.
     pub hours: Vec<HourCount>,
 }
 
@@ -166,11 +166,11 @@ pub struct ConstituencyTurnout {
 pub struct UnitView {
     /// The unit's id.
     pub unit: UnitId,
-    /// Constituency of its station; 0 for none.
+    /// The constituency of the unit's station, or 0 if it has none.
     pub constituency: u32,
     /// The unit's current status.
     pub status: UnitStatus,
-    /// In a declared offline phase.
+    /// Whether the unit has declared itself offline.
     pub offline: bool,
     /// Voters on the station's roll.
     pub roll: u64,
@@ -191,7 +191,7 @@ pub struct UnitView {
     /// Identifications whose voter got no ballot.
     #[serde(default)]
     pub without_ballot: u32,
-    /// The mobile box is out.
+    /// Whether the mobile ballot box is away from the station.
     #[serde(default)]
     pub box_out: bool,
     /// Counters of the last balance or final report.
@@ -224,7 +224,7 @@ pub struct UnitView {
 }
 
 impl UnitView {
-    /// The protocol in force of one of the two counts.
+    /// Returns the hand or machine protocol that is in force.
     #[must_use]
     pub const fn protocol(&self, by_hand: bool) -> Option<&ProtocolView> {
         if by_hand { self.hand.as_ref() } else { self.machine.as_ref() }
@@ -234,13 +234,13 @@ impl UnitView {
 /// The public part of a protocol in force.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProtocolView {
-    /// Its leaf.
+    /// The record's leaf index.
     pub leaf: u64,
     /// Its record id, hexadecimal.
     pub id: String,
     /// Whether it is excluded from all totals, because it breaks a hard relation or exceeds the unit's capacity.
     pub blocked: bool,
-    /// Its lines.
+    /// The values of the form's lines.
     pub lines: Vec<LineValue>,
     /// The counts for the unit's own constituency, by ballot position. Empty if they are withheld.
     pub counts: Vec<u64>,
@@ -250,7 +250,7 @@ pub struct ProtocolView {
     pub code: String,
     /// The text of the QR code on the paper copy.
     pub qr: String,
-    /// Code of the reason given for it (FORMAT.md §5); 0 for none.
+    /// The code of the reason for a correction (FORMAT.md §5), or 0 if none was given.
     pub explanation: u32,
     /// The number of keys that signed it.
     pub signers: u32,

@@ -45,15 +45,15 @@ pub struct Supplement {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HoldersView {
-    /// The leaf of the record that appointed them.
+    /// The leaf of the record that appointed the holders.
     pub leaf: u64,
-    /// How many of them are needed to open a total.
+    /// The number of holders needed to open a total.
     pub threshold: u8,
     /// The holders, in order of number.
     pub holders: Vec<HolderView>,
 }
 
-/// One holder.
+/// One holder of shares.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HolderView {
@@ -94,11 +94,11 @@ pub enum ReleaseStage {
 pub struct ReleaseView {
     /// Its stage.
     pub stage: ReleaseStage,
-    /// The leaf of the record with which it reached that stage.
+    /// The leaf of the record that moved the release to its current stage.
     pub leaf: u64,
     /// The number of units whose cells it covers.
     pub units: u64,
-    /// The ballots in those cells.
+    /// The number of ballots in the cells that it covers.
     pub ballots: u64,
     /// The numbers of the holders who have approved it.
     pub approvals: BTreeSet<u8>,

@@ -25,7 +25,7 @@ pub struct UnitDetailsView {
     pub unused: bool,
     /// When its counts may be published, in Unix milliseconds.
     pub embargo_ms: u64,
-    /// Whether that time is still to come.
+    /// Whether the unit's embargo is still in force.
     pub embargoed: bool,
     /// The protocols that its members have announced, oldest first. They may have been published since.
     pub notices: Vec<NoticeView>,
@@ -40,9 +40,9 @@ pub struct UnitDetailsView {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Scanner {
-    /// It has one, and no failure was reported.
+    /// The unit has a scanner, and no failure was reported.
     Present,
-    /// It was set up without one.
+    /// The unit was set up without a scanner.
     Absent,
     /// Its members reported that the scanner failed.
     Failed,
@@ -66,7 +66,7 @@ pub struct HiddenCells {
     pub protocol_leaf: u64,
     /// The leaf of the unit's newest proof or of the newest complaint about one, whichever is later.
     pub latest_leaf: Option<u64>,
-    /// The ballots in all these cells.
+    /// The number of ballots in all the hidden cells.
     pub ballots: u64,
     /// The ballots in cells that have no proof.
     pub unproven: u64,

@@ -1,4 +1,5 @@
-//! Plain-language descriptions of audit findings. docs/reference/audit.md and FORMAT.md §17 give their numbers and meanings.
+//! Plain-language descriptions of audit findings. docs/reference/audit.md and FORMAT.md §17 give their numbers and
+//! meanings.
 
 use crate::evidence::Language;
 use tamga_ledger::audit::{Check, Class, Finding, NotProven};

@@ -11,9 +11,9 @@
 //!
 //! Any mismatch (checksum, version or election) is reported and causes a full audit.
 //!
-//! A checksum detects damage, and an *authenticated* cache ([`AuditCache::sealed`]) also detects tampering. The first line
-//! of `audit` is then a keyed digest of its content. That content includes the head's digest, and the head includes the
-//! journal's hash chain, so none of the three files can be changed undetected without the key.
+//! A checksum detects damage, and an *authenticated* cache ([`AuditCache::sealed`]) also detects tampering. The first
+//! line of `audit` is then a keyed digest of its content. That content includes the head's digest, and the head
+//! includes the journal's hash chain, so none of the three files can be changed undetected without the key.
 
 use super::cache_error::CacheError;
 use super::{ReadPosition, Scratch};

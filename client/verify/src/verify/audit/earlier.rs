@@ -6,15 +6,15 @@
 //! | went past it, and the same size was requested last time | those added since |
 //! | went past it | all of them, once, because a state cannot be rolled back |
 
-use super::{AuditCache, AuditOutcome, ReadPosition, audit_keeping, remembering};
+use super::{AuditCache, AuditOutcome, ReadPosition, audit_cached, audit_keeping};
 use crate::verify::error::VerifyError;
 use crate::verify::extends_head;
 use crate::verify::open::VerifiedSource;
 use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::tree::TreeSize;
 
-/// Like [`super::audit_with_cache`], but also returns the state at an earlier `size`. `earlier_cache` is a second audit cache,
-/// in its own folder, which holds the most recently requested state.
+/// Like [`super::audit_with_cache`], but also returns the state at an earlier `size`. `earlier_cache` is a second audit
+/// cache, in its own folder, which holds the most recently requested state.
 ///
 /// # Errors
 /// Fails in the same cases as [`super::audit`].
@@ -29,11 +29,11 @@ pub fn audit_as_of(
         && let Ok(Some((state, ..))) = earlier_cache.load(ledger)
         && extends_head(ledger, &state.head()).is_ok()
     {
-        let audited = remembering(ledger, cache, None, progress)?;
+        let audited = audit_cached(ledger, cache, None, progress)?;
         return Ok(AuditOutcome { earlier: Some(state), ..audited });
     }
     let mut audited = if cache.entries().is_none_or(|entries| entries <= size.get()) {
-        remembering(ledger, cache, Some(size), progress)?
+        audit_cached(ledger, cache, Some(size), progress)?
     } else {
         audit_keeping(ledger, Some(size), progress)?
     };

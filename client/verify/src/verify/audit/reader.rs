@@ -35,7 +35,7 @@ pub(super) struct BundleRemainder {
     index: u64,
     entries: IntoIter<Vec<u8>>,
     bodies: IntoIter<Vec<u8>>,
-    /// Empty if the tiles are invalid.
+    /// The leaf hashes of the unread entries. Empty if the tiles are invalid.
     hashes: IntoIter<LeafHashes>,
 }
 

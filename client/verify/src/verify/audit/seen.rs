@@ -17,9 +17,10 @@ const NAME: &str = "checkpoint";
 /// How a source's checkpoint relates to the one seen by earlier runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum CheckpointRelation {
-    /// It extends that checkpoint, or none was seen before.
+    /// The source's checkpoint extends the one seen before, or none was seen.
     Continues,
-    /// It is smaller than the given size. The source lags, has lost entries or serves a different history.
+    /// The source's checkpoint is smaller than the given size. The source lags, has lost entries or serves a different
+    /// history.
     Smaller(TreeSize),
     /// Both checkpoints are signed, but they contradict each other.
     Contradicts(String),
