@@ -189,8 +189,8 @@ impl<'a> LedgerFiles<'a> {
     /// Fetches bundle number `index` of a ledger of `size` entries.
     ///
     /// # Errors
-    /// Returns [`SourceError`] if the bundle cannot be fetched. Damage inside it is reported in `BundleContents::fault`
-    /// instead.
+    /// Returns [`SourceError`] if the bundle cannot be fetched. Damage inside it is reported in
+    /// [`BundleContents::fault`] instead.
     pub fn entries(&self, index: u64, size: TreeSize) -> Result<BundleContents, SourceError> {
         let Some(path) = TilePath::in_tree(TileKind::Entries, index, size) else {
             return Ok(BundleContents { entries: Vec::new(), whole: 0, fault: None });
