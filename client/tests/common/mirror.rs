@@ -28,12 +28,6 @@ pub struct StoreSource {
 }
 
 impl StoreSource {
-    // TEMPORARY
-    #[doc(hidden)]
-    pub fn of(world: &World, note: String) -> Self {
-        Self::new(world, note)
-    }
-
     pub fn new(world: &World, note: String) -> Self {
         let source = Self::from_entries(&world.entries, note);
         assert_eq!(source.store.head(), world.state.head());
