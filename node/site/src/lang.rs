@@ -6,10 +6,7 @@ use tamga_ledger::kinds::Title;
 use tamga_ledger::tally::{Coverage, share};
 use tamga_words::Language;
 
-use tamga_platform::calendar::iso_utc;
-
-/// Bishkek has been on UTC+6 without daylight saving time since 2005. Every page states the time zone.
-const BISHKEK_MS: u64 = 6 * 3_600_000;
+use tamga_platform::calendar::{BishkekTime, iso_utc};
 
 /// A language of the site.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -152,10 +149,9 @@ impl Lang {
 
     /// Renders a time in Bishkek local time, with a machine-readable UTC attribute.
     pub(super) fn time(self, ms: u64) -> Markup {
-        let local = iso_utc(ms.saturating_add(BISHKEK_MS));
-        let date = local.get(..10).unwrap_or_default();
-        let time = local.get(11..19).unwrap_or_default();
-        html! { time datetime=(iso_utc(ms)) { (self.date(date)) " " (time) } }
+        let local = BishkekTime::new(ms);
+        let time = local.hour_minute_second();
+        html! { time datetime=(iso_utc(ms)) { (self.date(local.date())) " " (time) } }
     }
 
     /// Formats an ISO date such as `2025-12-05` in this language's convention.
@@ -168,16 +164,15 @@ impl Lang {
 
     /// Formats the date, hours and minutes in Bishkek time as plain text.
     pub(super) fn clock_text(self, ms: u64) -> String {
-        let local = iso_utc(ms.saturating_add(BISHKEK_MS));
-        let date = local.get(..10).unwrap_or_default();
-        let time = local.get(11..16).unwrap_or_default();
-        format!("{} {time}", self.date(date))
+        let local = BishkekTime::new(ms);
+        let time = local.hour_minute();
+        format!("{} {time}", self.date(local.date()))
     }
 
     /// Renders the hours and minutes in Bishkek time.
     pub(super) fn clock(self, ms: u64) -> Markup {
-        let local = iso_utc(ms.saturating_add(BISHKEK_MS));
-        html! { time datetime=(iso_utc(ms)) { (local.get(11..16).unwrap_or_default()) } }
+        let local = BishkekTime::new(ms);
+        html! { time datetime=(iso_utc(ms)) { (local.hour_minute()) } }
     }
 }
 

@@ -14,7 +14,7 @@ use parking_lot::{Mutex, RwLock};
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_ledger::verdict::FlagCode;
-use tamga_platform::calendar::parse_utc;
+use tamga_platform::calendar::{BISHKEK_OFFSET_MS, parse_utc};
 use tamga_platform::disk::Disk;
 
 use crate::moment_files::MomentFiles;
@@ -29,8 +29,6 @@ pub const KEPT_IN_MEMORY_MAX: usize = 96;
 /// The number of moments loaded from disk that stay in memory, besides the current state. A page needs at most two.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
-/// Bishkek has had UTC+6 without summer time since 2005.
-const BISHKEK_MS: u64 = 6 * HOUR_MS;
 /// The length of a day, in ms.
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
@@ -147,9 +145,9 @@ impl Moments {
         let now = index.last.as_ref()?;
         let until_ms = match parse_time_of_day(asked) {
             Some(of_day_ms) => {
-                let local = now.sequenced_ms + BISHKEK_MS;
+                let local = now.sequenced_ms + BISHKEK_OFFSET_MS;
                 let today = local - local % DAY_MS + of_day_ms;
-                (if today > local { today.checked_sub(DAY_MS)? } else { today }).checked_sub(BISHKEK_MS)?
+                (if today > local { today.checked_sub(DAY_MS)? } else { today }).checked_sub(BISHKEK_OFFSET_MS)?
             }
             None if asked.len() > 12 => parse_utc(asked)?,
             None => {
@@ -198,7 +196,7 @@ impl Moments {
 
 /// Formats an instant as a Bishkek time of day, such as `21-00`.
 pub(crate) fn clock(ms: u64) -> String {
-    let minutes = (ms + BISHKEK_MS) % DAY_MS / 60_000;
+    let minutes = (ms + BISHKEK_OFFSET_MS) % DAY_MS / 60_000;
     format!("{:02}-{:02}", minutes / 60, minutes % 60)
 }
 

@@ -8,13 +8,14 @@
 
 use crate::evidence::Language;
 use crate::report::audit::STYLE;
-use crate::report::{WORKBOOK_FILE, instant, majority_in_words, outcome_lines};
+use crate::report::{WORKBOOK_FILE, majority_in_words, outcome_lines};
 use crate::verify::{CertainView, ResultsView};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Title};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tally::{ConstituencyResult, Coverage, Seats};
+use tamga_platform::calendar::BishkekTime;
 
 /// The election and checkpoint that every page cites.
 #[derive(Debug, Clone, Copy)]
@@ -35,8 +36,6 @@ pub(super) const LANGUAGES: [(Language, &str, &str); 3] =
     [(Language::Ky, "ky", "Кыргызча"), (Language::Ru, "ru", "Русский"), (Language::En, "en", "English")];
 const TABLES: [&str; 6] =
     ["candidates.csv", "constituencies.csv", "units.csv", "differences.csv", "acts.csv", "turnout.csv"];
-/// Bishkek has been on UTC+6 all year round since 2005.
-const BISHKEK_MS: u64 = 6 * 3_600_000;
 
 /// Renders all pages, and returns each one's path relative to the mirror's root with its content.
 #[must_use]
@@ -303,7 +302,8 @@ fn coverage(coverage: Coverage) -> String {
 
 /// Formats a timestamp in Bishkek time, for example `2025-11-30 20:15:00`.
 fn clock(ms: u64) -> String {
-    instant(ms.saturating_add(BISHKEK_MS)).replace('T', " ").replace('Z', "")
+    let local = BishkekTime::new(ms);
+    format!("{} {}", local.date(), local.hour_minute_second())
 }
 
 #[cfg(test)]

@@ -36,7 +36,6 @@ pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub use export::{CsvExport, Stamp, WORKBOOK_FILE, all_result_tables, result_tables, tables};
 pub use labels::{about_word, effect_word, issuer_word, withheld_word, withheld_word_v4};
 pub use majority::majority_in_words;
-pub(crate) use nist::instant;
 pub use nist::{NIST_FILE, nist_report, nist_report_with};
 pub use outcome::{advisory_note, is_single_office, outcome_lines, summary_lines};
 pub use programs::{Program, programs};

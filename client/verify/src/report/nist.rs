@@ -13,7 +13,7 @@ use serde_json::{Map, Value, json};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Election, Title};
 use tamga_ledger::tally::{
-    CertainResult, ConstituencyResult, Elected, SecondRound, TerritoryResult, UnitResult, UnitWithheld,
+    CertainResult, ConstituencyResult, ElectedCandidate, SecondRound, TerritoryResult, UnitResult, UnitWithheld,
 };
 use tamga_platform::calendar::iso_utc;
 use tamga_words::Language;
@@ -183,7 +183,7 @@ fn voting_day(definition: &Definition) -> String {
 }
 
 /// Formats a time as ISO 8601 in UTC, truncated to seconds.
-pub(crate) fn instant(ms: u64) -> String {
+fn instant(ms: u64) -> String {
     iso_utc(ms / 1_000 * 1_000).replace(".000Z", "Z")
 }
 
@@ -275,7 +275,7 @@ fn candidate_id(constituency: u32, position: u32) -> String {
 }
 
 fn candidates(constituency: &Constituency, row: &ConstituencyResult, official: Option<&CertainResult>) -> Vec<Value> {
-    let positions = |named: &[Elected]| named.iter().map(|one| one.position).collect::<Vec<_>>();
+    let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).collect::<Vec<_>>();
     let is_certain = official.is_some() || is_complete(row, None);
     let seated = match official {
         Some(result) if !result.is_decided() => positions(&result.elected),

@@ -9,7 +9,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::trust::Trust;
-use tamga_platform::calendar::iso_utc;
+use tamga_platform::calendar::BishkekTime;
 
 /// The inline stylesheet, for print and for screens of any size. It loads no external resources.
 pub const STYLE: &str = "\
@@ -129,10 +129,8 @@ pub(crate) fn without_ids(text: &str) -> String {
 
 /// Formats a time in Bishkek local time, such as `30.11.2025, 14:05:12`.
 pub(crate) fn local_time(ms: u64) -> String {
-    const AHEAD_MS: u64 = 6 * 3_600_000;
-    let iso = iso_utc(ms.saturating_add(AHEAD_MS));
-    let part = |from: usize, to: usize| iso.get(from..to).unwrap_or_default().to_owned();
-    format!("{}.{}.{}, {}", part(8, 10), part(5, 7), part(0, 4), part(11, 19))
+    let local = BishkekTime::new(ms);
+    format!("{}, {}", local.dotted_date(), local.hour_minute_second())
 }
 
 /// Returns the note that names the time zone.
