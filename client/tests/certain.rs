@@ -38,7 +38,7 @@ impl Ledger {
         let trust = Trust::from_submission(sign_genesis(&plan.election()), None).unwrap();
         let note = publish(&trust, &world, 4);
         let archive = vec![(world.state.size().get(), note.clone())];
-        Copy { note, archive, ..Copy::of(&world.leaves) }.write(&desk.path("copy"));
+        Copy { note, archive, ..Copy::from_leaves(&world.leaves) }.write(&desk.path("copy"));
         Self { desk, folder: "copy".to_owned(), genesis: world.state.election_id().to_string() }
     }
 

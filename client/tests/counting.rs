@@ -11,7 +11,7 @@ use proptest::prelude::*;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use tamga_client::counting::{
-    BATCHES_MAX, CountingError, CountsByConstituency, Holders, Part, PartError, SealedPart, read_counts,
+    BATCHES_MAX, CountingError, CountsByConstituency, HolderList, Part, PartError, SealedPart, read_counts,
 };
 use tamga_ledger::commitment::{self, verify_opening};
 use tamga_ledger::definition::Definition;
@@ -99,7 +99,7 @@ fn run_expecting(desk: &Desk, code: i32, command: &[&str]) -> Ran {
 }
 
 /// A desk with three holders, their keys and their list.
-fn with_holders() -> (Desk, [String; 3], Holders) {
+fn with_holders() -> (Desk, [String; 3], HolderList) {
     let desk = Desk::new();
     let keys = cards::ORGANISATIONS.map(|name| desk.keys(name));
     for (name, key) in cards::ORGANISATIONS.iter().zip(&keys) {

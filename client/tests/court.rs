@@ -17,7 +17,7 @@ use tamga_ledger::court::{CourtBundle, CourtError, Subject, TEXT_BYTES_MAX};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{ElectionId, KeyId, Maybe, RecordId};
 use tamga_ledger::kinds::{
-    Basis, CHECKS_ALL, Custody, CustodyEvent, HolderClass, Item, KeyRevocation, Kind, RotationReason,
+    Basis, CHECKS_ALL, Custody, CustodyEvent, EquipmentKind, HolderClass, KeyRevocation, Kind, RotationReason,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign::public_key;
@@ -197,7 +197,7 @@ fn an_entry_that_nothing_needs_is_refused() {
         let mut bad = good.clone();
         let body = bodies[leaf as usize].clone();
         let at = bad.items.partition_point(|item| item.leaf.get() < leaf);
-        let item = tamga_ledger::court::Item {
+        let item = tamga_ledger::court::CourtItem {
             leaf: LeafIndex::new(leaf).unwrap(),
             asked: false,
             entry: entry.to_bytes(),
@@ -244,7 +244,7 @@ fn the_life_of_a_stations_equipment_goes_along() {
     let mut leaves = Vec::new();
     let mut happens = |world: &mut World, serial: &str, event: CustodyEvent, scope: Scope, holds: Option<KeyId>| {
         let custody = Custody {
-            item: Item::Device as u8,
+            item: EquipmentKind::Device as u8,
             serial: serial.to_owned(),
             event: event as u8,
             from: Maybe(None),

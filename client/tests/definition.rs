@@ -5,7 +5,7 @@
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Command, Output};
-use tamga_client::election::{ElectionFile, Files, shipped_elections};
+use tamga_client::election::{DefinitionSource, ElectionFile, shipped_elections};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Station};
 use tamga_tables::write::{Table, workbook};
@@ -25,7 +25,7 @@ fn json_of(arguments: &[&str]) -> (i32, Value) {
 
 #[test]
 fn the_election_of_2025_has_its_structure() {
-    let election = ElectionFile::shipped("kg-2025-11-30").unwrap();
+    let election = ElectionFile::from_shipped("kg-2025-11-30").unwrap();
     let definition = &election.definition;
     assert!(election.rehearsal && election.origin_prefix.starts_with("rehearsal."));
     assert_eq!(definition.constituencies.len(), 30);
@@ -53,7 +53,7 @@ fn the_election_of_2025_has_its_structure() {
 fn all_that_ships_is_sound_and_is_a_rehearsal() {
     assert_eq!(shipped_elections().len(), 7);
     for shipped in shipped_elections() {
-        let election = ElectionFile::shipped(shipped.code).unwrap_or_else(|problems| panic!("{problems}"));
+        let election = ElectionFile::from_shipped(shipped.code).unwrap_or_else(|problems| panic!("{problems}"));
         assert!(election.rehearsal, "{}", shipped.code);
         let (code, answer) = json_of(&["check", shipped.code]);
         assert_eq!((code, &answer["outcome"], &answer["rehearsal"]), (0, &json!("clean"), &json!(true)));
@@ -67,7 +67,7 @@ fn all_that_ships_is_sound_and_is_a_rehearsal() {
 
 #[test]
 fn a_small_election_has_its_units_and_who_is_not_on_the_ballot() {
-    let election = ElectionFile::shipped("example-small").unwrap();
+    let election = ElectionFile::from_shipped("example-small").unwrap();
     let station = election.definition.stations.iter().find(|one| one.number == 3).unwrap();
     assert_eq!((&station.units[..], election.mobile_units), (&[1, 2][..], 1));
     assert_eq!(election.not_on_ballot[0].status, "withdrawn");
@@ -77,7 +77,7 @@ fn a_small_election_has_its_units_and_who_is_not_on_the_ballot() {
 /// A single file, whose includes are all missing.
 struct Single(String);
 
-impl Files for Single {
+impl DefinitionSource for Single {
     fn read(&self, name: &str) -> Result<Vec<u8>, String> {
         if name == "e" { Ok(self.0.clone().into_bytes()) } else { Err(format!("{name} is not here")) }
     }

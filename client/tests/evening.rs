@@ -8,7 +8,7 @@ use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
-use tamga_client::station::{Desk, DeskPlan, StationPack};
+use tamga_client::station::{Desk, DeskPlan, OfflineVoterList};
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::definition::Definition;
 use tamga_platform::clock::ManualClock;
@@ -53,7 +53,7 @@ impl StationBrowser {
         let trust = Arc::new(world.trust.clone());
         let client = DeviceClient::new(trust, &[endpoint], OPTIONS, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap();
         let tags = TagKeys::new(*world.scribe.election(), RegistryKey::new([3; 32]), CommissionKey::new([4; 32]));
-        let mut pack = StationPack::make(ROLL.as_bytes(), &tags, 1, &OsEntropy).unwrap();
+        let mut pack = OfflineVoterList::make(ROLL.as_bytes(), &tags, 1, &OsEntropy).unwrap();
         pack.add_names("pin;name\n10000000000001;Айгүл\n10000000000002;Бакыт\n".as_bytes()).unwrap();
         let clock = Arc::new(ManualClock::at(OPENS_MS));
         let plan = DeskPlan {

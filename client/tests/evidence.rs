@@ -13,7 +13,7 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::evidence::{Claim, Entries, Evidence, EvidenceKind};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{NodeKeys, RotationReason};
-use tamga_ledger::promise::{Judged, Promise};
+use tamga_ledger::promise::{Judgement, Promise};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::tree::LeafIndex;
 
@@ -24,7 +24,7 @@ fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
     let leaf = 3;
     let election = *world.scribe.election();
     let entry = Entry::from_bytes(&world.entries[3].0).unwrap();
-    let judged = Judged { leaf: LeafIndex::new(leaf).unwrap(), time_ms: entry.time_ms, verdict: entry.verdict };
+    let judged = Judgement { leaf: LeafIndex::new(leaf).unwrap(), time_ms: entry.time_ms, verdict: entry.verdict };
     let record = RecordId([7; 32]);
     let deadline_ms = world.time_ms;
     let promise = Promise { election, record, node: 2, deadline_ms, judged: Some(judged) };

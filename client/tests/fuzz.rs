@@ -113,12 +113,12 @@ fn generate_seeds() -> Seeds {
     seeds.insert("draft", drafts.map(|bytes| Submission::from_bytes(&bytes).unwrap().signed.record).collect());
     let mut twin = TwinFrontier::default();
     let frontiers = (0..6_u64).map(|number| {
-        twin.push(LeafHashes::of(&number.to_be_bytes())).unwrap();
+        twin.push(LeafHashes::from_entry(&number.to_be_bytes())).unwrap();
         twin.to_bytes()
     });
     seeds.insert("frontier", frontiers.collect());
     let state = tamga_ledger::state::State::empty();
-    let step = state.save(&tamga_ledger::saved::Mark::new(), None);
+    let step = state.save(&tamga_ledger::state_cache::Mark::new(), None);
     let head = step.head.unwrap();
     seeds.insert("saved", vec![[&(head.len() as u16).to_be_bytes()[..], &head, &step.append].concat()]);
     let files = targets::store_files();

@@ -10,7 +10,7 @@ use mirror::StoreSource;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::sync::Arc;
-use tamga_client::author::{Scribe, record_in_words};
+use tamga_client::author::{RecordBuilder, record_in_words};
 use tamga_client::evidence::Language;
 use tamga_client::source::download;
 use tamga_ledger::kinds::ClosureReason;
@@ -229,7 +229,7 @@ fn each_fault_of_a_table_is_told_in_the_language() {
 /// Checks the text that the commission reads before it closes a unit whose members cannot (rules version 2).
 #[test]
 fn a_closure_by_the_commission_is_told_in_the_language() {
-    let scribe = Scribe::new("ab".repeat(32).parse().unwrap(), Arc::new(OsEntropy));
+    let scribe = RecordBuilder::new("ab".repeat(32).parse().unwrap(), Arc::new(OsEntropy));
     let key = SigningKey::from_bytes(&[7; 32]);
     let unit = UnitId { station: 3, unit: 2 };
     let closure = scribe.unit_closure(&key, unit, ClosureReason::Members).unwrap();

@@ -6,7 +6,7 @@ use crate::cards::{Desk, Ran};
 use crate::common::mirror::StoreSource;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use tamga_client::election::{ElectionPlan, Files, Folder, shipped_election};
+use tamga_client::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election};
 use tamga_client::source::download;
 use tamga_ledger::codec;
 use tamga_ledger::definition::*;
@@ -22,7 +22,7 @@ const SMALL: &str = "example-president-small";
 
 struct MainFile(String);
 
-impl Files for MainFile {
+impl DefinitionSource for MainFile {
     fn read(&self, _: &str) -> Result<Vec<u8>, String> {
         Ok(self.0.clone().into_bytes())
     }
@@ -38,7 +38,7 @@ fn real(text: &str) -> String {
 }
 
 fn read_folder(desk: &Desk, folder: &str) -> ElectionPlan {
-    let (files, name) = Folder::of(&OsDisk, &desk.path(folder).join("election.toml"));
+    let (files, name) = DefinitionFolder::from_main_file(&OsDisk, &desk.path(folder).join("election.toml"));
     ElectionPlan::read(&files, &name).unwrap_or_else(|problems| panic!("{problems}"))
 }
 
@@ -54,7 +54,7 @@ fn assert_one_error(text: &str, from: &str, to: &str, at: &str, words: &str) {
 
 #[test]
 fn the_election_of_2027_sets_every_choice_and_confirms_none() {
-    let plan = ElectionPlan::shipped("kg-2027-president").unwrap();
+    let plan = ElectionPlan::from_shipped("kg-2027-president").unwrap();
     let definition = plan.definition();
     let choices = definition.choices();
     assert_eq!((plan.rules_version(), plan.notices()), (4, &[][..]));
@@ -67,7 +67,7 @@ fn the_election_of_2027_sets_every_choice_and_confirms_none() {
     assert_eq!(regions.map(|region| definition.stations_in(region.number).len()).sum::<usize>(), 2_619);
     assert_eq!(definition.units_without_scanner().len(), 2_492);
     for code in ["kg-2025-11-30", "example-small", "example-president", "example-local"] {
-        let old = ElectionPlan::shipped(code).unwrap();
+        let old = ElectionPlan::from_shipped(code).unwrap();
         assert!(
             old.rules_version() == 3 && old.parts().iter().all(|part| part.part_kind < CHOICES_PART_KIND),
             "{code}"

@@ -9,7 +9,7 @@ use common::{ORGANISATIONS, World, key, phase_filler};
 use mirror::StoreSource;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use tamga_client::author::{Scribe, node_rotate_keys, phase};
+use tamga_client::author::{RecordBuilder, node_rotate_keys, phase};
 use tamga_client::device::{PromiseBook, SubmitOutcome};
 use tamga_client::monitor::{Alarm, AlarmKind, Event, Monitor, MonitorError, MonitorOptions, Round};
 use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree};
@@ -198,7 +198,7 @@ fn while_everybody_is_honest_it_says_what_is_published_and_nothing_else() {
 fn cosigned(world: &World, cosigners: &[&CosignerKey]) -> String {
     let head = world.state.head();
     let checkpoint = Checkpoint { origin: world.trust.origin().clone(), size: head.size, roots: head.roots };
-    let mut note = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
+    let mut note = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
     for cosigner in cosigners {
         let signature = cosigner.cosign(note.note(), world.time_ms / 1_000).unwrap();
         note.add(signature).unwrap();
@@ -340,7 +340,7 @@ fn a_replayed_checkpoint_is_a_regress() {
 fn two_drafts_with_one_number_accuse_nobody() {
     let mut world = world();
     // Somebody else of the same commission drafts from the same published state.
-    let other = Scribe::new(*world.scribe.election(), Arc::new(SeededEntropy::new(9)));
+    let other = RecordBuilder::new(*world.scribe.election(), Arc::new(SeededEntropy::new(9)));
     let [chair, secretary] = World::members(1);
     let draft = other.phase(&[&chair, &secretary], common::unit(1), &phase(Phase::Balance)).unwrap();
     world.refuse(draft, Refusal::SequenceUsed);

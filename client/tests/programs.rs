@@ -9,7 +9,7 @@ use tamga_client::evidence::Language;
 use tamga_client::report::audit::program_word;
 use tamga_client::report::programs;
 use tamga_ledger::ids::{Digest, ElectionId, Maybe, Nonce};
-use tamga_ledger::judge::Integrated;
+use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::{Body as _, Election, Governance, Statement, Topic};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
@@ -18,7 +18,7 @@ use tamga_ledger::verdict::Verdict;
 
 fn submit(state: &mut State, election: &ElectionId, submission: Submission) {
     let authentic = authenticate(&submission.to_bytes(), election, state).unwrap();
-    let Integrated::Leaf(leaf) = state.integrate(2_000, authentic) else { panic!("not a new leaf") };
+    let IntegrationOutcome::Leaf(leaf) = state.integrate(2_000, authentic) else { panic!("not a new leaf") };
     assert_eq!(leaf.verdict, Verdict::Accepted(Vec::new()));
 }
 

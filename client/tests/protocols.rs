@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 use tamga_client::election::{FormFile, shipped_form};
-use tamga_client::protocols::{CheckError, Finding, Mapping, Report, Unlikely, check};
+use tamga_client::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_tables::read::{Column, Format, Table};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/");
@@ -184,7 +184,7 @@ fn clean(rows: u32) -> String {
     table
 }
 
-fn check_table(mapping: &str, table: &[u8]) -> Result<(Report, Vec<Finding>), CheckError> {
+fn check_table(mapping: &str, table: &[u8]) -> Result<(CheckReport, Vec<TableFinding>), CheckError> {
     let form = form();
     let mapping = Mapping::parse("m", mapping, &form.form).unwrap();
     let mut found = Vec::new();
@@ -197,15 +197,15 @@ fn check_table(mapping: &str, table: &[u8]) -> Result<(Report, Vec<Finding>), Ch
 }
 
 /// Checks bytes in memory.
-fn findings(table: &[u8]) -> (Report, Vec<Finding>) {
+fn findings(table: &[u8]) -> (CheckReport, Vec<TableFinding>) {
     check_table(MAPPING, table).unwrap()
 }
 
 /// Returns the kinds of error and the relations that are reported for each line.
-fn summarise(found: &[Finding]) -> Vec<(u64, &str)> {
-    let one = |finding: &'_ Finding| match finding {
-        Finding::Fault(fault) => (fault.place.line, fault.kind.code()),
-        Finding::Broken(broken) => (broken.place.line, ["R1", "R2", "R3", "R4", "S1"][broken.relation]),
+fn summarise(found: &[TableFinding]) -> Vec<(u64, &str)> {
+    let one = |finding: &'_ TableFinding| match finding {
+        TableFinding::Fault(fault) => (fault.place.line, fault.kind.code()),
+        TableFinding::Broken(broken) => (broken.place.line, ["R1", "R2", "R3", "R4", "S1"][broken.relation]),
     };
     found.iter().map(one).collect()
 }
@@ -330,7 +330,7 @@ fn an_unclosed_quotation_mark_costs_bounded_memory_and_is_told() {
     let tail = clean(20_000);
     table += tail.split_once('\n').unwrap().1;
     let (report, found) = findings(table.as_bytes());
-    let Some(Finding::Fault(fault)) = found.first() else { panic!("{found:?}") };
+    let Some(TableFinding::Fault(fault)) = found.first() else { panic!("{found:?}") };
     assert_eq!((fault.place.line, fault.kind.code()), (4, "too-long"));
     assert!(fault.what.to_string().contains("quotation mark"));
     assert_eq!((report.rows, report.accepted, report.malformed), (3, 2, 1));
@@ -341,7 +341,7 @@ fn lines_are_counted_whatever_ends_them() {
     for end in ["\n", "\r\n", "\r"] {
         let table = clean(5).replace('\n', end) + end + end + "x;1" + end;
         let (report, found) = findings(table.as_bytes());
-        let Some(Finding::Fault(fault)) = found.first() else { panic!("{found:?}") };
+        let Some(TableFinding::Fault(fault)) = found.first() else { panic!("{found:?}") };
         assert_eq!((fault.place.line, fault.kind.code(), report.rows), (9, "width", 6), "{end:?}");
     }
     // No end of line at the end of the file.

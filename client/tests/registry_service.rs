@@ -15,8 +15,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_client::author::{Grant, RollChange};
 use tamga_client::registry::{CommissionKey, RegistryError, RegistryKey, TagKeys};
-use tamga_client::station::line::RegistryFailover;
-use tamga_client::station::{Asking, Attested, Attestor};
+use tamga_client::station::connection::RegistryFailover;
+use tamga_client::station::{AttestationRequest, AttestationResponse, Attestor};
 use tamga_keys::{Purpose, write_key};
 use tamga_ledger::ids::RollLeaf;
 use tamga_ledger::kinds::{AmendmentBasis, HolderClass, RotationReason};
@@ -27,10 +27,10 @@ use tamga_platform::disk::OsDisk;
 const VOTER: &str = "10000000000001";
 const NEW_VOTER: &str = "10000000000009";
 
-type Answer = Result<Option<Attested>, RegistryError>;
+type Answer = Result<Option<AttestationResponse>, RegistryError>;
 
 async fn ask(registry: &dyn Attestor, station: u32, device: &str, number: &str) -> Answer {
-    let asking = Asking { unit: unit(station), device: public_key(&key(device)).id(), method: 1 };
+    let asking = AttestationRequest { unit: unit(station), device: public_key(&key(device)).id(), method: 1 };
     registry.attest(&number.parse().unwrap(), asking).await
 }
 

@@ -10,7 +10,7 @@ use common::{ORGANISATIONS, ROLL, Setting, World};
 use mirror::StoreSource;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use tamga_client::election::{ElectionPlan, Folder};
+use tamga_client::election::{DefinitionFolder, ElectionPlan};
 use tamga_client::source::download;
 use tamga_platform::disk::OsDisk;
 
@@ -98,7 +98,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     assert_eq!((checked.code, &parse_json(&checked)["follows"]["election"]), (0, &json!(id)), "{checked:?}");
 
     // Two candidates, one seat, no majority; everything else as it was, a fortnight later.
-    let (folder, name) = Folder::of(&OsDisk, &desk.path("second/election.toml"));
+    let (folder, name) = DefinitionFolder::from_main_file(&OsDisk, &desk.path("second/election.toml"));
     let plan = ElectionPlan::read(&folder, &name).unwrap();
     let first = world.state.definition();
     let second = plan.definition();

@@ -6,7 +6,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, DraftSet, Scribe, SignedSet, embargo_end_ms};
+use tamga_client::author::{AuthorError, DraftSet, RecordBuilder, SignedSet, embargo_end_ms};
 use tamga_client::counting::{CountsByConstituency, Opening, ShareRecipients, UnitSeed, hide_cells};
 use tamga_client::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError, TotalStage};
 use tamga_keys::{Key, Passphrase, Passphrases, destroy_share_key};
@@ -44,7 +44,7 @@ fn total(stations: impl Iterator<Item = u32>) -> Vec<u64> {
 
 struct TestElection {
     world: World,
-    scribe: Scribe,
+    scribe: RecordBuilder,
     disk: MemDisk,
 }
 
@@ -54,7 +54,7 @@ impl TestElection {
         let mut plan = Plan4::new();
         plan.founding.stations = STATIONS.map(|station| (station, 0, 1)).chain([(HOME, 0, 2)]).collect();
         let world = World::enrolled_4(&plan);
-        let scribe = Scribe::new(world.state.election_id(), Arc::new(SeededEntropy::new(1)));
+        let scribe = RecordBuilder::new(world.state.election_id(), Arc::new(SeededEntropy::new(1)));
         let mut election = Self { world, scribe, disk: MemDisk::default() };
         election.appoint_holders();
         let world = &mut election.world;

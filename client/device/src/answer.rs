@@ -4,7 +4,7 @@ use crate::proto::submit_reply::Answer;
 use std::iter::once;
 use std::time::Duration;
 use tamga_ledger::ids::{PublicKey, RecordId};
-use tamga_ledger::promise::{Judged, NodeRefusal, Promise, PromiseError};
+use tamga_ledger::promise::{Judgement, NodeRefusal, Promise, PromiseError};
 use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::submission::submission_digest;
 use tamga_ledger::trust::Trust;
@@ -32,7 +32,7 @@ pub enum SubmitOutcome {
 impl SubmitOutcome {
     /// Returns the record's position and verdict, if it has been judged.
     #[must_use]
-    pub const fn judged(&self) -> Option<&Judged> {
+    pub const fn judged(&self) -> Option<&Judgement> {
         match self {
             Self::Promised { promise, .. } => promise.judged.as_ref(),
             Self::Refused { .. } => None,

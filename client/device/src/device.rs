@@ -21,7 +21,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{Body as _, Identification, Kind};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, LockGuard};
 
@@ -117,7 +117,7 @@ pub enum DeliveryStage {
     /// A node has promised to record it. After a restart, its verdict is requested again.
     Promised,
     /// It is in the ledger with this verdict, but its receipt has not been fetched yet.
-    Judged(Judged),
+    Judged(Judgement),
     /// The nodes reject it at admission, so it is not in the ledger. [`Device::deliver`] retries it, and an operator
     /// may [`withdraw`](Device::withdraw) it.
     Refused {
@@ -132,7 +132,7 @@ pub enum DeliveryStage {
 #[derive(Debug, Clone)]
 pub struct DeliveredRecord {
     /// The record's leaf and verdict.
-    pub judged: Judged,
+    pub judged: Judgement,
     /// Proof that the ledger contains the record. Storing it is optional, since nodes can issue it again.
     pub receipt: VerifiedBytes,
 }
@@ -141,7 +141,7 @@ impl DeliveredRecord {
     fn new(receipt: VerifiedBytes) -> Self {
         let leaf = receipt.receipt.leaf();
         let entry = receipt.receipt.entry();
-        Self { judged: Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict.clone() }, receipt }
+        Self { judged: Judgement { leaf, time_ms: entry.time_ms, verdict: entry.verdict.clone() }, receipt }
     }
 }
 

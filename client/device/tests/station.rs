@@ -29,8 +29,10 @@ use std::time::Duration;
 use tamga_client::author::{GenesisDraft, close_phase, open_phase, phase, replace_phase};
 use tamga_client::counting::Part;
 use tamga_client::registry::{FileRegistry, Registry};
-use tamga_client::station::line::{RegistryLine, RegistryServer, ServerError, TlsIdentity};
-use tamga_client::station::{Answer, Asking, Attestor as _, Desk, LocalRegistry, Reported, StationCard};
+use tamga_client::station::connection::{RegistryClient, RegistryServer, ServerError, TlsIdentity};
+use tamga_client::station::{
+    AttestationRequest, Attestor as _, Desk, DeskAnswer, LocalRegistry, ReportOutcome, StationCard,
+};
 use tamga_ledger::kinds::{Basis, Counters, DefinitionPart, Phase, StationPhase};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::trust::Trust;
@@ -44,22 +46,22 @@ use town::{OWN, Town, ask, report, tag_keys};
 async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitted_once() {
     let town = Town::new().await;
     let desk = town.desk();
-    assert_eq!(ask(&desk, "10000000000001").await, Answer::NotOpen);
-    assert_eq!(report(&desk, &open_phase(4)).await, Reported::Recorded(vec![]));
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::NotOpen);
+    assert_eq!(report(&desk, &open_phase(4)).await, ReportOutcome::Recorded(vec![]));
 
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     desk.keep_ballot().await.unwrap();
-    assert!(matches!(ask(&desk, "10000000000001").await, Answer::StillDue { constituency: 1, .. }));
+    assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::StillDue { constituency: 1, .. }));
     // A voter whose ballot was announced counts as having received it when the next voter arrives.
-    assert_eq!(ask(&desk, "20000000000001").await, Answer::Ballot { constituency: 2, remote: true });
-    assert!(matches!(ask(&desk, "10000000000001").await, Answer::HadBallot { .. }));
-    assert!(matches!(ask(&desk, "40000000000001").await, Answer::OtherStation { station: 4, .. }));
-    assert_eq!(ask(&desk, "99999999999999").await, Answer::NotListed);
+    assert_eq!(ask(&desk, "20000000000001").await, DeskAnswer::Ballot { constituency: 2, remote: true });
+    assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::HadBallot { .. }));
+    assert!(matches!(ask(&desk, "40000000000001").await, DeskAnswer::OtherStation { station: 4, .. }));
+    assert_eq!(ask(&desk, "99999999999999").await, DeskAnswer::NotListed);
     assert_eq!(town.admitted(), 2);
 
     // The ledger admits a voter, its answer is lost, and then the power fails.
     town.node.behave(NodeBehaviour::JudgesUnheard);
-    assert_eq!(ask(&desk, "10000000000002").await, Answer::NoAnswer);
+    assert_eq!(ask(&desk, "10000000000002").await, DeskAnswer::NoAnswer);
     drop(desk);
     town.disk.power_loss();
     town.cut(false);
@@ -69,8 +71,8 @@ async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitte
 
     // The station is offline while the third voter is admitted elsewhere.
     town.cut(true);
-    assert_eq!(ask(&desk, "10000000000003").await, Answer::NoLine);
-    assert_eq!(report(&desk, &phase(Phase::OfflineStart)).await, Reported::Kept);
+    assert_eq!(ask(&desk, "10000000000003").await, DeskAnswer::NoLine);
+    assert_eq!(report(&desk, &phase(Phase::OfflineStart)).await, ReportOutcome::Kept);
     {
         let mut world = town.world.lock().unwrap();
         let report = world.report(3, &open_phase(0));
@@ -78,22 +80,22 @@ async fn a_day_with_the_line_cut_and_the_power_cut_ends_with_every_voter_admitte
         let elsewhere = world.identify(3, "10000000000003");
         world.accept(elsewhere);
     }
-    assert_eq!(ask(&desk, "20000000000002").await, Answer::OnlyOwn);
+    assert_eq!(ask(&desk, "20000000000002").await, DeskAnswer::OnlyOwn);
     assert_eq!(ask(&desk, "10000000000003").await, OWN);
     assert_eq!(ask(&desk, "10000000000004").await, OWN);
     drop(desk);
     town.disk.power_loss();
     let desk = town.desk();
-    assert!(matches!(ask(&desk, "10000000000003").await, Answer::HadBallot { .. }));
+    assert!(matches!(ask(&desk, "10000000000003").await, DeskAnswer::HadBallot { .. }));
     assert!(
-        matches!(ask(&desk, "10000000000004").await, Answer::StillDue { .. }),
+        matches!(ask(&desk, "10000000000004").await, DeskAnswer::StillDue { .. }),
         "the power went before the next voter"
     );
     assert_eq!(desk.not_sent(), 3);
 
     // The connection is back. All records arrive in order, and the conflict is reported.
     town.cut(false);
-    assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, Reported::Recorded(vec![]));
+    assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, ReportOutcome::Recorded(vec![]));
     assert!(desk.day().reports.iter().all(|report| report.leaf.is_some()), "all are known to be in the ledger");
     desk.deliver().await.unwrap();
     assert!(desk.waiting().is_empty());
@@ -130,7 +132,7 @@ async fn a_full_disk_is_said_and_nobody_gets_a_ballot() {
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
     town.disk.break_down();
-    assert!(matches!(ask(&desk, "10000000000001").await, Answer::Disk(_)));
+    assert!(matches!(ask(&desk, "10000000000001").await, DeskAnswer::Disk(_)));
     assert_eq!(town.admitted(), 0);
     drop(desk);
     town.disk.repair();
@@ -237,18 +239,18 @@ async fn the_registry_answers_known_devices_about_voters_before_them() {
     let address = listener.local_addr().unwrap().to_string();
     tokio::spawn(RegistryServer::new(&trust, attests, vec![card], &registry).unwrap().serve(listener));
 
-    let line = |own: &TlsIdentity, pin| Arc::new(RegistryLine::new(&address, pin, own).unwrap());
+    let line = |own: &TlsIdentity, pin| Arc::new(RegistryClient::new(&address, pin, own).unwrap());
     let desk = town.desk_with(line(&device, registry.spki_sha256()));
     report(&desk, &open_phase(4)).await;
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
-    assert_eq!(ask(&desk, "99999999999999").await, Answer::NotListed);
+    assert_eq!(ask(&desk, "99999999999999").await, DeskAnswer::NotListed);
 
     let number = "10000000000002".parse().unwrap();
     let other = tamga_ledger::sign::public_key(&key("device 2")).id();
-    let asking = Asking { unit: unit(1), device: other, method: 4 };
+    let asking = AttestationRequest { unit: unit(1), device: other, method: 4 };
     let right = line(&device, registry.spki_sha256());
     assert!(right.attest(&number, asking).await.is_err(), "a device asks for itself only");
-    let asking = Asking { device: tamga_ledger::sign::public_key(&key("device 1")).id(), ..asking };
+    let asking = AttestationRequest { device: tamga_ledger::sign::public_key(&key("device 1")).id(), ..asking };
     assert!(right.attest(&number, asking).await.unwrap().is_some());
     assert!(line(&stranger, registry.spki_sha256()).attest(&number, asking).await.is_err());
     assert!(line(&device, stranger.spki_sha256()).attest(&number, asking).await.is_err());
@@ -549,12 +551,12 @@ async fn who_was_admitted_when_the_machine_failed_gets_the_ballot_unless_a_list_
     let desk = town.another_desk();
     let counters = Counters { identified_local: 1, ..Counters::default() };
     report(&desk, &StationPhase { list_total: 4, counters, ..replace_phase("KEG-1", "KEG-2") }).await;
-    assert_eq!(ask(&desk, "10000000000001").await, Answer::SeePaperList { constituency: 1 });
-    assert_eq!(ask(&desk, "10000000000003").await, Answer::Elsewhere);
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::SeePaperList { constituency: 1 });
+    assert_eq!(ask(&desk, "10000000000003").await, DeskAnswer::Elsewhere);
     assert_eq!(ask(&desk, "10000000000002").await, OWN);
     desk.deliver().await.unwrap();
     report(&desk, &phase(Phase::OfflineStart)).await;
-    assert_eq!(ask(&desk, "10000000000001").await, Answer::SeePaperList { constituency: 1 }, "without a line, too");
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::SeePaperList { constituency: 1 }, "without a line, too");
 }
 
 #[tokio::test]

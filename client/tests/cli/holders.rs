@@ -6,7 +6,7 @@ use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, Setting, World, key, unit};
 use serde_json::{Value, json};
 use tamga_client::author::Grant;
-use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, Holders, OpeningKey, Part};
+use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderError, HolderList, OpeningKey, Part};
 use tamga_client::source::download;
 use tamga_keys::{Purpose, write_key};
 use tamga_ledger::kinds::{Basis, HolderClass, RotationReason};
@@ -65,7 +65,7 @@ impl Workstation {
 
     /// Runs `seal` and `install` with a list of these holders.
     fn seal_and_install(&self, names: [&str; 3]) -> [Ran; 2] {
-        let holders = Holders::make(names.map(card).to_vec(), &OsEntropy).unwrap();
+        let holders = HolderList::make(names.map(card).to_vec(), &OsEntropy).unwrap();
         self.desk.write("holders.json", &serde_json::to_string(&holders).unwrap());
         ["seal unit.part copy --holders holders.json --out 1.sealed", "install holders.json copy --folder station"]
             .map(|command| self.run(&format!("{command} --genesis {}", self.genesis)))
@@ -102,10 +102,10 @@ fn parts_are_sealed_only_for_registered_custodians() {
 #[test]
 fn two_holders_cannot_share_an_opening_key() {
     let mut second = card("bekova");
-    second.opening_key = *OpeningKey::of(&key("asanov")).public();
+    second.opening_key = *OpeningKey::from_record_key(&key("asanov")).public();
     let text = format!("holder bekova\nrecord {}\nopens {}\n", second.record_key, second.opening_key);
     second.proof = sign::sign(&key("bekova"), Domain::Card, text.as_bytes());
-    let holders = Holders::make(vec![card("asanov"), second, card("samatov")], &OsEntropy);
+    let holders = HolderList::make(vec![card("asanov"), second, card("samatov")], &OsEntropy);
     assert_eq!(holders, Err(HolderError::Twice("bekova".to_owned())));
 }
 

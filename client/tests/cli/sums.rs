@@ -174,7 +174,7 @@ fn a_total_that_the_ledger_would_now_reject_is_not_sent() {
     };
     let commission = key("cec/record");
     let act = world.scribe.legal_act(&[public_key(&commission)], Scope::Station(3), &annulment).unwrap();
-    world.accept(act.numbered(total.signed.parse().unwrap().sequence + 1).unwrap().sign(&[&commission]).unwrap());
+    world.accept(act.with_sequence(total.signed.parse().unwrap().sequence + 1).unwrap().sign(&[&commission]).unwrap());
     let held_back = submit(&world);
     let text = String::from_utf8(held_back.stdout).unwrap();
     assert_eq!(held_back.status.code(), Some(1), "{text}");

@@ -16,7 +16,7 @@ use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_client::author::{
-    DefinitionPlan, GenesisDraft, GenesisPlan, Grant, IdentificationFacts, Mode, Scribe, close_phase, lines_of,
+    DefinitionPlan, GenesisDraft, GenesisPlan, Grant, IdentificationFacts, Mode, RecordBuilder, close_phase, lines_of,
     open_phase, phase, results_seal, roll_seal, voting_seal,
 };
 use tamga_client::counting::{Aggregator, BatchBuilder, CountsByConstituency, Opening, UnitSeed, commit_cells};
@@ -24,7 +24,7 @@ use tamga_client::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RecordId, RollLeaf};
-use tamga_ledger::judge::Integrated;
+use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::{
     Attestation, AttestedVoter, Basis, Candidate, Constituency, Counters, Decree, DefinitionPart, Form, FormLine,
     HolderClass, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, Protocol, SeatRule, Station,
@@ -171,7 +171,7 @@ pub const ROLL: &str = "pin,station\n\
 
 /// All participants, and the ledger that they produce.
 pub struct World {
-    pub scribe: Scribe,
+    pub scribe: RecordBuilder,
     pub state: State,
     pub registry: Registry,
     pub voters: FileRegistry,
@@ -218,7 +218,7 @@ impl World {
         let trust = Trust::from_submission(genesis.clone(), Some(&election)).unwrap();
         let tags = TagKeys::new(election, RegistryKey::new([3; 32]), CommissionKey::new([4; 32]));
         let mut world = Self {
-            scribe: Scribe::new(election, entropy.clone()),
+            scribe: RecordBuilder::new(election, entropy.clone()),
             state: State::empty(),
             registry: Registry::new(election, key("registry"), entropy),
             voters: FileRegistry::read(table.as_bytes(), tags).unwrap(),
@@ -283,7 +283,9 @@ impl World {
         let authentic = authenticate(&submission.to_bytes(), &election, &self.state).unwrap();
         self.time_ms += 100;
         self.state.advance_time(self.time_ms);
-        let Integrated::Leaf(leaf) = self.state.integrate(self.time_ms, authentic) else { panic!("not a new leaf") };
+        let IntegrationOutcome::Leaf(leaf) = self.state.integrate(self.time_ms, authentic) else {
+            panic!("not a new leaf")
+        };
         self.entries.push((leaf.entry, leaf.confidential));
         self.ids.push(leaf.id);
         leaf.verdict
@@ -369,7 +371,7 @@ impl World {
     pub fn checkpoint(&self, organisations: &[&str]) -> String {
         let head = self.state.head();
         let checkpoint = Checkpoint { origin: self.trust.origin().clone(), size: head.size, roots: head.roots };
-        let mut note = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
+        let mut note = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
         for name in organisations {
             let number = ORGANISATIONS.iter().position(|one| one == name).unwrap() + 1;
             let cosigner = KeyName::new(&format!("{name}-{number}")).unwrap();

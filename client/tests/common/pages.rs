@@ -3,7 +3,7 @@
 use super::key;
 use std::sync::Arc;
 use tamga_client::station::Desk;
-use tamga_client::station::pages::{Member, Pages, SitePlan};
+use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_keys::{Purpose, write_key};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_words::Language;
@@ -19,7 +19,7 @@ pub async fn serve(desk: Desk, members: &[&str]) -> (String, TempDir) {
         let folder = keys.path().join(name);
         OsDisk.create_dir_all(&folder).unwrap();
         write_key(&OsDisk, &folder, Purpose::Record, &key(&format!("{name} 1")), None).unwrap();
-        Member { name: (*name).to_owned(), key: folder.join(Purpose::Record.file()) }
+        SigningMember { name: (*name).to_owned(), key: folder.join(Purpose::Record.file()) }
     };
     let plan = SitePlan {
         desk: Arc::new(desk),

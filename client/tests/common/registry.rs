@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use tamga_client::source::download;
-use tamga_client::station::line::{RegistryLine, TlsIdentity};
+use tamga_client::station::connection::{RegistryClient, TlsIdentity};
 use tamga_keys::{Passphrase, Purpose, write_key};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk as _, OsDisk};
@@ -112,10 +112,10 @@ impl Installation {
     }
 
     /// Returns a station's client for an instance, which signs with the named key if there is one.
-    pub fn client(&self, instance: &Instance, signer: Option<&str>) -> RegistryLine {
+    pub fn client(&self, instance: &Instance, signer: Option<&str>) -> RegistryClient {
         let (address, pin) = instance.printed["registry"].as_str().unwrap().split_once('#').unwrap();
         let identity = TlsIdentity::open(&OsDisk, &self.path("station")).unwrap();
-        let client = RegistryLine::new(address, pin.parse().unwrap(), &identity).unwrap();
+        let client = RegistryClient::new(address, pin.parse().unwrap(), &identity).unwrap();
         match signer {
             Some(name) => client.with_signing_key(*self.world.scribe.election(), key(name), Arc::new(SystemClock)),
             None => client,

@@ -6,10 +6,10 @@ use crate::common::{OPENS_MS, ORGANISATIONS, ROLL, Setting, World, genesis_plan,
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tamga_client::author::{GenesisDraft, Grant, IdentificationFacts, Scribe, kinds_of};
+use tamga_client::author::{GenesisDraft, Grant, IdentificationFacts, RecordBuilder, kinds_of};
 use tamga_client::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryAdapter as _, RegistryError};
+use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
 use tamga_client::station::is_registry_key;
-use tamga_client::station::line::{RegistryLine, RegistryServer, TlsIdentity};
 use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, ExtraParts};
 use tamga_ledger::entry::Entry;
@@ -87,8 +87,8 @@ impl Server {
     }
 
     /// Returns a client that signs with the named key for the election of `world`.
-    fn client(&self, world: &World, signer: &str) -> RegistryLine {
-        let client = RegistryLine::new(&self.address, self.identity.spki_sha256(), &self.identity).unwrap();
+    fn client(&self, world: &World, signer: &str) -> RegistryClient {
+        let client = RegistryClient::new(&self.address, self.identity.spki_sha256(), &self.identity).unwrap();
         client.with_signing_key(*world.scribe.election(), key(signer), Arc::<ManualClock>::clone(&self.clock))
     }
 
@@ -244,7 +244,7 @@ fn found_second_round(mut world: World) -> World {
     let shares = ORGANISATIONS.map(|name| draft.share(&key(&format!("{name}/record"))).unwrap());
     let genesis = draft.merge(&shares).unwrap();
     world.trust = Trust::from_submission(genesis.clone(), Some(&election)).unwrap();
-    world.scribe = Scribe::new(election, Arc::new(OsEntropy));
+    world.scribe = RecordBuilder::new(election, Arc::new(OsEntropy));
     world.state = State::empty();
     world.entries.clear();
     world.accept(genesis);

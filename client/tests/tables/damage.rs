@@ -4,7 +4,7 @@ use super::{PROTOCOL_HEADING, SMALL, candidates, counts, open, protocol_row, pro
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use tamga_client::election::import;
-use tamga_client::protocols::{Finding, Unlikely};
+use tamga_client::protocols::{TableFinding, Unlikely};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
@@ -78,7 +78,7 @@ impl Kind {
             Self::CheckedProtocols => {
                 let (report, findings) = protocols(table)?;
                 match (findings.first(), report.notices.iter().any(|notice| notice.what == Unlikely::WrongSum)) {
-                    (Some(Finding::Fault(fault)), _) => Err(format!("line {}: {}", fault.place.line, fault.what)),
+                    (Some(TableFinding::Fault(fault)), _) => Err(format!("line {}: {}", fault.place.line, fault.what)),
                     (_, true) => Err("the total is wrong".to_owned()),
                     _ => Ok(format!("{} {:?}", report.rows, report.relations)),
                 }

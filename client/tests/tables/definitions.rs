@@ -2,13 +2,13 @@
 
 use std::fmt::Write as _;
 use tamga_client::document::Problems;
-use tamga_client::election::{ElectionFile, Files};
+use tamga_client::election::{DefinitionSource, ElectionFile};
 
 const SMALL: &str = include_str!("../../data/elections/example-small/election.toml");
 
 struct Single<'a>(&'a str);
 
-impl Files for Single<'_> {
+impl DefinitionSource for Single<'_> {
     fn read(&self, name: &str) -> Result<Vec<u8>, String> {
         if name == "e" { Ok(self.0.into()) } else { Err(format!("{name} is not here")) }
     }

@@ -16,12 +16,12 @@ use std::sync::LazyLock;
 use tamga_client::counting::read_counts;
 use tamga_client::election::import::{read_candidates, read_stations};
 use tamga_client::election::{ElectionPlan, FormFile, shipped_form};
-use tamga_client::protocols::{Finding, Mapping, Report, check};
+use tamga_client::protocols::{CheckReport, Mapping, TableFinding, check};
 use tamga_client::registry::{CommissionKey, ImportedRoll, RegistryKey, RollColumns, RollFile, TagKeys};
 use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::{Format, Omissions, Table};
 
-static SMALL: LazyLock<ElectionPlan> = LazyLock::new(|| ElectionPlan::shipped("example-small").unwrap());
+static SMALL: LazyLock<ElectionPlan> = LazyLock::new(|| ElectionPlan::from_shipped("example-small").unwrap());
 
 /// Runs the program, and returns its exit code and everything it printed.
 fn tamga(arguments: &[&str]) -> (i32, String) {
@@ -91,7 +91,7 @@ fn protocol_row(name: &str, seeds: &[u64]) -> String {
     (0..13).fold(name.to_owned(), |row, column| format!("{row};{}", sum(column)))
 }
 
-fn protocols(table: impl AsRef<[u8]>) -> Result<(Report, Vec<Finding>), String> {
+fn protocols(table: impl AsRef<[u8]>) -> Result<(CheckReport, Vec<TableFinding>), String> {
     let shipped = shipped_form("kg-2025-rehearsal").unwrap();
     let form = FormFile::parse(shipped.name, shipped.text).unwrap();
     let mapping = Mapping::parse("mapping", MAPPING, &form.form).unwrap();

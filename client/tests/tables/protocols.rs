@@ -3,7 +3,7 @@
 use super::{MAPPING, PROTOCOL_HEADING, SMALL, assert_error, open, protocol_row, protocols, tamga, workbook};
 use tamga_client::author;
 use tamga_client::election::import::copies;
-use tamga_client::protocols::{Finding, Report, Unlikely};
+use tamga_client::protocols::{CheckReport, TableFinding, Unlikely};
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::Protocol;
 
@@ -11,15 +11,15 @@ fn table(rows: &[(&str, &[u64])]) -> String {
     rows.iter().fold(format!("{PROTOCOL_HEADING}\n"), |table, (name, seeds)| table + &protocol_row(name, seeds) + "\n")
 }
 
-fn lines_of(report: &Report, what: &Unlikely) -> Vec<u64> {
+fn lines_of(report: &CheckReport, what: &Unlikely) -> Vec<u64> {
     let notices = report.notices.iter().filter(|notice| notice.what == *what);
     notices.flat_map(|notice| &notice.places).map(|place| place.line).collect()
 }
 
-fn faults(findings: &[Finding]) -> Vec<(u64, &str)> {
-    let fault = |finding: &Finding| match finding {
-        Finding::Fault(fault) => Some((fault.place.line, fault.kind.code())),
-        Finding::Broken(_) => None,
+fn faults(findings: &[TableFinding]) -> Vec<(u64, &str)> {
+    let fault = |finding: &TableFinding| match finding {
+        TableFinding::Fault(fault) => Some((fault.place.line, fault.kind.code())),
+        TableFinding::Broken(_) => None,
     };
     findings.iter().filter_map(fault).collect()
 }

@@ -5,9 +5,10 @@ mod version_4;
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
-    BallotBatch, Basis, Body, CHECKS, Cell, ClosureReason, Counters, Countersign, Custody, CustodyEvent, Finding,
-    HolderClass, IdentificationVoid, Item, KeyRegistration, Kind, LineValue, Phase, Protocol, ProtocolBasis,
-    RollAmendment, RollChunk, RotationReason, Stage, StationPhase, SummaryTable, TotalOpening, UnitClosure, VotingSeal,
+    BallotBatch, Basis, Body, CHECKS, Cell, ClosureReason, Counters, Countersign, CountersignFinding, Custody,
+    CustodyEvent, EquipmentKind, HolderClass, IdentificationVoid, KeyRegistration, Kind, LineValue, Phase, Protocol,
+    ProtocolBasis, RollAmendment, RollChunk, RotationReason, Stage, StationPhase, SummaryTable, TotalOpening,
+    UnitClosure, VotingSeal,
 };
 use tamga_ledger::record::{Record, Scope};
 
@@ -84,16 +85,16 @@ pub const fn phase_word(phase: Phase, language: Language) -> &'static str {
 
 /// Returns the display name of a type of equipment.
 #[must_use]
-pub const fn item_word(item: Item, language: Language) -> &'static str {
+pub const fn item_word(item: EquipmentKind, language: Language) -> &'static str {
     match item {
-        Item::Device => language.say("identification device"),
-        Item::Printer => language.say("printer"),
-        Item::Scanner => language.say("reading box"),
-        Item::Modem => language.say("modem"),
-        Item::Box => language.say("stationary box"),
-        Item::MobileBox => language.say("mobile box"),
-        Item::KeyCarrier => language.say("carrier of keys"),
-        Item::Other => language.say("other equipment"),
+        EquipmentKind::Device => language.say("identification device"),
+        EquipmentKind::Printer => language.say("printer"),
+        EquipmentKind::Scanner => language.say("reading box"),
+        EquipmentKind::Modem => language.say("modem"),
+        EquipmentKind::Box => language.say("stationary box"),
+        EquipmentKind::MobileBox => language.say("mobile box"),
+        EquipmentKind::KeyCarrier => language.say("carrier of keys"),
+        EquipmentKind::Other => language.say("other equipment"),
     }
 }
 
@@ -260,11 +261,11 @@ fn protocol(body: &Protocol, record: &Record, language: Language) -> String {
 }
 
 fn countersign(body: &Countersign, language: Language) -> String {
-    let finding = match Finding::from_number(body.finding) {
-        Some(Finding::Assent) => language.say("assents to the protocol"),
-        Some(Finding::Copy) => language.say("the copy says"),
-        Some(Finding::CopyRefused) => language.say("a copy was refused"),
-        Some(Finding::NotPosted) => language.say("the protocol was not posted"),
+    let finding = match CountersignFinding::from_number(body.finding) {
+        Some(CountersignFinding::Assent) => language.say("assents to the protocol"),
+        Some(CountersignFinding::Copy) => language.say("the copy says"),
+        Some(CountersignFinding::CopyRefused) => language.say("a copy was refused"),
+        Some(CountersignFinding::NotPosted) => language.say("the protocol was not posted"),
         None => "?",
     };
     let about = body.target.0.map_or_else(String::new, |id| format!("\n  {id}"));
@@ -284,7 +285,7 @@ fn table(body: &SummaryTable, language: Language) -> String {
 }
 
 fn custody(body: &Custody, language: Language) -> String {
-    let item = Item::from_number(body.item).map_or("?", |item| item_word(item, language));
+    let item = EquipmentKind::from_number(body.item).map_or("?", |item| item_word(item, language));
     let event = CustodyEvent::from_number(body.event);
     let mut text = format!("{item} {}: {}", body.serial, event.map_or("?", |event| custody_word(event, language)));
     if let (Some(from), Some(to)) = (body.from.0, body.to.0) {

@@ -21,9 +21,9 @@ use std::collections::HashMap;
 use std::ops::Range;
 
 use serde_json::{Value, json};
+use tamga_ledger::disk_index::AdmittedList;
 use tamga_ledger::ids::{Digest, RollLeaf};
 use tamga_ledger::kinds::{Kind, Stage};
-use tamga_ledger::shelf::AdmittedList;
 use tamga_ledger::tree::{
     Blake3Tree, Hash, TILE_WIDTH, TileBuilder, TileKind, TilePath, TileWidth, TreeHash as _, TreeSize,
 };
@@ -171,7 +171,7 @@ mod tests {
     use std::collections::BTreeMap;
     use std::sync::Arc;
 
-    use tamga_ledger::shelf::Folder;
+    use tamga_ledger::disk_index::StateFolder;
     use tamga_ledger::tree::Frontier;
     use tamga_platform::disk::MemDisk;
     use tamga_test_election::{World, voter};
@@ -209,7 +209,7 @@ mod tests {
     fn rows_in_a_file_give_the_same_files() {
         let mut world = World::open();
         (0..25).for_each(|number| assert!(world.identify(1, 1, voter(1, number)).is_accepted()));
-        let folder = Folder::new(Arc::new(MemDisk::default()), "/state".into());
+        let folder = StateFolder::new(Arc::new(MemDisk::default()), "/state".into());
         folder.disk().create_dir_all(folder.path()).unwrap();
         let in_file = Buckets::from_file(AdmittedList::write(&world.state, &folder).unwrap()).unwrap();
         assert_eq!(in_file.size().get(), 25);

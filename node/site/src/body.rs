@@ -8,8 +8,8 @@ use tamga_ledger::codec::{self, CodecError};
 use tamga_ledger::definition::{LegalChoices, Territory, part_digest};
 use tamga_ledger::kinds::{
     ActEffect, AmendmentBasis, BallotBatch, Basis, Body, CHECKS, Case, CaseState, Cell, ClosureReason, Constituency,
-    Countersign, Custody, CustodyEvent, DefinitionPart, Election, Finding, Form, Governance, HolderClass,
-    Identification, IdentificationVoid, Issuer, Item, KeyGrant, KeyRegistration, KeyRevocation, Kind, LegalAct,
+    Countersign, CountersignFinding, Custody, CustodyEvent, DefinitionPart, Election, EquipmentKind, Form, Governance,
+    HolderClass, Identification, IdentificationVoid, Issuer, KeyGrant, KeyRegistration, KeyRevocation, Kind, LegalAct,
     MajorityRule, NodeKeys, NodeRole, Organisation, Phase, Protocol, ProtocolBasis, RefusalCount, RefusalSummary,
     RemovalReason, RollAmendment, RollChunk, RotationReason, Seal, SeatRule, Stage, Statement, Station, StationPhase,
     SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
@@ -305,7 +305,7 @@ fn protocol(protocol: &Protocol) -> Value {
 fn countersign(copy: &Countersign) -> Value {
     json!({
         "target": copy.target.0,
-        "finding": Finding::from_number(copy.finding),
+        "finding": CountersignFinding::from_number(copy.finding),
         "lines": copy.lines,
         "counts": copy.counts,
         "photo": copy.photo.0,
@@ -331,7 +331,7 @@ fn summary_table(table: &SummaryTable) -> Value {
 fn custody(body: &Custody) -> Value {
     let held = CHECKS.iter().enumerate().filter(|(bit, _)| body.checks & (1 << bit) != 0).map(|(_, name)| *name);
     json!({
-        "item": Item::from_number(body.item),
+        "item": EquipmentKind::from_number(body.item),
         "serial": body.serial,
         "event": CustodyEvent::from_number(body.event),
         "from": body.from.0,

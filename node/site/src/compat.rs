@@ -1,7 +1,7 @@
 //! Former names of public items, kept so that existing programs still compile. New code should not use them.
 
+use tamga_ledger::disk_index::AdmittedList;
 use tamga_ledger::ids::RollLeaf;
-use tamga_ledger::shelf::AdmittedList;
 
 use crate::admitted::Buckets;
 use crate::{CheckpointInfo, PublishedState};

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::CHECKS;
-use tamga_ledger::state::Stand;
+use tamga_ledger::state::CustodyStatus;
 
 use super::frame::{PageContent, not_found};
 use super::lang::Phrase;
@@ -175,7 +175,7 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
 /// Renders whether an item is ready, with the number of failed checks. Lost and retired items show a dash.
 fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
-        @if matches!(piece.stand, Stand::Lost | Stand::Retired) { "–" }
+        @if matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) { "–" }
         @else if piece.ready { (scene.t(words::YES)) }
         @else if is_unchecked(piece) { (scene.t(words::NO)) ", " (scene.say("not checked")) }
         @else {
@@ -194,7 +194,7 @@ fn is_unchecked(piece: &PieceView) -> bool {
 /// Renders the names of the failed checks.
 fn failed_checks(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
-        @if !piece.ready && !is_unchecked(piece) && !matches!(piece.stand, Stand::Lost | Stand::Retired) {
+        @if !piece.ready && !is_unchecked(piece) && !matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) {
             @for (place, point) in piece.missing.iter().enumerate() {
                 @if place == 0 { ": " } @else { ", " }
                 (point_name(scene, point))
@@ -219,7 +219,7 @@ fn point_name<'a>(scene: &Scene, point: &'a str) -> &'a str {
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::kinds::Item;
+    use tamga_ledger::kinds::EquipmentKind;
 
     use super::*;
     use crate::view::DecisionSubject;
@@ -230,8 +230,8 @@ mod tests {
             entered: 1,
             leaf: 2,
             serial: "S-1".to_owned(),
-            item: Item::Scanner,
-            stand: Stand::Held,
+            item: EquipmentKind::Scanner,
+            stand: CustodyStatus::Held,
             about: DecisionSubject::default(),
             place: String::new(),
             holder: String::new(),

@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use tamga_ledger::kinds::{Candidate, Constituency, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{
-    BasisResult, CertainResult, ConstituencyResult, Contest, Elected, Outcome, Seats, seats_with_lots,
+    BasisResult, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
 };
 use tamga_words::say;
 
@@ -39,7 +39,7 @@ pub(super) struct Race<'a> {
     pub(super) by_hand: bool,
     pub(super) outlook: Outlook,
     /// The leading candidates, in order of votes.
-    pub(super) first: Vec<Elected>,
+    pub(super) first: Vec<ElectedCandidate>,
     /// The leading candidates who owe their place to the gender quota, despite having fewer votes than others.
     pub(super) by_rule: Vec<u32>,
     /// The candidates whom the gender quota passed over.
@@ -191,7 +191,7 @@ pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
 }
 
 /// Returns what a certain result has settled, or `None` if it names nobody and the election may still succeed.
-fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<Elected>)> {
+fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandidate>)> {
     if !result.elected.is_empty() {
         Some((Outlook::Elected, result.elected.clone()))
     } else if !result.advancing.is_empty() {
@@ -214,9 +214,9 @@ fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&Protocol
 
 /// Returns the winners who keep their seat however `papers` disputed ballots were marked. Those ballots cannot change
 /// the difference between two candidates by more than their number.
-fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<Elected>) -> Vec<Elected> {
+fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<ElectedCandidate>) -> Vec<ElectedCandidate> {
     let margins = contest.margins().unwrap_or_default();
-    let sure = |one: &Elected| {
+    let sure = |one: &ElectedCandidate| {
         let own = margins.iter().find(|margin| margin.position == one.position && margin.elected);
         own.and_then(|margin| margin.votes).is_some_and(|votes| votes > papers)
     };
@@ -281,7 +281,7 @@ pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
 
 /// Summarises a race in one line: the heading, then each leading candidate's name and votes.
 pub(super) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
-    let one = |one: &Elected| {
+    let one = |one: &ElectedCandidate| {
         let name = race.candidate(one.position).map(|candidate| scene.lang.candidate(candidate)).unwrap_or_default();
         format!("{name} {}", scene.lang.number(one.votes))
     };
@@ -463,7 +463,7 @@ pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
 #[cfg(test)]
 mod tests {
     use tamga_ledger::kinds::Title;
-    use tamga_ledger::tally::{Coverage, Standing};
+    use tamga_ledger::tally::{Coverage, LegalStatus};
 
     use super::*;
 
@@ -551,11 +551,11 @@ mod tests {
         let unit = UnitId { station: 1, unit: 1 };
         let hand = basis(4, &[263, 162, 115, 114, 0, 0]);
         let seats = tamga_ledger::tally::seats(&constituency.candidates, &hand.counts, 3, 2);
-        let standing = Standing { awaiting_recount: vec![unit], ..Standing::default() };
+        let standing = LegalStatus { awaiting_recount: vec![unit], ..LegalStatus::default() };
         let row = ConstituencyResult { constituency: 1, hand, seats, standing, ..ConstituencyResult::default() };
         let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.decided(), race.first.len()), (Outlook::Ahead, 0, 3));
-        let standing = Standing { annulled_units: vec![unit], ..row.standing.clone() };
+        let standing = LegalStatus { annulled_units: vec![unit], ..row.standing.clone() };
         let row = ConstituencyResult { standing, ..row };
         let race = Race::new((2, false), &constituency, &row, None);
         assert_eq!((race.outlook, race.decided()), (Outlook::Elected, 3), "papers of a void vote decide nothing");

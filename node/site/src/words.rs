@@ -1,9 +1,9 @@
 //! English phrases that pages share or select between. All other phrases are written where a page uses them, and the
 //! translations are in `ledger/words/po`. Use plain words that tell readers what they need, not what the software does.
 
-use tamga_ledger::balance::Term;
-use tamga_ledger::kinds::{CaseState, CustodyEvent, Issuer, Item, Kind, Phase, Stage};
-use tamga_ledger::state::Stand;
+use tamga_ledger::balance::BalanceCheck;
+use tamga_ledger::kinds::{CaseState, CustodyEvent, EquipmentKind, Issuer, Kind, Phase, Stage};
+use tamga_ledger::state::CustodyStatus;
 
 use super::lang::Phrase;
 
@@ -268,7 +268,7 @@ named! {
         Withdrawn: "withdrawn";
         Appealed: "appealed against, open again";
     }
-    item(Item) {
+    item(EquipmentKind) {
         Device: "identification device";
         Printer: "printer";
         Scanner: "reading box (АСУ)";
@@ -278,7 +278,7 @@ named! {
         KeyCarrier: "carrier of keys";
         Other: "other equipment";
     }
-    stand(Stand) {
+    stand(CustodyStatus) {
         Held: "held";
         Stored: "site" => "stored";
         Moving: "on its way";
@@ -300,7 +300,7 @@ named! {
         Find: "found";
         Retire: "site" => "retired";
     }
-    term(Term) {
+    term(BalanceCheck) {
         Ballots: "Ballots given out (printed less spoiled) have to equal the voters with a ballot";
         Slips: "Slips kept have to fit the voters identified";
         Papers: "Ballots read by the machine may not exceed the voters with a ballot";

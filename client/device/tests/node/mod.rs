@@ -18,7 +18,7 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::inquiry::Inquiry;
 use tamga_ledger::kinds::Kind;
-use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
+use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
 use tamga_ledger::record::Record;
 use tamga_ledger::submission::{Submission, record_of, submission_digest};
 use tamga_ledger::tree::LeafIndex;
@@ -78,7 +78,7 @@ struct MockState {
     leaves: Mutex<BTreeMap<RecordId, LeafIndex>>,
     order: Mutex<Vec<RecordId>>,
     world: Mutex<Option<Arc<Mutex<World>>>>,
-    verdicts: Mutex<BTreeMap<RecordId, Judged>>,
+    verdicts: Mutex<BTreeMap<RecordId, Judgement>>,
 }
 
 impl std::fmt::Debug for MockState {
@@ -286,14 +286,14 @@ impl Service {
     }
 
     /// Returns the same verdict for a record, however often it is submitted.
-    fn judge(&self, submission: Submission) -> Judged {
+    fn judge(&self, submission: Submission) -> Judgement {
         let world = Arc::clone(self.0.world.lock().unwrap().as_ref().unwrap());
         let (id, mut world, mut verdicts) =
             (submission.signed.id(), world.lock().unwrap(), self.0.verdicts.lock().unwrap());
         let judged = verdicts.entry(id).or_insert_with(|| {
             let verdict = world.submit(submission);
             let leaf = LeafIndex::new(world.ids.len() as u64 - 1).unwrap();
-            Judged { leaf, time_ms: world.time_ms, verdict }
+            Judgement { leaf, time_ms: world.time_ms, verdict }
         });
         judged.clone()
     }
@@ -306,7 +306,7 @@ impl Service {
         }
         drop(order);
         let leaf = self.0.leaves.lock().unwrap().get(&record).copied().unwrap_or(LeafIndex::new(7).unwrap());
-        let judged = judged.then_some(Judged { leaf, time_ms: 5, verdict });
+        let judged = judged.then_some(Judgement { leaf, time_ms: 5, verdict });
         let promise = Promise { election: self.0.election, record, node, deadline_ms: 1_000, judged };
         Answer::Promise(promise.sign(&promise_key(signer)).into())
     }

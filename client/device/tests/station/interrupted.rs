@@ -4,7 +4,7 @@ use crate::common::unit;
 use crate::node::NodeBehaviour;
 use crate::town::{OWN, Town, ask, report};
 use tamga_client::author::{open_phase, phase};
-use tamga_client::station::{Answer, Desk, Reported};
+use tamga_client::station::{Desk, DeskAnswer, ReportOutcome};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::Verdict;
@@ -26,7 +26,7 @@ async fn whichever_step_without_a_line_the_power_cut_hits_the_voter_is_identifie
         town.disk.power_loss();
         let desk = town.desk();
         assert!(ask(&desk, "10000000000001").await.is_ballot(), "after {changes} changes of the disk");
-        assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, Reported::Recorded(vec![]));
+        assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, ReportOutcome::Recorded(vec![]));
         let world = town.world.lock().unwrap();
         let state = world.state.unit(unit(1)).unwrap();
         assert_eq!((state.identified_offline, state.conflicts), (1, 0), "after {changes} changes of the disk");
@@ -38,7 +38,7 @@ async fn broken(town: &Town, behaviour: NodeBehaviour) -> Desk {
     let desk = town.desk();
     report(&desk, &open_phase(4)).await;
     town.node.behave(behaviour);
-    assert_eq!(ask(&desk, "10000000000001").await, Answer::NoAnswer);
+    assert_eq!(ask(&desk, "10000000000001").await, DeskAnswer::NoAnswer);
     report(&desk, &phase(Phase::OfflineStart)).await;
     assert_eq!(ask(&desk, "10000000000001").await, OWN);
     desk
@@ -49,7 +49,7 @@ async fn an_answer_that_is_lost_with_the_line_costs_no_second_admission() {
     let town = Town::new().await;
     let desk = broken(&town, NodeBehaviour::JudgesUnheard).await;
     town.cut(false);
-    assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, Reported::Recorded(vec![]));
+    assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, ReportOutcome::Recorded(vec![]));
     desk.deliver().await.unwrap();
     assert!(desk.waiting().is_empty() && desk.day().conflicts.is_empty(), "{:?}", desk.day().conflicts);
     let world = town.world.lock().unwrap();
@@ -68,7 +68,7 @@ async fn a_question_that_comes_too_late_becomes_the_fact_that_the_voter_was_here
         if delivers_first {
             desk.deliver().await.unwrap();
         }
-        assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, Reported::Recorded(vec![]));
+        assert_eq!(report(&desk, &phase(Phase::OfflineEnd)).await, ReportOutcome::Recorded(vec![]));
         desk.deliver().await.unwrap();
         let day = desk.day();
         assert!(desk.waiting().is_empty() && day.conflicts.is_empty(), "{:?}", day.conflicts);

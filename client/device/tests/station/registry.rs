@@ -6,8 +6,8 @@ use crate::town::tag_keys;
 use std::num::NonZeroU32;
 use std::sync::Arc;
 use tamga_client::registry::{FileRegistry, Registry, RegistryError};
-use tamga_client::station::line::{RegistryLine, RegistryServer, TlsIdentity};
-use tamga_client::station::{Asking, Attestor as _, LocalRegistry, RevokedKeys, StationCard};
+use tamga_client::station::connection::{RegistryClient, RegistryServer, TlsIdentity};
+use tamga_client::station::{AttestationRequest, Attestor as _, LocalRegistry, RevokedKeys, StationCard};
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::public_key;
@@ -56,12 +56,12 @@ impl Fixture {
     async fn ask(&self, station: u32, signer: Option<&str>) -> Result<(), RegistryError> {
         let device = format!("device {station}");
         let registry = self.identity("registry").spki_sha256();
-        let mut line = RegistryLine::new(&self.address, registry, &self.identity(&device)).unwrap();
+        let mut line = RegistryClient::new(&self.address, registry, &self.identity(&device)).unwrap();
         if let Some(signer) = signer {
             let clock = Arc::new(ManualClock::at(OPENS_MS + 86_400_000));
             line = line.with_signing_key(*self.world.scribe.election(), key(signer), clock);
         }
-        let asking = Asking { unit: unit(station), device: public_key(&key(&device)).id(), method: 4 };
+        let asking = AttestationRequest { unit: unit(station), device: public_key(&key(&device)).id(), method: 4 };
         let attested = line.attest(&"10000000000001".parse().unwrap(), asking).await?;
         assert!(attested.is_some());
         Ok(())

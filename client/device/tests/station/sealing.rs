@@ -6,7 +6,7 @@ use crate::{Browser, FIGURES, PROTOCOL, closed, pages};
 use std::path::Path;
 use std::time::Duration;
 use tamga_client::author::Grant;
-use tamga_client::counting::{ConfirmedHolders, HolderCard, Holders, OpeningKey, Part, SealedPart};
+use tamga_client::counting::{ConfirmedHolders, HolderCard, HolderList, OpeningKey, Part, SealedPart};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk as _;
@@ -23,7 +23,7 @@ fn install_holders(town: &Town) {
         world.accept(registration);
     }
     let cards = HOLDERS.map(|name| HolderCard::make(name, &key(name)).unwrap());
-    let holders = Holders::make(cards.to_vec(), &OsEntropy).unwrap().confirm(&world.state).unwrap();
+    let holders = HolderList::make(cards.to_vec(), &OsEntropy).unwrap().confirm(&world.state).unwrap();
     let path = Path::new("/station").join(ConfirmedHolders::FILE);
     town.disk.replace(&path, &serde_json::to_vec(&holders).unwrap()).unwrap();
 }
@@ -39,7 +39,8 @@ fn open_part(town: &Town) -> Part {
     let bytes = town.disk.read(Path::new("/station/unit.hand.sealed"), 1 << 20).unwrap();
     let sealed = SealedPart::from_json(&bytes).unwrap();
     assert_eq!(sealed.embargo_ms(), Some(EMBARGO_MS));
-    let [first, second] = ["asanov", "samatov"].map(|name| sealed.contribute(&OpeningKey::of(&key(name))).unwrap());
+    let [first, second] =
+        ["asanov", "samatov"].map(|name| sealed.contribute(&OpeningKey::from_record_key(&key(name))).unwrap());
     sealed.open(&first, &second).unwrap()
 }
 

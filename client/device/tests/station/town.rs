@@ -11,7 +11,8 @@ use tamga_client::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryError, RegistryKey, TagKeys,
 };
 use tamga_client::station::{
-    Answer, Asking, Attesting, Attestor, Desk, DeskPlan, LocalRegistry, Reported, StationCard, StationPack,
+    AttestationFuture, AttestationRequest, Attestor, Desk, DeskAnswer, DeskPlan, LocalRegistry, OfflineVoterList,
+    ReportOutcome, StationCard,
 };
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::definition::Definition;
@@ -42,7 +43,7 @@ pub(crate) struct Line {
 }
 
 impl Attestor for Line {
-    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: Asking) -> Attesting<'a> {
+    fn attest<'a>(&'a self, number: &'a PersonalNumber, asking: AttestationRequest) -> AttestationFuture<'a> {
         Box::pin(async move {
             if self.cut.load(Ordering::Relaxed) {
                 return Err(RegistryError::Unavailable("cut".to_owned()));
@@ -107,12 +108,12 @@ impl Town {
 
     fn desk_of(&self, device: &str, folder: &str, attestor: Arc<dyn Attestor>) -> Desk {
         let keys = tag_keys(self.election);
-        let mut pack = StationPack::make(ROLL.as_bytes(), &keys, 1, &OsEntropy).unwrap();
+        let mut pack = OfflineVoterList::make(ROLL.as_bytes(), &keys, 1, &OsEntropy).unwrap();
         let names = "pin;name\n10000000000002;Бакыт\n20000000000001;Elsewhere\n10000000000001;Айгүл\n";
         assert_eq!(pack.add_names(names.as_bytes()).unwrap(), 2);
         let card = StationCard::make(unit(1), &key(device), tamga_ledger::ids::Digest([0; 32]));
         let sealed = pack.seal(&card, &self.election, &OsEntropy).unwrap();
-        let open = |device: &str, station| StationPack::open(&sealed, &key(device), &self.election, station);
+        let open = |device: &str, station| OfflineVoterList::open(&sealed, &key(device), &self.election, station);
         assert!(open("device 2", 1).is_err() && open(device, 2).is_err(), "for one device of one station");
         let definition = Definition::clone(self.world.lock().unwrap().state.definition());
         let plan = DeskPlan {
@@ -143,14 +144,14 @@ impl Town {
     }
 }
 
-pub(crate) async fn report(desk: &Desk, body: &StationPhase) -> Reported {
+pub(crate) async fn report(desk: &Desk, body: &StationPhase) -> ReportOutcome {
     let members = World::members(1);
     let members: Vec<&dyn Signer> = members.iter().map(|member| member as &dyn Signer).collect();
     desk.report(&members, body).await.unwrap()
 }
 
-pub(crate) async fn ask(desk: &Desk, number: &str) -> Answer {
+pub(crate) async fn ask(desk: &Desk, number: &str) -> DeskAnswer {
     desk.identify(&number.parse().unwrap(), 4).await
 }
 
-pub(crate) const OWN: Answer = Answer::Ballot { constituency: 1, remote: false };
+pub(crate) const OWN: DeskAnswer = DeskAnswer::Ballot { constituency: 1, remote: false };

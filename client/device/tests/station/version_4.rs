@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::Duration;
 use tamga_client::author::open_phase;
 use tamga_client::holder::HolderKeys;
-use tamga_client::station::{Answer, Desk, Field, Figures, ProofStatus};
+use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, VisitorCounts, Visitors};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::Basis;
@@ -254,7 +254,7 @@ async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_th
     let desk = town.desk();
     desk.catch_up().await.unwrap();
     vote(&town, &desk).await;
-    assert_eq!(ask(&desk, VOTERS[3]).await.name(), Answer::HadBallot { at_ms: 0 }.name());
+    assert_eq!(ask(&desk, VOTERS[3]).await.name(), DeskAnswer::HadBallot { at_ms: 0 }.name());
     assert_eq!(desk.protocol_due_ms(), CLOSES_MS + 60_000);
     let (host, _folder) = pages(desk).await;
     let browser = Browser::open(&host).await;

@@ -5,7 +5,7 @@ use crate::verify::{VerifiedSource, VerifyError, first_covering, over_entries, p
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::court::{
-    COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, Item, Link, Subject, TEXT_BYTES_MAX, concerns,
+    COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, CourtItem, Link, Subject, TEXT_BYTES_MAX, concerns,
 };
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
@@ -104,7 +104,7 @@ pub fn make(
     let mut items = Vec::with_capacity(chosen.len());
     for (leaf, found) in leaves.iter().zip(chosen.into_values()) {
         let body = if found.kind == Some(Kind::Identification) { bodies.fetch(leaf.get())? } else { Vec::new() };
-        items.push(Item { leaf: *leaf, asked: found.asked, entry: found.entry, body });
+        items.push(CourtItem { leaf: *leaf, asked: found.asked, entry: found.entry, body });
     }
     let bundle = CourtBundle {
         tool: wanted.tool.clone(),

@@ -2,7 +2,9 @@
 
 use crate::words::rotation_word;
 use std::fmt::Write as _;
-use tamga_ledger::evidence::{Consequence, EvidenceKind, Holder, KeyUse, ReplacedKey, Signer, VerifiedEvidence, What};
+use tamga_ledger::evidence::{
+    Consequence, EvidenceKind, KeyHolder, KeyUse, ReplacedKey, StatementContent, VerifiedEvidence, VerifiedSigner,
+};
 use tamga_platform::calendar::iso_utc;
 pub use tamga_words::Language;
 use tamga_words::say;
@@ -64,25 +66,25 @@ const fn finding(kind: EvidenceKind, language: Language) -> &'static str {
     }
 }
 
-fn describe_statement(what: &What, language: Language) -> String {
+fn describe_statement(what: &StatementContent, language: Language) -> String {
     match what {
-        What::Checkpoint { size, sha256, blake3, published } => {
+        StatementContent::Checkpoint { size, sha256, blake3, published } => {
             let words = language.say("a checkpoint, number of entries:");
             let standing =
                 if *published { language.say("published (a quorum signed)") } else { language.say("without a quorum") };
             format!("{words} {size}, SHA-256 {sha256}, BLAKE3 {blake3}; {standing}")
         }
-        What::Batch { epoch, term, number, time_ms, items, blake3 } => {
+        StatementContent::Batch { epoch, term, number, time_ms, items, blake3 } => {
             let words = language.say("a batch for place");
             let contents = language.say("items");
             let at = iso_utc(*time_ms);
             format!("{words} ({epoch}, {term}, {number}), {at}, {contents}: {items}, BLAKE3 {blake3}")
         }
-        What::Item { number, code, why } => {
+        StatementContent::Item { number, code, why } => {
             let words = language.say("item of the batch, no.");
             format!("{words} {number}: {code} ({why})")
         }
-        What::Promise { record, deadline_ms, leaf, verdict } => {
+        StatementContent::Promise { record, deadline_ms, leaf, verdict } => {
             let words = language.say("a promise: record");
             let by = language.say("by");
             let deadline = iso_utc(*deadline_ms);
@@ -90,32 +92,32 @@ fn describe_statement(what: &What, language: Language) -> String {
             let verdict = verdict.as_ref().map(|verdict| format!(", {verdict}")).unwrap_or_default();
             format!("{words} {record}, {by} {deadline}{place}{verdict}")
         }
-        What::Absent { record, size } => {
+        StatementContent::Absent { record, size } => {
             say!(language, "computed: record {record} is not among the first {size} entries", record, size)
         }
-        What::Entry { leaf, record, verdict, time_ms } => {
+        StatementContent::Entry { leaf, record, verdict, time_ms } => {
             let words = language.say("the ledger has at leaf");
             format!("{words} {leaf}: {record}, {verdict}, {}", iso_utc(*time_ms))
         }
-        What::Record { record, kind, sequence } => {
+        StatementContent::Record { record, kind, sequence } => {
             let words = language.say("record");
             let number = language.say("author's number");
             let kind_word = language.say("kind");
             format!("{words} {record}, {kind_word} {kind}, {number} {sequence}")
         }
-        What::Message { purpose, bytes } => {
+        StatementContent::Message { purpose, bytes } => {
             let words = language.say("a message for the purpose");
             format!("{words} {purpose} ({bytes} B)")
         }
     }
 }
 
-fn describe_signer(signer: &Signer, language: Language) -> String {
+fn describe_signer(signer: &VerifiedSigner, language: Language) -> String {
     let time = signer.time_s.map(|time_s| format!(", {}", iso_utc(time_s.saturating_mul(1_000)))).unwrap_or_default();
     format!("{}{time}", holder(&signer.holder, language))
 }
 
-fn holder(holder: &Holder, language: Language) -> String {
+fn holder(holder: &KeyHolder, language: Language) -> String {
     let organisation = holder.organisation.as_deref().map_or_else(
         || language.say("no organisation named").to_owned(),
         |name| format!("{} {name}", language.say("organisation")),
@@ -149,7 +151,7 @@ fn conclusions(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
         let words = language.say("organisations that signed both sides:");
         (!organisations.is_empty()).then(|| format!("{words} {}", organisations.join(", ")))
     };
-    let named = |words: &str, keys: &[Holder]| -> Vec<String> {
+    let named = |words: &str, keys: &[KeyHolder]| -> Vec<String> {
         keys.iter().map(|key| format!("{words} {}", holder(key, language))).collect()
     };
     match evidence.consequence() {

@@ -7,7 +7,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
-    Basis, Body as _, Countersign, Custody, CustodyEvent, Finding as CopyFinding, Kind, Phase, Protocol, ProtocolBasis,
+    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Kind, Phase, Protocol, ProtocolBasis,
     StationPhase,
 };
 use tamga_ledger::record::{Record, Scope};
@@ -302,11 +302,13 @@ fn record_anomaly(
 ) -> Option<(AnomalyKind, &'static str, u64)> {
     match kind {
         Kind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
-        Kind::Countersign => match CopyFinding::from_number(Countersign::from_bytes(&record.body).ok()?.finding)? {
-            CopyFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
-            CopyFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
-            CopyFinding::Assent | CopyFinding::Copy => None,
-        },
+        Kind::Countersign => {
+            match CountersignFinding::from_number(Countersign::from_bytes(&record.body).ok()?.finding)? {
+                CountersignFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
+                CountersignFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
+                CountersignFinding::Assent | CountersignFinding::Copy => None,
+            }
+        }
         Kind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
         Kind::Custody => {
             let lost = Custody::from_bytes(&record.body).ok()?.event == CustodyEvent::Lose as u8;

@@ -7,9 +7,9 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, CHECKS, Custody, CustodyEvent, Item, Kind, Phase, StationPhase};
+use tamga_ledger::kinds::{Body as _, CHECKS, Custody, CustodyEvent, EquipmentKind, Kind, Phase, StationPhase};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::{Piece, Stand, State};
+use tamga_ledger::state::{CustodyStatus, Piece, State};
 use tamga_ledger::submission::record_of;
 
 /// One piece of equipment in the inventory report.
@@ -18,9 +18,9 @@ pub struct PieceLine {
     /// Serial number.
     pub serial: String,
     /// The type of equipment.
-    pub item: Item,
+    pub item: EquipmentKind,
     /// Its custody status.
-    pub stand: Stand,
+    pub stand: CustodyStatus,
     /// Its location.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
@@ -133,7 +133,7 @@ pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item 
         let name = serde_json::to_value(piece.stand).ok().and_then(|name| name.as_str().map(str::to_owned));
         *counts.entry(name.unwrap_or_default()).or_default() += 1;
     }
-    let deployed = |piece: &&PieceLine| piece.stand == Stand::Deployed;
+    let deployed = |piece: &&PieceLine| piece.stand == CustodyStatus::Deployed;
     let here = |unit: UnitId, serial: &String| {
         pieces.iter().filter(deployed).any(|piece| piece.serial == *serial && piece.scope == Scope::Unit(unit))
     };
@@ -145,7 +145,7 @@ pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item 
     Inventory {
         lost_and_valid: pieces
             .iter()
-            .filter(|piece| piece.stand == Stand::Lost && piece.key.is_some_and(|(_, valid)| valid))
+            .filter(|piece| piece.stand == CustodyStatus::Lost && piece.key.is_some_and(|(_, valid)| valid))
             .map(|piece| piece.serial.clone())
             .collect(),
         unused: pieces

@@ -8,7 +8,9 @@ use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{BasisResult, CertainResult, ConstituencyResult, Elected, Seats, SecondRound, Shares};
+use tamga_ledger::tally::{
+    BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Seats, SecondRound, Shares,
+};
 use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
 
 /// The name of the workbook that has every table as a sheet.
@@ -106,7 +108,7 @@ fn share_cell(shares: &Shares, place: usize) -> Cell {
 
 /// Returns a candidate's cells for "elected", "seated" and "second round", by a certain result.
 fn certain_standing(result: &CertainResult, row: &ConstituencyResult, position: u32) -> [Cell; 3] {
-    let is_named = |named: &[Elected]| named.iter().any(|one| one.position == position);
+    let is_named = |named: &[ElectedCandidate]| named.iter().any(|one| one.position == position);
     let is_elected = is_named(&result.elected);
     let advances = is_named(&result.advancing);
     let is_known = result.is_decided() || is_elected || advances;

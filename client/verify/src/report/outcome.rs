@@ -4,7 +4,7 @@ use crate::evidence::Language;
 use crate::verify::CertainView;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{Cause, CertainResult, Elected, Outcome};
+use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome};
 use tamga_words::{results as words, say};
 
 /// The most units that one sentence names. The exports and the JSON list all of them.
@@ -73,7 +73,7 @@ pub const fn advisory_note(language: Language) -> &'static str {
 
 /// Names the winners and the remaining contenders. The first line states the outcome.
 pub(crate) fn winner_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
-    let names = |named: &[Elected]| candidate_names(known, named.iter().map(|one| one.position), language);
+    let names = |named: &[ElectedCandidate]| candidate_names(known, named.iter().map(|one| one.position), language);
     let outcome = words::outcome(result.outcome.slug(), language);
     let named = if result.second_round { &result.advancing } else { &result.elected };
     let mut lines = Vec::new();

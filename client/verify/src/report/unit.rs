@@ -4,11 +4,11 @@
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
-use tamga_ledger::balance::{Discrepancy, Term};
+use tamga_ledger::balance::{BalanceCheck, Discrepancy};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{
-    Body as _, Counters, Finding, HolderClass, Kind, Phase, Protocol, ProtocolBasis, StationPhase,
+    Body as _, Counters, CountersignFinding, HolderClass, Kind, Phase, Protocol, ProtocolBasis, StationPhase,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Collision, State, UnitStatus};
@@ -40,7 +40,7 @@ pub struct UnitReport {
     pub discrepancies: Vec<Discrepancy>,
     /// The discrepancies explained by voters whom another unit had already identified, each with the leaves of the
     /// second identifications.
-    pub explained: BTreeMap<Term, Vec<u64>>,
+    pub explained: BTreeMap<BalanceCheck, Vec<u64>>,
     /// Voters whom this unit and another one identified.
     pub collisions: Vec<Collision>,
     /// Phase reports, in the order they were recorded.
@@ -160,7 +160,7 @@ pub struct CountersignLine {
     /// The author's key class.
     pub by: HolderClass,
     /// The author's finding.
-    pub finding: Finding,
+    pub finding: CountersignFinding,
     /// Whether the copy was compared with a protocol.
     pub compared: bool,
     /// The number of figures on the copy that differ from the protocol.
@@ -262,7 +262,7 @@ pub fn unit_report<E: AsRef<[u8]>>(
     Some(report)
 }
 
-fn countersign_line(one: &tamga_ledger::state::Countersigned) -> CountersignLine {
+fn countersign_line(one: &tamga_ledger::state::RecordedCountersign) -> CountersignLine {
     CountersignLine {
         leaf: one.leaf,
         protocol: one.protocol,

@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use tamga_ledger::kinds::{Basis, Finding, Kind, Stage};
+use tamga_ledger::kinds::{Basis, CountersignFinding, Kind, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{HourCount, ProtocolInForce, State, UnitState, in_force};
 use tamga_ledger::summary::{paper_code, paper_qr};
@@ -238,12 +238,12 @@ fn count_countersignatures(unit: &UnitState) -> CountersignedView {
     let mut view = CountersignedView::default();
     for one in &unit.countersigned {
         *match one.finding {
-            Finding::Assent => &mut view.assents,
-            Finding::Copy if !one.compared => &mut view.copies_uncompared,
-            Finding::Copy if one.differing == 0 => &mut view.copies_same,
-            Finding::Copy => &mut view.copies_differing,
-            Finding::CopyRefused => &mut view.copies_refused,
-            Finding::NotPosted => &mut view.not_posted,
+            CountersignFinding::Assent => &mut view.assents,
+            CountersignFinding::Copy if !one.compared => &mut view.copies_uncompared,
+            CountersignFinding::Copy if one.differing == 0 => &mut view.copies_same,
+            CountersignFinding::Copy => &mut view.copies_differing,
+            CountersignFinding::CopyRefused => &mut view.copies_refused,
+            CountersignFinding::NotPosted => &mut view.not_posted,
         } += 1;
     }
     view

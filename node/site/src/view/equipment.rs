@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::kinds::{CHECKS, CHECKS_ALL, Item, Kind};
+use tamga_ledger::kinds::{CHECKS, CHECKS_ALL, EquipmentKind, Kind};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::{Piece, Stand, State, UnitState, UnitStatus};
+use tamga_ledger::state::{CustodyStatus, Piece, State, UnitState, UnitStatus};
 
 use super::DecisionSubject;
 
@@ -20,9 +20,9 @@ pub struct PieceView {
     /// Serial number.
     pub serial: String,
     /// The type of equipment.
-    pub item: Item,
+    pub item: EquipmentKind,
     /// Its lifecycle state.
-    pub stand: Stand,
+    pub stand: CustodyStatus,
     /// Its location.
     pub about: DecisionSubject,
     /// The name of its storage site, which may be empty.
@@ -86,7 +86,7 @@ impl Pieces {
                 .collect();
             all.sort_by_key(|piece| piece.entered);
             self.deployed.clear();
-            for piece in all.iter().filter(|piece| piece.stand == Stand::Deployed) {
+            for piece in all.iter().filter(|piece| piece.stand == CustodyStatus::Deployed) {
                 if let Some(unit) = piece.about.whole_unit() {
                     self.deployed.entry(unit).or_default().push(Arc::clone(piece));
                 }
@@ -100,7 +100,7 @@ impl Pieces {
     pub(super) fn for_unit(&self, state: &State, id: UnitId, unit: &UnitState) -> UnitEquipment {
         let deployed = self.deployed.get(&id).map_or(&[][..], Vec::as_slice);
         let named: Vec<Option<&Piece>> = unit.equipment.iter().map(|serial| state.piece(serial)).collect();
-        let here = |piece: &&Piece| piece.scope == Scope::Unit(id) && piece.stand() == Stand::Deployed;
+        let here = |piece: &&Piece| piece.scope == Scope::Unit(id) && piece.stand() == CustodyStatus::Deployed;
         let is_named = |serial: &str| named.iter().flatten().any(|piece| piece.serial == serial);
         let serials = |of: &dyn Fn(&PieceView) -> bool| -> Vec<String> {
             deployed.iter().filter(|piece| of(piece)).map(|piece| piece.serial.clone()).collect()
@@ -129,7 +129,7 @@ fn key_valid(state: &State, piece: &Piece) -> Option<bool> {
 }
 
 fn piece_view(state: &State, piece: &Piece) -> PieceView {
-    let in_use = piece.stand() == Stand::Deployed;
+    let in_use = piece.stand() == CustodyStatus::Deployed;
     let held = piece.checks.unwrap_or(if in_use { CHECKS_ALL } else { 0 });
     let points = CHECKS.iter().enumerate();
     let missing: Vec<String> =
@@ -147,7 +147,9 @@ fn piece_view(state: &State, piece: &Piece) -> PieceView {
         holder: piece.holder.to_string(),
         sealed: piece.seals.is_some(),
         key: piece.key.map(|key| key.to_string()),
-        ready: missing.is_empty() && key_valid != Some(false) && !matches!(stand, Stand::Lost | Stand::Retired),
+        ready: missing.is_empty()
+            && key_valid != Some(false)
+            && !matches!(stand, CustodyStatus::Lost | CustodyStatus::Retired),
         key_valid,
         missing,
     }

@@ -32,7 +32,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::balance::{Discrepancy, Term};
+use tamga_ledger::balance::{BalanceCheck, Discrepancy};
 use tamga_ledger::kinds::{Counters, LineValue, OfficialHour, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{Collision, Counts, HourCount, UnitStatus};
@@ -203,7 +203,7 @@ pub struct UnitView {
     /// The discrepancies explained by voters already identified at another unit, with the leaves of the second
     /// identifications.
     #[serde(default)]
-    pub explained: BTreeMap<Term, Vec<u64>>,
+    pub explained: BTreeMap<BalanceCheck, Vec<u64>>,
     /// Voters who were identified both at this unit and at another.
     #[serde(default)]
     pub collisions: Vec<Collision>,

@@ -3,7 +3,7 @@
 use super::{TableBuilder, share_cell};
 use crate::report::outcome::candidate_names;
 use crate::verify::CertainView;
-use tamga_ledger::tally::{CertainResult, Elected, TerritoryResult};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
 use tamga_words::{Language, results as words};
 
@@ -53,7 +53,7 @@ impl TableBuilder<'_> {
             Column::new("voters", language.say("Voters who took part")),
             Column::new("turnout_hundredths", language.say("Turnout")),
         ];
-        let positions = |named: &[Elected]| named.iter().map(|one| one.position).collect::<Vec<_>>();
+        let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).collect::<Vec<_>>();
         let rows = results.iter().map(|result| {
             vec![
                 self.constituency(result.constituency),

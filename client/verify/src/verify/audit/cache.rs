@@ -1,8 +1,9 @@
 //! The audit cache: the state that one audit run saves for the next.
 //!
-//! The cache is a private folder. `journal` and `head-a`/`head-b` hold the judging state as [`tamga_ledger::saved`]
-//! writes it. `audit` names the current head and holds the findings so far. `checkpoint` is the newest checkpoint seen
-//! (see `seen`). The cache is only as trustworthy as the machine that stores it, so never accept one from someone else.
+//! The cache is a private folder. `journal` and `head-a`/`head-b` hold the judging state as
+//! [`tamga_ledger::state_cache`] writes it. `audit` names the current head and holds the findings so far. `checkpoint`
+//! is the newest checkpoint seen (see `seen`). The cache is only as trustworthy as the machine that stores it, so never
+//! accept one from someone else.
 //!
 //! ```text
 //! append to journal, sync ─► write the inactive head, sync ─► replace `audit` (the commit point)
@@ -25,8 +26,8 @@ use std::sync::Arc;
 use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
-use tamga_ledger::saved::{self, FileReader, HEAD_BYTES_MAX, Mark};
 use tamga_ledger::state::State;
+use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark};
 use tamga_ledger::time::ConfirmedTime;
 use tamga_platform::disk::{Disk, Open};
 
@@ -230,7 +231,7 @@ impl AuditCache {
         let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(CacheError::damaged)?;
         let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(journal.as_ref()));
         let scratch = self.scratch().and_then(|scratch| scratch.file()).ok();
-        let loaded = saved::load_aside(&head, &mut reader, election, scratch).map_err(CacheError::damaged)?;
+        let loaded = state_cache::load_aside(&head, &mut reader, election, scratch).map_err(CacheError::damaged)?;
         if loaded.state.size().get() != file.entries || file.reading.next != file.entries {
             return Err(CacheError::Contradictory);
         }
