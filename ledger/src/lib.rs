@@ -13,24 +13,26 @@
 //!
 //! | layer | modules | contents |
 //! |---|---|---|
-//! | records | [`commitment`], [`forms`], `together`, [`submission`] | hidden counts, form relations, authentication |
+//! | records | [`commitment`], [`forms`], `batch_verify`, [`submission`] | hidden counts, form relations, authentication |
 //! | cryptography | [`hidden`] | proofs of hidden cells, and the holders' shares |
 //! | rules | [`rules`], [`kinds`], [`state`], [`balance`], [`tally`], [`time`], [`judge`] | kinds, verdicts, results |
 //! | messages | [`batch`], [`inquiry`], [`reservation`], [`share_request`] | messages between nodes, and to them |
-//! | whole ledgers | [`store`], [`state_cache`], [`shelf`], [`audit`] | ledger files, the saved judging state, audits |
+//! | whole ledgers | [`store`], [`state_cache`], [`disk_index`], [`audit`] | ledger files, the saved judging state, audits |
 //! | files for a court | [`court`], [`evidence`] | proofs of a unit's records, and of a signer's misbehaviour |
 //!
 //! Architecture invariants:
 //! - There is no async code, and no use of sockets, clocks or randomness.
-//! - The only I/O is in [`store`] and [`shelf`], through [`tamga_platform::disk::Disk`].
+//! - The only I/O is in [`store`] and [`disk_index`], through [`tamga_platform::disk::Disk`].
 //! - Every decision is a total, deterministic function of its arguments. None uses floats, hash map iteration, time
 //!   zones or Unicode tables.
 
 pub mod audit;
 pub mod balance;
 pub mod batch;
+mod batch_verify;
 pub mod commitment;
 pub mod court;
+pub mod disk_index;
 pub mod evidence;
 pub mod forms;
 pub mod hidden;
@@ -40,15 +42,15 @@ pub mod kinds;
 pub mod reservation;
 pub mod rules;
 pub mod share_request;
-pub mod shelf;
 pub mod state;
 pub mod state_cache;
 pub mod store;
 pub mod submission;
 pub mod tally;
 pub mod time;
-mod together;
 
+#[doc(hidden)]
+pub use disk_index as shelf;
 pub use rules::{definition, remote, summary};
 /// The former name of [`state_cache`].
 pub use state_cache as saved;

@@ -4,6 +4,7 @@
 //! key, so the result depends only on the bytes and on *which keys are known*. Authentication can therefore run early
 //! and in parallel, and only has to be repeated if a key was not yet known.
 
+use crate::batch_verify::Together;
 use crate::codec;
 use crate::entry::{Entry, Payload};
 use crate::ids::{ElectionId, KeyId, PublicKey, RecordId, Signature};
@@ -12,12 +13,11 @@ use crate::rules;
 use crate::rules::identification::read_secret;
 use crate::sign::{SignatureCheck, VerificationKey};
 use crate::state::State;
-use crate::together::Together;
 use crate::verdict::Verdict;
 
+pub use crate::batch_verify::Chance;
 pub use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
-pub use crate::together::Chance;
 pub use tamga_proof::submission::{
     LARGE_SUBMISSION_BYTES_MAX, Rejection, SHARES_BYTES_MAX, SUBMISSION_BYTES_MAX, Submission, confidential_digest,
     submission_digest,

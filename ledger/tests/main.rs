@@ -3,6 +3,7 @@
 //! One topic: `cargo test -p tamga-ledger --test ledger tally`.
 
 mod audit;
+mod batch_verify;
 mod commitment;
 mod custody;
 mod drafting;
@@ -20,4 +21,3 @@ mod saved;
 mod stations;
 mod stories;
 mod tally;
-mod together;

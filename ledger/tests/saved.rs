@@ -407,5 +407,5 @@ proptest! {
 #[test]
 fn a_state_that_is_shelved_saved_and_loaded_at_any_moment_gives_the_same_entries() {
     let world = story(|_| {});
-    (0..40).for_each(|seed| shelved::judge_again(&world, seed));
+    (0..40).for_each(|seed| disk_index::judge_again(&world, seed));
 }

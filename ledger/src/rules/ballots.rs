@@ -15,7 +15,7 @@ use crate::commitment::{Commitment, Counts};
 use crate::ids::Digest;
 use crate::record::{Record, Scope, UnitId};
 use crate::state::{State, UnitStatus};
-use crate::state_cache::packed;
+use crate::state_cache::compact;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
@@ -114,7 +114,7 @@ pub struct CellSum {
     pub papers: u32,
     /// The sum of the batches' commitments.
     #[n(1)]
-    #[cbor(with = "packed::commitment")]
+    #[cbor(with = "compact::commitment")]
     pub commitment: Commitment,
 }
 

@@ -16,7 +16,7 @@ use crate::forms::Operand;
 use crate::ids::{Digest, KeyId, Maybe, Nonce, RecordId};
 use crate::record::{Body as _, Record, Scope, UnitId};
 use crate::state::{State, UnitState};
-use crate::state_cache::packed;
+use crate::state_cache::compact;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
@@ -173,7 +173,7 @@ pub struct ProtocolInForce {
     pub counts: Vec<u64>,
     /// The hidden cells by constituency, each with its number of ballots and its commitment.
     #[n(13)]
-    #[cbor(with = "packed::cells")]
+    #[cbor(with = "compact::cells")]
     pub cells: BTreeMap<u32, (u32, Commitment)>,
 }
 

@@ -10,6 +10,7 @@
 //! - `time_ms` never decreases under version 1 of the rules. Version 2 sets it back after a clock that was far ahead.
 
 use crate::definition::Definition;
+use crate::disk_index::Shelf;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey, RecordId, RollLeaf};
 use crate::nodes::Nodes;
 use crate::record::{Kind, Scope, UnitId};
@@ -17,9 +18,8 @@ use crate::rules::ballots::Basis;
 use crate::rules::identification::UsedAttestations;
 use crate::rules::keys::HolderClass;
 use crate::rules::seals::Stage;
-use crate::shelf::Shelf;
 use crate::sign::VerificationKey;
-use crate::state_cache::packed;
+use crate::state_cache::compact;
 use crate::submission::KeySource;
 use crate::time::StepBack;
 use crate::tree::{Blake3Tree, Frontier, TreeHash as _, TreeHead, TreeSize, TwinFrontier};
@@ -60,17 +60,17 @@ pub struct State {
     #[n(0)]
     pub(crate) election_id: Option<ElectionId>,
     #[n(1)]
-    #[cbor(with = "packed::optional_arc")]
+    #[cbor(with = "compact::optional_arc")]
     pub(crate) election: Option<Arc<Election>>,
     #[n(2)]
-    #[cbor(with = "packed::arc")]
+    #[cbor(with = "compact::arc")]
     pub(crate) definition: Arc<Definition>,
     #[n(3)]
     pub(crate) parts: usize,
     #[n(4)]
     pub(crate) keys: BTreeMap<KeyId, KeyEntry>,
     #[n(5)]
-    #[cbor(with = "packed::arc")]
+    #[cbor(with = "compact::arc")]
     pub(crate) nodes: Arc<Nodes>,
     #[cbor(skip)]
     pub(crate) ids: RecordIndex,
@@ -107,10 +107,10 @@ pub struct State {
     #[n(17)]
     pub(crate) time_ms: u64,
     #[n(18)]
-    #[cbor(with = "packed::frontier")]
+    #[cbor(with = "compact::frontier")]
     pub(crate) frontier: TwinFrontier,
     #[n(19)]
-    #[cbor(with = "packed::heads")]
+    #[cbor(with = "compact::heads")]
     pub(crate) checkpoint_candidates: VecDeque<TreeHead>,
     #[n(20)]
     pub(crate) last_cut_size: u64,

@@ -10,7 +10,7 @@ use crate::rules::phases::Counters;
 use crate::rules::protocols::ProtocolInForce;
 use crate::rules::seals::Stage;
 use crate::state::ClosedByCommission;
-use crate::state_cache::packed;
+use crate::state_cache::compact;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,9 +72,9 @@ pub struct UnitState {
     #[n(9)]
     pub cells: Vec<CellSum>,
     /// Leaves of the identifications that admitted a voter here, in ascending order. Excludes those that have moved to
-    /// the on-disk index ([`crate::shelf`]).
+    /// the on-disk index ([`crate::disk_index`]).
     #[n(10)]
-    #[cbor(with = "packed::leaves")]
+    #[cbor(with = "compact::leaves")]
     pub admissions: Vec<u32>,
     /// Admissions after which the voter got no ballot, by leaf.
     #[n(11)]

@@ -1,11 +1,11 @@
-//! The voters on one station's roll and their marks, stored in memory or in the on-disk index ([`crate::shelf`]).
+//! The voters on one station's roll and their marks, stored in memory or in the on-disk index ([`crate::disk_index`]).
 //!
 //! A *mark* is the leaf index of a voter's admission plus one, and is set only once. Marks for leaves that the on-disk
 //! index covers are stored only there, even if the roll itself is in memory. Newer marks are stored here, keyed by the
 //! voter's position on the roll.
 
+use crate::disk_index::{Shelf, ShelvedRoll};
 use crate::ids::RollLeaf;
-use crate::shelf::{Shelf, ShelvedRoll};
 use itertools::Either;
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -2,9 +2,9 @@
 //! checksum over both.
 
 use super::{SavedError, VERSION};
+use crate::disk_index::Catalogue;
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
-use crate::shelf::Catalogue;
 use crate::state::State;
 use crate::store::LogPosition;
 use crate::tree::{Hash, Roots, TreeHead, TreeSize};

@@ -7,7 +7,7 @@
 //!   each voter. A national roll (69 MB) is written only once.
 //! - The **head** is replaced whole on each save. It holds everything small, and the valid length of the journal.
 //!
-//! Data in the on-disk index ([`crate::shelf`]) is in neither. The head lists the index's files, and each flush of the
+//! Data in the on-disk index ([`crate::disk_index`]) is in neither. The head lists the index's files, and each flush of the
 //! index starts a new journal.
 //!
 //! ```text
@@ -19,7 +19,7 @@
 //! |---|---|
 //! | `journal` | hash-chained blocks |
 //! | `head` | the stamp and checksum |
-//! | `packed` | compact encodings for fields with millions of elements |
+//! | `compact` | compact encodings for fields with millions of elements |
 //!
 //! # Crash cases
 //! - After a crash before the head is replaced, the old head is still valid. The journal starts with the bytes that it
@@ -43,19 +43,19 @@
 //!   station with voters admitted by these leaves: station u32, count u32, and that many pairs of (roll position u32,
 //!   leaf u32).
 
+pub(crate) mod compact;
 mod head;
 mod journal;
-pub(crate) mod packed;
 
 #[cfg(test)]
 mod tests;
 
 pub use head::HEAD_BYTES_MAX;
 
+use crate::disk_index::{Catalogue, Folder, journal_name};
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
 use crate::nodes::Nodes;
-use crate::shelf::{Catalogue, Folder, journal_name};
 use crate::state::State;
 use crate::store::LogPosition;
 use crate::tree::{TreeHead, TreeSize};

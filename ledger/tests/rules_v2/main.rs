@@ -61,7 +61,7 @@ fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
 /// What has to hold at the end of every story: an auditor, with or without confidential bodies, finds the same verdicts and
 /// roots, and a node that starts from its saved state goes on with the very same one.
 fn check_story(world: &World) {
-    (0..3).for_each(|seed| kit::shelved::judge_again(world, seed));
+    (0..3).for_each(|seed| kit::disk_index::judge_again(world, seed));
     let election = election_under(world.state.rules());
     for with_bodies in [true, false] {
         assert_eq!(audited(&election, world, with_bodies).findings, [], "with bodies: {with_bodies}");

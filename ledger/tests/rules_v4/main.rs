@@ -49,7 +49,7 @@ fn last_id(world: &World) -> RecordId {
 /// Checks what must hold at the end of every test: an auditor gets the same verdicts and roots with or without
 /// confidential bodies, and a node that restarts from its saved state has the same state.
 fn check_story(world: &World) {
-    kit::shelved::judge_again(world, 0);
+    kit::disk_index::judge_again(world, 0);
     let election = world.state.election().unwrap();
     for with_bodies in [true, false] {
         assert_eq!(audited(election, world, with_bodies).findings, [], "with bodies: {with_bodies}");

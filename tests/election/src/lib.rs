@@ -12,10 +12,10 @@ pub mod audited;
 pub mod bodies;
 pub mod copy;
 pub mod counted;
+#[cfg(feature = "shelved")]
+pub mod disk_index;
 pub mod founding;
 pub mod remote;
-#[cfg(feature = "shelved")]
-pub mod shelved;
 pub mod version_2;
 pub mod version_4;
 
@@ -223,11 +223,12 @@ impl World {
         };
         self.state.advance_time(self.time_ms);
         #[cfg(feature = "shelved")]
-        let twin = shelved::twin(&self.state).map(|mut twin| (twin.integrate(self.time_ms, authentic.clone()), twin));
+        let twin =
+            disk_index::twin(&self.state).map(|mut twin| (twin.integrate(self.time_ms, authentic.clone()), twin));
         let integrated = self.state.integrate(self.time_ms, authentic);
         #[cfg(feature = "shelved")]
         if let Some((from_shelf, twin)) = twin {
-            assert_eq!((&from_shelf, shelved::told(&twin)), (&integrated, shelved::told(&self.state)));
+            assert_eq!((&from_shelf, disk_index::told(&twin)), (&integrated, disk_index::told(&self.state)));
         }
         match integrated {
             Integrated::Leaf(leaf) => {

@@ -29,7 +29,7 @@ use super::Content;
 use super::denial::Denial;
 use crate::hidden::HiddenError;
 use crate::record::UnitId;
-use crate::state_cache::packed;
+use crate::state_cache::compact;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -64,13 +64,13 @@ impl<C, T: Encode<C>> Encode<C> for CopyOnWrite<T> {
         encoder: &mut minicbor::Encoder<W>,
         context: &mut C,
     ) -> Result<(), minicbor::encode::Error<W::Error>> {
-        packed::arc::encode(&self.0, encoder, context)
+        compact::arc::encode(&self.0, encoder, context)
     }
 }
 
 impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for CopyOnWrite<T> {
     fn decode(decoder: &mut minicbor::Decoder<'b>, context: &mut C) -> Result<Self, minicbor::decode::Error> {
-        packed::arc::decode(decoder, context).map(Self)
+        compact::arc::decode(decoder, context).map(Self)
     }
 }
 

@@ -1,8 +1,8 @@
 //! Finds hidden rows and columns, struck-through rows and formulas without values in `.xlsx` and `.ods` files.
 
-use super::book::{Archive, broken};
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
+use super::workbook::{Archive, broken};
 use quick_xml::events::{BytesStart, Event};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufReader, Read};

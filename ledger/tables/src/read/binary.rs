@@ -3,9 +3,9 @@
 //! Record names and numbers are those of Microsoft's specifications, MS-XLS and MS-XLSB.
 
 use super::appearance::{SHEET_ROWS_MAX, find_part, related_part};
-use super::book::{Archive, BOOK_BYTES_MAX, broken};
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, UNPACKED_BYTES_MAX, too_large};
+use super::workbook::{Archive, BOOK_BYTES_MAX, broken};
 use std::io::{BufReader, Cursor, Read};
 
 /// The `fStrikeOut` bit of a font, in both formats.

@@ -1,10 +1,10 @@
 //! Rejects an `.xlsx` sheet that is too large from its declared dimensions, before the archive is unpacked.
 
 use super::appearance::{attribute, column_number, find_part, for_each_event};
-use super::book::Archive;
 use super::error::{Measure, TableError};
 use super::grid::{BOOK_CELLS_MAX, too_large};
 use super::names::same;
+use super::workbook::Archive;
 use quick_xml::events::{BytesStart, Event};
 use std::io::Read as _;
 

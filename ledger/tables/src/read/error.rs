@@ -1,6 +1,6 @@
 //! Errors from reading a table. Each message is one sentence that names the cause.
 
-use super::cut::{COLUMNS_MAX, ROW_BYTES_MAX};
+use super::csv_rows::{COLUMNS_MAX, ROW_BYTES_MAX};
 use std::io;
 
 /// The quantity by which a workbook exceeds a limit.

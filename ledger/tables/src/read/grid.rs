@@ -1,6 +1,6 @@
 //! The cells of one sheet as text, stored compactly and within fixed limits.
 
-use super::cut::COLUMNS_MAX;
+use super::csv_rows::COLUMNS_MAX;
 use super::encoding::Encoding;
 use super::error::{Defect, Measure, TableError};
 use super::figure::nearly_whole;

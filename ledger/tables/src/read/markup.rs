@@ -2,8 +2,7 @@
 //!
 //! Such HTML is rarely well-formed, so this module only follows the tags that delimit tables, rows and cells.
 
-use super::book::broken;
-use super::cut::COLUMNS_MAX;
+use super::csv_rows::COLUMNS_MAX;
 use super::encoding::utf16;
 use super::error::{Measure, TableError};
 use super::figure::nearly_whole;
@@ -11,6 +10,7 @@ use super::grid::{BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
 use super::heading::listed;
 use super::names::{plain, same};
 use super::table::Kind;
+use super::workbook::broken;
 use std::collections::BTreeSet;
 
 /// The maximum number of tables in one document, including nested ones.

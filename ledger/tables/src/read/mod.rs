@@ -46,8 +46,7 @@
 
 mod appearance;
 mod binary;
-mod book;
-mod cut;
+mod csv_rows;
 mod dimensions;
 mod encoding;
 mod error;
@@ -62,9 +61,9 @@ mod screen;
 mod table;
 mod totals;
 mod transpose;
+mod workbook;
 
-pub use book::BOOK_BYTES_MAX;
-pub use cut::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
+pub use csv_rows::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
 pub use encoding::Encoding;
 pub use error::{Defect, Measure, TableError};
 pub use figure::{Marks, NotWhole, is_date};
@@ -76,3 +75,4 @@ pub use records::{Cell, Record, Records, TableContents};
 pub use screen::{Omissions, Role, Screen, UnreadColumn, Usage};
 pub use table::{Format, Kind, OwnedRow, Row, Table};
 pub use totals::{Position, Totals};
+pub use workbook::BOOK_BYTES_MAX;

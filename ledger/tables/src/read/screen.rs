@@ -3,7 +3,7 @@
 //! Importers pass each row to a [`Screen`]. The row is then data, or is left out and listed in [`Omissions`], or has a
 //! [`Defect`]. No importer decides this on its own, so all of them treat a damaged table alike.
 
-use super::cut::COLUMNS_MAX;
+use super::csv_rows::COLUMNS_MAX;
 use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::heading::{Heading, places_of};

@@ -1,14 +1,14 @@
 //! A uniform view of a table in any file format: rows with line numbers, and cells as text.
 
 use super::appearance::SHEET_ROWS_MAX;
-use super::book::{read_whole, read_workbook};
-use super::cut::{BetterSeparator, Cut, Head};
+use super::csv_rows::{BetterSeparator, Cut, Head};
 use super::encoding::Encoding;
 use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::grid::{Grid, UNCOMPUTED};
 use super::markup::{is_markup, read_markup};
 use super::names::{is_failed, trimmed};
+use super::workbook::{read_whole, read_workbook};
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::Read;

@@ -1,6 +1,6 @@
 //! Tables with one column for each station, which is how the Kyrgyz commission publishes results.
 
-use super::cut::COLUMNS_MAX;
+use super::csv_rows::COLUMNS_MAX;
 use super::error::{Defect, Measure, TableError};
 use super::figure::Marks;
 use super::grid::Grid;

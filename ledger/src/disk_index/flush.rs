@@ -1,7 +1,7 @@
 //! Flushes the state to the on-disk index. This takes three steps, so that judging never waits for the files to be
 //! written.
 
-use super::filter::Filter;
+use super::bloom_filter::Filter;
 use super::folder::Folder;
 use super::runs::Runs;
 use super::table::{Table, Writing};

@@ -22,8 +22,8 @@
 //! |---|---|
 //! | `table` | one file of rows in checksummed pages, and searching it |
 //! | `runs` | sorted runs that are merged as they are added, so that a lookup reads log n of them |
-//! | `filter` | a Bloom filter that avoids reads for absent keys, which nearly all lookups are |
-//! | `packing` | flushing the state to files |
+//! | `bloom_filter` | a Bloom filter that avoids reads for absent keys, which nearly all lookups are |
+//! | `flush` | flushing the state to files |
 //! | `catalogue` | the description of the index in a saved state's head |
 //! | `folder` | file names, and the first failed read |
 //! | `admitted` | a single list of all admitted voters, for readers |
@@ -42,22 +42,22 @@
 //! crash.
 
 mod admitted;
+mod bloom_filter;
 mod catalogue;
-mod filter;
+mod flush;
 mod folder;
-mod packing;
 mod runs;
 mod table;
 
 pub use admitted::AdmittedList;
 pub(crate) use catalogue::Catalogue;
+pub use flush::{Packed, Packing};
 pub use folder::Folder;
 pub(crate) use folder::journal_name;
-pub use packing::{Packed, Packing};
 
 use crate::ids::RollLeaf;
 use crate::record::UnitId;
-use filter::Filter;
+use bloom_filter::Filter;
 use runs::Runs;
 use std::sync::Arc;
 use table::Table;

@@ -1,8 +1,8 @@
 //! The description of the on-disk index that is stored in a saved state's head.
 
-use super::filter::Filter;
+use super::bloom_filter::Filter;
+use super::flush::{IDS, MARKS, ROLLS, UNITS};
 use super::folder::Folder;
-use super::packing::{IDS, MARKS, ROLLS, UNITS};
 use super::runs::Runs;
 use super::table::{Label, Table};
 use super::{Shelf, ShelvedRoll};

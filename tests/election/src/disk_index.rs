@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use tamga_ledger::disk_index::{AdmittedList, Folder};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::saved::{self, Mark};
-use tamga_ledger::shelf::{AdmittedList, Folder};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Confidential, Submission, authenticate_submission};
 use tamga_platform::disk::{MemDisk, Open};

@@ -5,7 +5,7 @@
 
 use super::appearance::{scan_ods, scan_xlsx};
 use super::binary::{scan_xls, scan_xlsb};
-use super::cut::Head;
+use super::csv_rows::Head;
 use super::dimensions::check_declared_cells;
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNPACKED_BYTES_MAX, too_large};
