@@ -3,6 +3,62 @@
 
 use time::{Date, Month, OffsetDateTime, PrimitiveDateTime, Time};
 
+/// The offset of Bishkek time from UTC, in minutes. Kyrgyzstan has been on UTC+6 all year round since 2005.
+pub const BISHKEK_OFFSET_MINUTES: i64 = 6 * 60;
+/// The offset of Bishkek time from UTC, in milliseconds.
+pub const BISHKEK_OFFSET_MS: u64 = BISHKEK_OFFSET_MINUTES as u64 * 60_000;
+
+/// A timestamp in Bishkek time, from which the date and the time of day can be formatted.
+///
+/// After the year 9999, the date is a plain number of milliseconds, as in [`iso_utc`], and the time of day is empty.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BishkekTime {
+    /// The local time as [`iso_utc`] formats it. Its final `Z` is wrong here, and is never returned.
+    iso: String,
+}
+
+impl BishkekTime {
+    /// Converts Unix milliseconds to Bishkek time.
+    #[must_use]
+    pub fn new(unix_ms: u64) -> Self {
+        Self { iso: iso_utc(unix_ms.saturating_add(BISHKEK_OFFSET_MS)) }
+    }
+
+    /// Returns whether the year is at most 9999, so that the timestamp has a date and a time of day.
+    #[must_use]
+    pub fn is_in_range(&self) -> bool {
+        self.iso.contains('T')
+    }
+
+    /// Returns the date in the ISO format, such as `2025-11-30`.
+    #[must_use]
+    pub fn date(&self) -> &str {
+        self.iso.split_once('T').map_or(self.iso.as_str(), |(date, _)| date)
+    }
+
+    /// Returns the date as it is written in Kyrgyz and Russian, such as `30.11.2025`.
+    #[must_use]
+    pub fn dotted_date(&self) -> String {
+        self.date().rsplit('-').collect::<Vec<_>>().join(".")
+    }
+
+    /// Returns the time of day without seconds, such as `14:05`.
+    #[must_use]
+    pub fn hour_minute(&self) -> &str {
+        self.time_of_day("14:05".len())
+    }
+
+    /// Returns the time of day with seconds, such as `14:05:12`.
+    #[must_use]
+    pub fn hour_minute_second(&self) -> &str {
+        self.time_of_day("14:05:12".len())
+    }
+
+    fn time_of_day(&self, length: usize) -> &str {
+        self.iso.split_once('T').and_then(|(_, time)| time.get(..length)).unwrap_or_default()
+    }
+}
+
 /// Formats Unix milliseconds like `2025-01-26T10:00:00.123Z`. Times after the year 9999 are shown as a plain number.
 #[must_use]
 pub fn iso_utc(ms: u64) -> String {
@@ -56,7 +112,26 @@ pub fn instant(at: (u16, u16, u16, u16, u16, u16), offset_minutes: i64) -> Optio
 
 #[cfg(test)]
 mod tests {
-    use super::{iso_utc, parse_utc};
+    use super::{BishkekTime, iso_utc, parse_utc};
+
+    #[test]
+    fn bishkek_is_six_hours_ahead_of_utc() {
+        // 2025-11-29 23:59:59.999 UTC.
+        let time = BishkekTime::new(1_764_460_799_999);
+        assert!(time.is_in_range());
+        assert_eq!(time.date(), "2025-11-30");
+        assert_eq!(time.dotted_date(), "30.11.2025");
+        assert_eq!(time.hour_minute(), "05:59");
+        assert_eq!(time.hour_minute_second(), "05:59:59");
+    }
+
+    #[test]
+    fn a_bishkek_time_after_9999_is_a_plain_number() {
+        let time = BishkekTime::new(u64::MAX);
+        assert!(!time.is_in_range());
+        assert_eq!(time.dotted_date(), format!("{} ms", u64::MAX));
+        assert_eq!(time.hour_minute_second(), "");
+    }
 
     #[test]
     fn known_times() {
