@@ -1,4 +1,8 @@
-//! Fuzz targets; see `targets`.
+//! Fuzz targets for Tamga's parsers and proofs. The module `targets` defines them, and a test can run one directly:
+//!
+//! ```
+//! tamga_fuzz::targets::run("codec", b"arbitrary bytes");
+//! ```
 
 pub mod targets;
 

@@ -1,7 +1,8 @@
-//! What is fuzzed: each parser, and proof verification against `ct-merkle`. A target takes any bytes and panics where a promise is
-//! broken; that a parser itself does not panic is part of it.
+//! Fuzz targets for every parser, and for proof verification against `ct-merkle`. A target takes arbitrary bytes and
+//! panics if an invariant is broken. One invariant is that the parser itself never panics.
 //!
-//! The same functions are driven by cargo-fuzz (`fuzz/`, by coverage) and by seeds and bounded mutations (`client/tests/fuzz.rs`).
+//! Both cargo-fuzz (`fuzz/`, guided by coverage) and a test with seeds and bounded mutations (`client/tests/fuzz.rs`)
+//! call these functions.
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -29,20 +30,20 @@ use tamga_ledger::note::{SignedNote, UnverifiedCheckpoint, VerifierKey};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::promise::{NodeRefusal, Promise};
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::saved;
 use tamga_ledger::state::State;
+use tamga_ledger::state_cache;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store, fsck};
 use tamga_ledger::submission::{Confidential, NoKeys, Submission, authenticate_submission};
 use tamga_ledger::tree::{
-    ConsistencyProof, Frontier, Hash, InclusionProof, LeafIndex, SeveralProof, Sha256Tree, TilePath, TreeHash,
-    TreeSize, TwinFrontier, decode_bundle, encode_bundle, prove_consistency, prove_inclusion,
+    ConsistencyProof, Frontier, Hash, InclusionProof, LeafIndex, MultiProof, Sha256Tree, TilePath, TreeHash, TreeSize,
+    TwinFrontier, decode_bundle, encode_bundle, prove_consistency, prove_inclusion,
 };
 use tamga_platform::disk::{Disk, MemDisk};
 
-/// A target: any bytes.
+/// A fuzz target, which accepts arbitrary bytes.
 pub type Target = fn(&[u8]);
 
-/// All of them by name. Seeds stand in `fuzz/seeds/NAME/`.
+/// All targets by name. Their seed inputs are in `fuzz/seeds/NAME/`.
 pub const TARGETS: [(&str, Target); 28] = [
     ("codec", codec_bytes),
     ("submission", submission),
@@ -76,7 +77,7 @@ pub const TARGETS: [(&str, Target); 28] = [
 
 fn codec_bytes(bytes: &[u8]) {
     let good = codec::check(bytes).is_ok();
-    // What decodes as something is canonical by the general check too.
+    // Anything that decodes as a specific type must also pass the general check for canonical CBOR.
     if Submission::from_bytes(bytes).is_ok() || Receipt::from_bytes(bytes).is_ok() {
         assert!(good, "read by one reader, refused by the other");
     }
@@ -99,7 +100,7 @@ fn entry(bytes: &[u8]) {
     }
 }
 
-/// The first byte chooses the kind.
+/// Fuzzes the parsers of record bodies. The first byte selects the record kind.
 fn body(bytes: &[u8]) {
     fn check<B: Body>(bytes: &[u8]) {
         if let Ok(read) = B::from_bytes(bytes) {
@@ -196,7 +197,7 @@ fn evidence(bytes: &[u8]) {
     }
 }
 
-/// What nodes send: nothing verifies under a key that is none.
+/// Fuzzes the signed messages that nodes send. None of them may verify under an invalid key.
 fn message(bytes: &[u8]) {
     let nobody = PublicKey([2; 32]);
     assert!(Promise::verify(bytes, |_| [nobody]).is_err());
@@ -221,8 +222,8 @@ fn commitment(bytes: &[u8]) {
     }
 }
 
-/// Size, place and an older size, how much of the true path is kept, what is changed in it: we and `ct-merkle` say the same of every
-/// inclusion and consistency proof.
+/// Checks that we and `ct-merkle` agree on every inclusion and consistency proof. The input gives a tree size, a leaf
+/// and an older size, then how much of the valid path to keep and what to change in it.
 fn proofs(bytes: &[u8]) {
     let [size, at, old, keep, place, change, rest @ ..] = bytes else { return };
     let size = u64::from(*size) % 64 + 1;
@@ -250,9 +251,10 @@ fn proofs(bytes: &[u8]) {
     let theirs = ct_merkle::InclusionProof::<Sha256>::try_from_bytes(flat)
         .is_ok_and(|proof| at < size && oracle.root().verify_inclusion(&entry_of(at), at, &proof).is_ok());
     assert_eq!(ours, theirs, "inclusion of {at} in {size}: ours, theirs");
-    // The same through the proof for several leaves: it takes its hashes in another order, so it may refuse, never accept more.
-    let several = SeveralProof::<Sha256Tree>::new(path);
-    let accepted = several.verify(&[(leaf, Sha256Tree::leaf(&entry_of(at)))], now, &root).is_ok();
+    // Check the same leaf with a multi-leaf proof. That takes its hashes in another order, so it may reject a valid
+    // path, but it must never accept an invalid one.
+    let multi_proof = MultiProof::<Sha256Tree>::new(path);
+    let accepted = multi_proof.verify(&[(leaf, Sha256Tree::leaf(&entry_of(at)))], now, &root).is_ok();
     assert!(!accepted || at < size);
 
     let Ok(old_root) = tamga_ledger::tree::root_at::<Sha256Tree, _>(&mut reader, before);
@@ -265,7 +267,7 @@ fn proofs(bytes: &[u8]) {
     let theirs = ct_merkle::ConsistencyProof::<Sha256>::try_from_bytes(flat).is_ok_and(|proof| {
         oracle.root().verify_consistency(&ct_merkle::RootHash::<Sha256>::new(digest, old), &proof).is_ok()
     });
-    // Of equal sizes there is nothing to prove; ct-merkle has no such proof.
+    // Trees of equal size need no proof, and ct-merkle does not support that case.
     assert!(ours == theirs || old == size, "consistency of {old} with {size}: ours {ours}, theirs {theirs}");
 }
 
@@ -282,15 +284,16 @@ fn frontier(bytes: &[u8]) {
     }
 }
 
-/// The first two bytes say where the head ends and the journal begins.
+/// Fuzzes the loading of a saved state. The first two bytes give the offset at which its head ends and its journal
+/// begins.
 fn saved_state(bytes: &[u8]) {
     let Some((cut, bytes)) = bytes.split_first_chunk::<2>() else { return };
     let (head, mut journal) = bytes.split_at(usize::from(u16::from_be_bytes(*cut)).min(bytes.len()));
-    drop(saved::peek(head, &ElectionId::ZERO));
-    drop(saved::load(head, &mut journal, &ElectionId::ZERO));
+    drop(state_cache::peek(head, &ElectionId::ZERO));
+    drop(state_cache::load(head, &mut journal, &ElectionId::ZERO));
 }
 
-/// A small ledger with one file exchanged: the first byte chooses which.
+/// Fuzzes a small store in which one file is replaced with the input. The first byte selects the file.
 fn store(bytes: &[u8]) {
     let Some((which, bytes)) = bytes.split_first() else { return };
     let files = store_files();
@@ -313,10 +316,10 @@ const STORE: &str = "/ledger";
 const STORE_ENTRIES: u64 = 300;
 const STORE_OPTIONS: Options = Options { segment_bytes: 4 << 10, verify_all: true };
 
-/// Every file of a ledger of 300 entries in several segments, with archived checkpoints.
+/// Returns the files of a ledger that has 300 entries in several segments, and archived checkpoints.
 ///
 /// # Panics
-/// Never: it is made in memory.
+/// Never, because the ledger is built in memory.
 pub fn store_files() -> &'static [(PathBuf, Vec<u8>)] {
     static FILES: OnceLock<Vec<(PathBuf, Vec<u8>)>> = OnceLock::new();
     FILES.get_or_init(|| make_store().unwrap_or_default())
@@ -367,7 +370,7 @@ fn form(bytes: &[u8]) {
     drop(FormFile::parse("form", text));
 }
 
-/// A definition without other files.
+/// Fuzzes the parser of election definitions, without any included files.
 fn election(bytes: &[u8]) {
     struct One<'a>(&'a [u8]);
     impl tamga_client::election::Files for One<'_> {
@@ -378,7 +381,7 @@ fn election(bytes: &[u8]) {
     drop(ElectionFile::read(&One(bytes), "one"));
 }
 
-/// What a scanner counted, for two constituencies of two candidates each.
+/// Fuzzes the parser of a scanner's counts, for two constituencies with two candidates each.
 fn counts(bytes: &[u8]) {
     static DEFINITION: OnceLock<Definition> = OnceLock::new();
     let definition = DEFINITION.get_or_init(|| {
@@ -424,7 +427,7 @@ fn mapping(bytes: &[u8]) {
     drop(Mapping::parse("mapping", text, &form.form));
 }
 
-/// The first byte chooses the mapping, and with it the encoding.
+/// Fuzzes the table reader. The first byte selects the column mapping, which also sets the encoding.
 fn table(bytes: &[u8]) {
     let Some((which, bytes)) = bytes.split_first() else { return };
     let Ok(form) = FormFile::parse("form", FORM) else { return };
@@ -446,7 +449,7 @@ fn entry_of(number: u64) -> Vec<u8> {
     number.to_be_bytes().to_vec()
 }
 
-/// The complete subtrees over made-up entries, computed from RFC 9162's definition with the `sha2` crate.
+/// Returns the hash of a complete subtree over made-up entries, computed from RFC 9162's definition with `sha2`.
 fn reader(level: u8, index: u64) -> Result<Hash, std::convert::Infallible> {
     fn hash(level: u8, index: u64) -> [u8; 32] {
         match level.checked_sub(1) {
@@ -461,10 +464,10 @@ fn reader(level: u8, index: u64) -> Result<Hash, std::convert::Infallible> {
     Ok(Hash::new(hash(level, index)))
 }
 
-/// Runs one by name.
+/// Runs the target with this name.
 ///
 /// # Panics
-/// Where a promise is broken, or there is no such target.
+/// Panics if the input breaks an invariant, or if there is no such target.
 pub fn run(name: &str, bytes: &[u8]) {
     let target = TARGETS.iter().find(|(one, _)| *one == name).map(|(_, target)| target);
     match target {

@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 use tamga_ledger::codec;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::hidden::{
-    CellOpening, HolderSecret, HolderSet, PROOF_BYTES_MAX, ProvenCells, ProvenRecord, Share, Sharing, interpolate,
-    prove,
+    CellOpening, HolderSecret, HolderSet, PROOF_BYTES_MAX, ProvenCells, ProvenRecord, Share, ShareCommitments,
+    interpolate, prove,
 };
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::record::UnitId;
@@ -112,10 +112,10 @@ fn measure_release(holders: &HolderSet, secrets: &[HolderSecret], records: &[Pro
     };
     let sums: Vec<_> = (1..=holders.threshold()).map(add_shares).collect();
     let sums: Vec<_> = sums.iter().map(|(holder, sum)| (*holder, sum)).collect();
-    let cells: Vec<Sharing> = records.iter().map(|record| record.proof.cells[0].sharing()).collect();
+    let cells: Vec<ShareCommitments> = records.iter().map(|record| record.proof.cells[0].sharing()).collect();
 
     let started = Instant::now();
-    let sharing = Sharing::sum(holders.threshold(), cells.iter().cycle().take(PROTOCOLS as usize)).unwrap();
+    let sharing = ShareCommitments::sum(holders.threshold(), cells.iter().cycle().take(PROTOCOLS as usize)).unwrap();
     sums.iter().for_each(|(holder, sum)| sum.verify(*holder, positions(1), &sharing).unwrap());
     interpolate(&sharing, &sums).unwrap();
     println!("  release of one constituency with {PROTOCOLS} cells: {:.1?}", started.elapsed());

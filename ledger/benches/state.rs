@@ -1,8 +1,9 @@
-//! How fast entries give the judging state again: `cargo bench --package tamga-ledger --bench state`.
+//! Measures how fast the judging state is rebuilt from entries: `cargo bench --package tamga-ledger --bench state`.
 //!
-//! Method: ten thousand identifications at three stations, each with its registry attestation, from memory; one run each,
-//! by the clock and by the thread's own time, which other work on the machine does not change.
-//! The saved state of the whole nation is measured by `saved::tests::national`, which needs states too large to sign.
+//! Method: ten thousand identifications at three stations, each with its registry attestation, are read from memory.
+//! Each case runs once, and is timed by the wall clock and by the thread's CPU time, which other work on the machine
+//! does not affect. The saved state of the whole nation is measured by `state_cache::tests::national`, which needs
+//! states too large to sign.
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' kit")]
 
@@ -24,7 +25,7 @@ fn main() {
     let leaves = identifications();
     println!("{} entries", leaves.len());
     let state = replay("with signatures, one thread", &leaves, verified);
-    // As a node does at start: signatures on all cores, in rounds, then judged in order.
+    // Like a node at start-up, verify signatures on all cores, in rounds, and then judge the records in order.
     let started = Instant::now();
     let mut judged = State::empty();
     for round in leaves.chunks(2_048) {
@@ -61,7 +62,7 @@ fn identifications() -> Vec<NewLeaf> {
     world.leaves
 }
 
-/// The election id in the record itself: zeros in the first.
+/// Returns the election id in the record's header, which is all zeros in the genesis record.
 fn verified(leaf: &NewLeaf, keys: &State) -> Authentic {
     let Payload::Full(signed) = Entry::from_bytes(&leaf.entry).unwrap().payload else { panic!("a stub") };
     let election = signed.parse().unwrap().election;
@@ -92,7 +93,7 @@ fn print(what: &str, entries: usize, started: (Instant, Duration)) {
     println!("  {what}: {:.0} entries/s by the clock, {:.0} of this thread's time", a_second(clock), a_second(ran));
 }
 
-/// Time that this thread has run: what the machine's other work does not change.
+/// Returns this thread's CPU time, which other work on the machine does not affect.
 fn ran() -> Duration {
     let stat = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap_or_default();
     Duration::from_nanos(stat.split(' ').next().and_then(|ns| ns.parse().ok()).unwrap_or(0))

@@ -1,7 +1,9 @@
-//! How fast the store appends, opens and reads, and how many bytes it takes: `cargo bench --package tamga-ledger --bench store`.
+//! Measures how fast the store appends, opens and reads, and how much space it takes:
+//! `cargo bench --package tamga-ledger --bench store`.
 //!
-//! Method: a million entries (or `TAMGA_BENCH_ENTRIES`) of 230 bytes with bodies of 120 on the real disk in the temporary
-//! folder, page cache warm, one run; making the entries is inside the timing of the append.
+//! Method: one run writes a million entries (or `TAMGA_BENCH_ENTRIES`) of 230 bytes, with bodies of 120 bytes, to the
+//! real disk in the temporary folder. The page cache is warm, and the time for appending includes generating the
+//! entries.
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' support")]
 

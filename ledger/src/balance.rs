@@ -9,6 +9,9 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use crate::compat::balance::*;
+
 /// The point in the voting day at which a report is made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Moment {
@@ -21,24 +24,28 @@ pub enum Moment {
 /// The reconciliation check that failed. Each variant says what `reported` and `due` hold in a [`Discrepancy`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Term {
-    /// `reported`: ballots printed minus ballots spoiled. `due`: voters identified minus those who got no ballot.
+pub enum BalanceCheck {
+    /// Compares ballots printed minus spoiled (`reported`) with voters identified minus those who got no ballot
+    /// (`due`).
     Ballots,
-    /// `reported`: slips kept. `due`: voters identified. One slip may be missing for each voter who got no ballot.
+    /// Compares identification slips kept (`reported`) with voters identified (`due`). One slip may be missing for each
+    /// voter who got no ballot.
     Slips,
-    /// `reported`: ballots scanned. `due`: the upper limit, which is voters identified minus those who got no ballot.
+    /// Checks that ballots scanned (`reported`) do not exceed voters identified minus those who got no ballot (`due`).
     Papers,
-    /// `reported`: voters identified for the station's own constituency. `due`: how many the ledger admitted.
+    /// Compares voters identified for the station's own constituency (`reported`) with those that the ledger admitted
+    /// (`due`).
     IdentifiedLocal,
-    /// `reported`: voters identified for another constituency. `due`: how many the ledger admitted.
+    /// Compares voters identified for another constituency (`reported`) with those that the ledger admitted (`due`).
     IdentifiedRemote,
-    /// `reported`: ballots scanned. `due`: ballots in the unit's ballot batches.
+    /// Compares ballots scanned (`reported`) with the ballots in the unit's ballot batches (`due`).
     Scanned,
-    /// `reported`: the sum of all counters that decreased. `due`: their sum in the previous report.
+    /// Checks that no counter decreased. `reported` is the sum of those that did, and `due` is their sum in the
+    /// previous report.
     Fell,
 }
 
-impl Term {
+impl BalanceCheck {
     /// Returns the flag that a report gets when this check fails.
     #[must_use]
     pub const fn flag(self) -> FlagCode {
@@ -55,14 +62,14 @@ impl Term {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancy {
     /// The check that failed.
-    pub term: Term,
+    pub term: BalanceCheck,
     /// The figure that the station reported.
     pub reported: u64,
     /// The expected figure, as defined by `term`.
     pub due: u64,
 }
 
-/// Checks a unit's reported counters and returns all discrepancies, in the order of [`Term`].
+/// Checks a unit's reported counters and returns all discrepancies, in the order of [`BalanceCheck`].
 #[must_use]
 pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> Vec<Discrepancy> {
     let c = counters;
@@ -78,25 +85,25 @@ pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> V
             found.push(Discrepancy { term, reported, due });
         }
     };
-    check(given == with_ballot, Term::Ballots, given, with_ballot);
-    check((with_ballot..=identified).contains(&slips), Term::Slips, slips, identified);
-    check(scanned <= with_ballot, Term::Papers, scanned, with_ballot);
+    check(given == with_ballot, BalanceCheck::Ballots, given, with_ballot);
+    check((with_ballot..=identified).contains(&slips), BalanceCheck::Slips, slips, identified);
+    check(scanned <= with_ballot, BalanceCheck::Papers, scanned, with_ballot);
     let close = moment == Moment::Close;
     let identified = [
-        (Term::IdentifiedLocal, c.identified_local, unit.identified_local),
-        (Term::IdentifiedRemote, c.identified_remote, unit.identified_remote),
+        (BalanceCheck::IdentifiedLocal, c.identified_local, unit.identified_local),
+        (BalanceCheck::IdentifiedRemote, c.identified_remote, unit.identified_remote),
     ];
     for (term, reported, admitted) in identified {
         let holds = if close { reported == admitted } else { unit.offline || reported <= admitted };
         check(holds, term, u64::from(reported), u64::from(admitted));
     }
     let papers = unit.papers();
-    check(if close { scanned == papers } else { scanned >= papers }, Term::Scanned, scanned, papers);
+    check(if close { scanned == papers } else { scanned >= papers }, BalanceCheck::Scanned, scanned, papers);
     if let Some(before) = &unit.reported {
         let pairs = before.each().into_iter().zip(c.each()).filter(|(before, now)| now < before);
         let (before, now) =
             pairs.fold((0, 0), |sum, (before, now)| (sum.0 + u64::from(before), sum.1 + u64::from(now)));
-        check(before == now, Term::Fell, now, before);
+        check(before == now, BalanceCheck::Fell, now, before);
     }
     found
 }
@@ -117,12 +124,12 @@ impl State {
     /// Such a voter received a ballot here and is included in the station's counters, but the ledger counts them at the
     /// unit they visited first.
     #[must_use]
-    pub fn explained_by_collisions(&self, id: UnitId) -> BTreeMap<Term, Vec<u64>> {
+    pub fn explained_by_collisions(&self, id: UnitId) -> BTreeMap<BalanceCheck, Vec<u64>> {
         let found = self.unit(id).map_or_else(Vec::new, UnitState::reported_discrepancies);
         let explained = found.into_iter().filter_map(|one| {
             let remote = match one.term {
-                Term::IdentifiedLocal => false,
-                Term::IdentifiedRemote => true,
+                BalanceCheck::IdentifiedLocal => false,
+                BalanceCheck::IdentifiedRemote => true,
                 _ => return None,
             };
             let again = self.admitted_elsewhere(id).filter(|collision| collision.remote == remote);

@@ -7,7 +7,7 @@
 use crate::codec::{self, CodecError};
 use crate::ids::{ElectionId, PublicKey};
 use crate::nodes::Nodes;
-use crate::sign::{self, Domain, Signed, Signer, SignerError};
+use crate::sign::{self, Domain, SignedMessage, Signer, SignerError};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 
@@ -92,7 +92,7 @@ impl Batch {
     pub fn sign(self, key: &SigningKey) -> SignedBatch {
         let message = codec::encode(&self);
         let signature = sign::sign(key, Domain::Batch, &digest(&message));
-        SignedBatch { batch: self, bytes: codec::encode(&Signed { message, signature }) }
+        SignedBatch { batch: self, bytes: codec::encode(&SignedMessage { message, signature }) }
     }
 
     /// Like [`sign`](Self::sign), but the key may be held in a hardware device.
@@ -102,7 +102,7 @@ impl Batch {
     pub fn sign_with(self, signer: &dyn Signer) -> Result<SignedBatch, SignerError> {
         let message = codec::encode(&self);
         let signature = sign::sign_with(signer, Domain::Batch, &digest(&message))?;
-        Ok(SignedBatch { batch: self, bytes: codec::encode(&Signed { message, signature }) })
+        Ok(SignedBatch { batch: self, bytes: codec::encode(&SignedMessage { message, signature }) })
     }
 }
 
@@ -121,7 +121,7 @@ impl SignedBatch {
         election: &ElectionId,
         key_of: impl Fn(u32) -> Option<PublicKey>,
     ) -> Result<Self, BatchError> {
-        let signed: Signed = codec::decode(bytes, BATCH_BYTES_MAX)?;
+        let signed: SignedMessage = codec::decode(bytes, BATCH_BYTES_MAX)?;
         let batch: Batch = codec::decode(&signed.message, BATCH_BYTES_MAX)?;
         if batch.version != 1 || batch.cut > 1 || batch.items.len() > BATCH_ITEMS_MAX {
             return Err(BatchError::Content);

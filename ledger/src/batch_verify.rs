@@ -19,10 +19,10 @@
 //! 2. *Every error is therefore zero or has order ℓ.* Each error is multiplied by a random 128-bit factor, and the sum
 //!    must be zero. If an error is nonzero, at most one of its 2¹²⁸ possible factors hides it.
 //!
-//! The randomness is derived from a hash of the whole group ([`Chance`]). With 128 subsets, a forger would have to try
-//! about 2¹²⁸ groups, which is more work than recovering a secret key. A node also mixes in a secret of its own, so
-//! that groups can only be tried online against that node. Then 64 subsets are enough: an attacker who sends a million
-//! forged signatures per second gets one through in 600,000 years.
+//! The randomness is derived from a hash of the whole group ([`RandomnessSource`]). With 128 subsets, a forger would
+//! have to try about 2¹²⁸ groups, which is more work than recovering a secret key. A node also mixes in a secret of its
+//! own, so that groups can only be tried online against that node. Then 64 subsets are enough: an attacker who sends a
+//! million forged signatures per second gets one through in 600,000 years.
 
 use crate::ids::Signature;
 use crate::sign::{Domain, VerificationKey, equation};
@@ -36,7 +36,7 @@ use std::iter::once;
 
 /// The source of randomness for batch verification.
 #[derive(Clone, Copy)]
-pub enum Chance {
+pub enum RandomnessSource {
     /// Derived only from the data being verified, so every verifier always gets the same values.
     Public,
     /// Also derived from random bytes that only this process knows.
@@ -44,7 +44,7 @@ pub enum Chance {
 }
 
 /// Omits the secret, which would let an attacker search offline for a forged batch.
-impl std::fmt::Debug for Chance {
+impl std::fmt::Debug for RandomnessSource {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Self::Public => "Public",
@@ -53,7 +53,7 @@ impl std::fmt::Debug for Chance {
     }
 }
 
-impl Chance {
+impl RandomnessSource {
     fn hasher(&self) -> Hasher {
         match self {
             Self::Public => Hasher::new(),
@@ -78,9 +78,9 @@ impl Chance {
 
 /// A batch verifier: collects signatures and then checks them all at once.
 #[derive(Debug)]
-pub(crate) struct Together {
-    chance: Chance,
-    claims: Vec<Claim>,
+pub(crate) struct BatchVerifier {
+    randomness: RandomnessSource,
+    claims: Vec<PendingSignature>,
     /// Maps each distinct key's encoding to its index in `key_points`.
     keys: HashMap<[u8; 32], usize>,
     key_points: Vec<EdwardsPoint>,
@@ -92,7 +92,7 @@ pub(crate) struct Together {
 
 /// A signature waiting to be verified.
 #[derive(Debug)]
-struct Claim {
+struct PendingSignature {
     /// Index of A in `key_points`.
     key: usize,
     r: CompressedEdwardsY,
@@ -100,20 +100,20 @@ struct Claim {
     k: Scalar,
 }
 
-impl Together {
-    pub(crate) fn new(chance: Chance) -> Self {
+impl BatchVerifier {
+    pub(crate) fn new(randomness: RandomnessSource) -> Self {
         Self {
-            chance,
+            randomness,
             claims: Vec::new(),
             keys: HashMap::new(),
             key_points: Vec::new(),
             unproven: Vec::new(),
-            hasher: chance.hasher(),
+            hasher: randomness.hasher(),
         }
     }
 
     /// Adds a signature. Returns `false` if it is already known to be invalid. After `true`, the signature is only
-    /// known to be valid once [`hold`](Self::hold) succeeds.
+    /// known to be valid once [`verify`](Self::verify) succeeds.
     pub(crate) fn add(&mut self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
         let has_prime_order = key.has_prime_order();
@@ -130,13 +130,13 @@ impl Together {
             self.key_points.push(point);
             self.key_points.len() - 1
         });
-        self.claims.push(Claim { key: place, r: CompressedEdwardsY(*r), s, k });
+        self.claims.push(PendingSignature { key: place, r: CompressedEdwardsY(*r), s, k });
         true
     }
 
     /// Returns `true` only if every added signature would pass individually. `false` says nothing about any of them.
-    pub(crate) fn hold(&self) -> bool {
-        if self.claims.len() < self.chance.group_min() {
+    pub(crate) fn verify(&self) -> bool {
+        if self.claims.len() < self.randomness.group_min() {
             return false;
         }
         let nonces: Option<Vec<_>> = self.claims.iter().map(|claim| claim.r.decompress_rfc8032()).collect();
@@ -145,7 +145,7 @@ impl Together {
         let none_is_zero = !nonces.iter().any(EdwardsPoint::is_identity);
         let mut random = self.hasher.finalize_xof();
         none_is_zero
-            && have_prime_order(nonces.iter().chain(&self.unproven), self.chance.choices(), &mut random)
+            && have_prime_order(nonces.iter().chain(&self.unproven), self.randomness.choices(), &mut random)
             && self.errors_vanish(&nonces, &mut random)
     }
 

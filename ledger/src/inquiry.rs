@@ -23,11 +23,14 @@ use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, KeyId, Nonce, PublicKey, RollLeaf, Tag};
 use crate::kinds::{Attestation, AttestedVoter, HolderClass};
 use crate::record::{Scope, UnitId};
-use crate::sign::{self, Domain, Signed, Signer, SignerError};
+use crate::sign::{self, Domain, SignedMessage, Signer, SignerError};
 use crate::state::{KeyEntry, State};
 use crate::tree::{LeafIndex, TreeSize};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
+
+#[doc(hidden)]
+pub use crate::compat::inquiry::*;
 
 /// Maximum size of an encoded inquiry or answer, in bytes.
 pub const INQUIRY_BYTES_MAX: usize = 4_096;
@@ -48,9 +51,6 @@ pub struct VoterPresence {
     #[n(2)]
     pub attestation: Attestation,
 }
-
-#[doc(hidden)]
-pub use self::VoterPresence as Standing;
 
 /// A request for one voter's admission status.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -121,7 +121,7 @@ impl Inquiry {
     /// Signs the inquiry and returns the bytes to send. `key` must be the key that the inquiry names.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
-        Signed::seal(key, Domain::Inquiry, codec::encode(self))
+        SignedMessage::seal(key, Domain::Inquiry, codec::encode(self))
     }
 
     /// Like [`sign`](Self::sign), but the key may be held in a hardware device.
@@ -129,7 +129,7 @@ impl Inquiry {
     /// # Errors
     /// Returns [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
-        Signed::seal_with(signer, Domain::Inquiry, codec::encode(self))
+        SignedMessage::seal_with(signer, Domain::Inquiry, codec::encode(self))
     }
 
     /// Decodes an inquiry and checks that its sender may ask, using the keys in `state` and this node's clock.
@@ -137,7 +137,7 @@ impl Inquiry {
     /// # Errors
     /// Returns [`InquiryError`] if the inquiry is malformed, misaddressed, stale or unauthorised.
     pub fn admit(bytes: &[u8], state: &State, node: u32, now_ms: u64) -> Result<Self, InquiryError> {
-        let signed: Signed = codec::decode(bytes, INQUIRY_BYTES_MAX)?;
+        let signed: SignedMessage = codec::decode(bytes, INQUIRY_BYTES_MAX)?;
         let inquiry: Self = codec::decode(&signed.message, INQUIRY_BYTES_MAX)?;
         if inquiry.version != 1 || inquiry.standing.len() > 1 {
             return Err(InquiryError::Content);
@@ -156,7 +156,7 @@ impl Inquiry {
         match (key.class, inquiry.standing.as_slice()) {
             (HolderClass::Registry, []) => Ok(inquiry),
             (HolderClass::Device, [standing]) if key.scope == Scope::Unit(standing.unit) => {
-                let attested = inquiry.attested(standing, state, now_ms);
+                let attested = inquiry.is_attested(standing, state, now_ms);
                 if attested { Ok(inquiry) } else { Err(InquiryError::Attestation) }
             }
             (HolderClass::Device, _) => Err(InquiryError::Attestation),
@@ -164,7 +164,7 @@ impl Inquiry {
         }
     }
 
-    fn attested(&self, standing: &VoterPresence, state: &State, now_ms: u64) -> bool {
+    fn is_attested(&self, standing: &VoterPresence, state: &State, now_ms: u64) -> bool {
         let Attestation { registry, at_ms, nonce, signature } = &standing.attestation;
         let validity_ms = state.election().map_or(0, |election| election.attestation_validity_ms);
         // Same check as in judging: a device that cannot identify a voter must not ask about them either.
@@ -261,7 +261,7 @@ impl Answer {
     /// Signs the answer with the node's promise key.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
-        Signed::seal(key, Domain::Answer, self.message())
+        SignedMessage::seal(key, Domain::Answer, self.message())
     }
 
     /// Like [`sign`](Self::sign), but the key may be held in a hardware device.
@@ -269,7 +269,7 @@ impl Answer {
     /// # Errors
     /// Returns [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
-        Signed::seal_with(signer, Domain::Answer, self.message())
+        SignedMessage::seal_with(signer, Domain::Answer, self.message())
     }
 
     fn message(&self) -> Vec<u8> {
@@ -290,7 +290,7 @@ impl Answer {
     /// # Errors
     /// Returns [`AnswerError`] if the answer is malformed, has an invalid signature or belongs to another inquiry.
     pub fn verify(bytes: &[u8], asked: &Inquiry, sent: &[u8], promise_key: &PublicKey) -> Result<Self, AnswerError> {
-        let signed: Signed = codec::decode(bytes, INQUIRY_BYTES_MAX)?;
+        let signed: SignedMessage = codec::decode(bytes, INQUIRY_BYTES_MAX)?;
         let raw: AnswerBytes = codec::decode(&signed.message, INQUIRY_BYTES_MAX)?;
         if !signed.is_by(promise_key, Domain::Answer) {
             return Err(AnswerError::Signature);

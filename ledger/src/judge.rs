@@ -11,11 +11,13 @@ use crate::record::Kind;
 use crate::rules::identification::{Secret, count_attempt, stated_effect};
 use crate::rules::seals::Stage;
 use crate::rules::{self, Content, Context, Decision, Effect};
-use crate::state::{CUTS_KEPT, State};
-use crate::submission::{Authentic, Rejection, unsigned};
+use crate::state::{PENDING_HEADS_MAX, State};
+use crate::submission::{Authentic, Rejection, parse_unsigned};
 use crate::tree::{LeafIndex, TreeHead};
 use crate::verdict::{Refusal, Verdict};
 
+#[doc(hidden)]
+pub use crate::compat::judge::*;
 pub use crate::rules::ballots::{CELLS_CHANGED_MIN, REMOTE_OPENINGS_MAX, RemoteCells, RemoteChanges};
 pub use crate::rules::governance::{invalid_decision_field, preview_decision};
 pub use crate::rules::policies::{EpochObjection, check_epoch};
@@ -31,12 +33,9 @@ pub struct CandidateHead {
     pub time_ms: u64,
 }
 
-#[doc(hidden)]
-pub use self::CandidateHead as Cut;
-
 /// The outcome of integrating a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Integrated {
+pub enum IntegrationOutcome {
     /// The record was appended as a new leaf.
     Leaf(Box<NewLeaf>),
     /// The record is already in the ledger, so nothing was added.
@@ -86,7 +85,7 @@ impl State {
             return;
         }
         self.checkpoint_candidates.push_back(self.head());
-        if self.checkpoint_candidates.len() > CUTS_KEPT {
+        if self.checkpoint_candidates.len() > PENDING_HEADS_MAX {
             self.checkpoint_candidates.pop_front();
         }
     }
@@ -99,12 +98,6 @@ impl State {
         }
         self.last_cut_size = size;
         Some(CandidateHead { head: self.head(), time_ms: self.time_ms })
-    }
-
-    /// The former name of `checkpoint_candidate`.
-    #[doc(hidden)]
-    pub fn cut(&mut self) -> Option<CandidateHead> {
-        self.checkpoint_candidate()
     }
 
     /// Returns the verdict that the record would get now, or `None` for a duplicate. Does not change the state.
@@ -131,26 +124,28 @@ impl State {
     /// Returns a [`Rejection`] if these bytes could never become a leaf. Records with a confidential body are also
     /// rejected, because they are drafted where they are signed.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
-        Ok(self.review(time_ms, &unsigned(record, &self.election_id(), self)?))
+        Ok(self.review(time_ms, &parse_unsigned(record, &self.election_id(), self)?))
     }
 
     /// Returns the field at fault if this unsigned record would now be rejected with [`Refusal::ContentInvalid`].
     #[must_use]
     pub fn invalid_field(&self, time_ms: u64, record: &[u8]) -> Option<&'static str> {
-        let draft = unsigned(record, &self.election_id(), self).ok()?;
+        let draft = parse_unsigned(record, &self.election_id(), self).ok()?;
         self.decide(self.sequenced_ms(time_ms), &draft).err()?.field
     }
 
     /// Judges a record and appends it as a leaf.
-    pub fn integrate(&mut self, time_ms: u64, authentic: Authentic) -> Integrated {
+    pub fn integrate(&mut self, time_ms: u64, authentic: Authentic) -> IntegrationOutcome {
         if let Some(leaf) = self.leaf_of(authentic.id()) {
             // Leaf indexes in `ids` are below the size and so always valid.
-            return LeafIndex::new(leaf).map_or(Integrated::Full, |leaf| Integrated::Duplicate { leaf });
+            return LeafIndex::new(leaf)
+                .map_or(IntegrationOutcome::Full, |leaf| IntegrationOutcome::Duplicate { leaf });
         }
         if self.ids.len() >= u32::MAX as usize - 1 {
-            return Integrated::Full;
+            return IntegrationOutcome::Full;
         }
-        self.append(time_ms, authentic, None, None).map_or(Integrated::Full, |leaf| Integrated::Leaf(Box::new(leaf)))
+        self.append(time_ms, authentic, None, None)
+            .map_or(IntegrationOutcome::Full, |leaf| IntegrationOutcome::Leaf(Box::new(leaf)))
     }
 
     /// Judges the record of an existing entry again, and appends the entry's original bytes to the trees.
@@ -200,7 +195,7 @@ impl State {
         let index = self.size().next_index().ok()?;
         let time_ms = self.sequenced_ms(time_ms);
         self.remember_head(time_ms);
-        let (verdict, effect) = self.judged(time_ms, &authentic, stated);
+        let (verdict, effect) = self.judge_record(time_ms, &authentic, stated);
         let kind = authentic.content().kind();
         let id = *authentic.id();
         let hidden = self.needs_stub(authentic.content(), &verdict);
@@ -223,7 +218,7 @@ impl State {
     }
 
     /// Returns a record's verdict and effect. When replaying, `stated` is the verdict of the existing entry.
-    fn judged(&self, time_ms: u64, authentic: &Authentic, stated: Option<&Verdict>) -> (Verdict, Option<Effect>) {
+    fn judge_record(&self, time_ms: u64, authentic: &Authentic, stated: Option<&Verdict>) -> (Verdict, Option<Effect>) {
         if let Some(stated) = stated
             && matches!(authentic.content(), Content::Identification(_, Secret::Withheld))
         {

@@ -3,12 +3,16 @@
 //! The types that a verifier needs are defined in the `tamga-proof` crate: [`Kind`], [`Body`], [`Title`], the genesis
 //! record ([`Election`]) and decisions about the cluster ([`Governance`]).
 
+#[doc(hidden)]
+pub use crate::compat::kinds::*;
 pub use crate::rules::acts::{ACT_NUMBER_BYTES_MAX, ACTS_MAX, ActEffect, Issuer, LegalAct};
 pub use crate::rules::admissions::{AdmissionRow, AdmissionTable};
 pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};
 pub use crate::rules::cases::{Case, CaseState};
-pub use crate::rules::countersigns::{COUNTERSIGNS_MAX, Countersign, Finding};
-pub use crate::rules::custody::{CHECKS, CHECKS_ALL, CUSTODY_NAME_BYTES_MAX, Custody, CustodyEvent, Item, PIECES_MAX};
+pub use crate::rules::countersigns::{COUNTERSIGNS_MAX, Countersign, CountersignFinding};
+pub use crate::rules::custody::{
+    CHECKS, CHECKS_ALL, CUSTODY_NAME_BYTES_MAX, Custody, CustodyEvent, EquipmentKind, PIECES_MAX,
+};
 pub use crate::rules::definition::{
     Candidate, Constituency, DefinitionPart, Form, FormLine, MajorityRule, Relation, SeatRule, Station, Term,
 };

@@ -1,5 +1,32 @@
 //! The Tamga ledger: everything on which verifiers, auditors and nodes must agree bit for bit.
 //!
+//! This crate judges records by the election's rules, stores them, computes the results and audits copies of a ledger.
+//! An audit needs only the published files and the election id, obtained from a source that you trust:
+//!
+//! ```
+//! use tamga_ledger::audit::Auditor;
+//! use tamga_ledger::tally::tally;
+//! use tamga_ledger::trust::Trust;
+//!
+//! # let world = tamga_test_election::World::open();
+//! # let election_id = world.state.election_id();
+//! # let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
+//! # let trust = Trust::from_entry(&entries[0], &election_id)?;
+//! # let checkpoint = tamga_test_election::audited::publish(&trust, &world, 3);
+//! // `entries` and `checkpoint` come from an untrusted copy of the ledger.
+//! let trust = Trust::from_entry(&entries[0], &election_id)?;
+//! let mut auditor = Auditor::new(trust);
+//! auditor.checkpoint(checkpoint.as_bytes());
+//! auditor.add(&entries, &[]);
+//!
+//! let (report, state) = auditor.finish();
+//! assert!(report.ok, "{:?}", report.findings);
+//! for result in tally(&state).constituencies {
+//!     println!("constituency {}: {:?}", result.constituency, result.hand.counts);
+//! }
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
 //! The code that a public verifier needs is in the crate [`tamga_proof`]. Its modules are re-exported here, so that
 //! programs that judge, store or audit need only one dependency:
 //!
@@ -31,6 +58,7 @@ pub mod balance;
 pub mod batch;
 mod batch_verify;
 pub mod commitment;
+mod compat;
 pub mod court;
 pub mod disk_index;
 pub mod evidence;
@@ -50,10 +78,8 @@ pub mod tally;
 pub mod time;
 
 #[doc(hidden)]
-pub use disk_index as shelf;
+pub use compat::root::*;
 pub use rules::{definition, remote, summary};
-/// The former name of [`state_cache`].
-pub use state_cache as saved;
 pub use tamga_proof::{
     codec, entry, history, ids, nodes, policy, promise, receipt, record, sign, tree, trust, verdict,
 };
@@ -61,7 +87,7 @@ pub use tamga_proof::{
 /// Signed notes and checkpoints. They live in [`tamga_proof::note`] and [`tamga_proof::checkpoint`].
 pub mod note {
     #[doc(hidden)]
-    pub use tamga_proof::checkpoint::CosignatureCheck as Standing;
+    pub use crate::compat::note::*;
     pub use tamga_proof::checkpoint::*;
     pub use tamga_proof::note::*;
 }

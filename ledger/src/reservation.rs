@@ -12,7 +12,7 @@ use crate::codec;
 use crate::ids::{ElectionId, KeyId, RecordId};
 use crate::inquiry::{INQUIRY_BYTES_MAX, INQUIRY_VALIDITY_MS};
 use crate::record::Record;
-use crate::sign::{Domain, Signed, Signer, SignerError};
+use crate::sign::{Domain, SignedMessage, Signer, SignerError};
 use crate::state::State;
 use minicbor::{Decode, Encode};
 
@@ -41,21 +41,21 @@ struct Message {
 pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
     let key = signer.public_key().id();
     let election = record.election;
-    let record = RecordId::of(&record.to_bytes());
+    let record = RecordId::from_record_bytes(&record.to_bytes());
     let message = codec::encode(&Message { version: 1, election, key, at_ms: now_ms, record, numbers });
-    Signed::seal_with(signer, Domain::Reservation, message)
+    SignedMessage::seal_with(signer, Domain::Reservation, message)
 }
 
 /// Returns whether `bytes` is a valid request for `record` and `numbers`. Its timestamp must be within a minute of
 /// `now_ms`, and it must be signed with a currently valid key of one of the record's signers.
 #[must_use]
 pub fn verify(bytes: &[u8], record: &Record, numbers: u32, state: &State, now_ms: u64) -> bool {
-    let Ok(signed) = codec::decode::<Signed>(bytes, INQUIRY_BYTES_MAX) else { return false };
+    let Ok(signed) = codec::decode::<SignedMessage>(bytes, INQUIRY_BYTES_MAX) else { return false };
     let Ok(message) = codec::decode::<Message>(&signed.message, INQUIRY_BYTES_MAX) else { return false };
     let due = Message {
         version: 1,
         election: state.election_id(),
-        record: RecordId::of(&record.to_bytes()),
+        record: RecordId::from_record_bytes(&record.to_bytes()),
         numbers,
         ..message
     };

@@ -13,7 +13,7 @@ use minicbor::{Decode, Encode};
 use crate::codec::{self, CodecError};
 use crate::ids::{ElectionId, KeyId, RecordId};
 use crate::inquiry::INQUIRY_VALIDITY_MS;
-use crate::sign::{Domain, Signed, Signer, SignerError};
+use crate::sign::{Domain, SignedMessage, Signer, SignerError};
 use crate::state::State;
 
 /// Maximum number of records in one request. Their ciphertexts take less than 1 MiB.
@@ -54,7 +54,7 @@ pub fn sign_share_request(
 ) -> Result<Vec<u8>, SignerError> {
     let key = signer.public_key().id();
     let message = Message { purpose: PURPOSE.to_owned(), version: 1, election, node, key, at_ms, records };
-    Signed::seal_with(signer, Domain::Inquiry, codec::encode(&message))
+    SignedMessage::seal_with(signer, Domain::Inquiry, codec::encode(&message))
 }
 
 /// The reason a request for shares was refused.
@@ -93,7 +93,7 @@ impl VerifiedShareRequest {
     /// # Errors
     /// Returns [`ShareRequestError`] if the request is malformed, misaddressed, stale or not a holder's.
     pub fn verify(bytes: &[u8], state: &State, node: u32, now_ms: u64) -> Result<Self, ShareRequestError> {
-        let signed: Signed = codec::decode(bytes, SHARE_REQUEST_BYTES_MAX)?;
+        let signed: SignedMessage = codec::decode(bytes, SHARE_REQUEST_BYTES_MAX)?;
         let message: Message = codec::decode(&signed.message, SHARE_REQUEST_BYTES_MAX)?;
         if message.purpose != PURPOSE || message.version != 1 || message.records.len() > SHARE_REQUEST_RECORDS_MAX {
             return Err(ShareRequestError::Content);

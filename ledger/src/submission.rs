@@ -4,7 +4,7 @@
 //! key, so the result depends only on the bytes and on *which keys are known*. Authentication can therefore run early
 //! and in parallel, and only has to be repeated if a key was not yet known.
 
-use crate::batch_verify::Together;
+use crate::batch_verify::BatchVerifier;
 use crate::codec;
 use crate::entry::{Entry, Payload};
 use crate::ids::{ElectionId, KeyId, PublicKey, RecordId, Signature};
@@ -15,7 +15,9 @@ use crate::sign::{SignatureCheck, VerificationKey};
 use crate::state::State;
 use crate::verdict::Verdict;
 
-pub use crate::batch_verify::Chance;
+pub use crate::batch_verify::RandomnessSource;
+#[doc(hidden)]
+pub use crate::compat::submission::*;
 pub use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
 pub use tamga_proof::submission::{
@@ -231,7 +233,7 @@ pub fn authenticate_all<T>(
     items: impl IntoIterator<Item = (T, Option<(Submission, ElectionId)>)>,
     keys: &impl KeySource,
     policy: Confidential,
-    chance: Chance,
+    randomness: RandomnessSource,
 ) -> Authenticated<T> {
     let parse = |(submission, election): (Submission, ElectionId)| parse(submission, &election, keys, policy);
     let mut all: Authenticated<T> = items.into_iter().map(|(item, due)| (item, due.map(parse))).collect();
@@ -242,12 +244,12 @@ pub fn authenticate_all<T>(
     let mut verify_each = |holds: &mut SignatureCheck<'_>| -> Vec<Result<(), Rejection>> {
         parsed.iter_mut().map(|authentic| verify(authentic, keys, holds)).collect()
     };
-    let verified = if signatures < chance.group_min() {
+    let verified = if signatures < randomness.group_min() {
         None
     } else {
-        let mut together = Together::new(chance);
-        let verified = verify_each(&mut |key, domain, bytes, signature| together.add(key, domain, bytes, signature));
-        together.hold().then_some(verified)
+        let mut verifier = BatchVerifier::new(randomness);
+        let verified = verify_each(&mut |key, domain, bytes, signature| verifier.add(key, domain, bytes, signature));
+        verifier.verify().then_some(verified)
     };
     let verified = verified.unwrap_or_else(|| verify_each(&mut VerificationKey::verify));
     let mut verified = verified.into_iter();
@@ -304,7 +306,11 @@ pub fn record_of(entry: &Entry) -> Option<Record> {
 
 /// Parses an unsigned draft record. The result is only for [`State::review_draft`](crate::state::State::review_draft)
 /// and must never become a leaf.
-pub(crate) fn unsigned(record: &[u8], election: &ElectionId, keys: &impl KeySource) -> Result<Authentic, Rejection> {
+pub(crate) fn parse_unsigned(
+    record: &[u8],
+    election: &ElectionId,
+    keys: &impl KeySource,
+) -> Result<Authentic, Rejection> {
     let header: Record = codec::decode(record, RECORD_BYTES_MAX).map_err(RecordError::from)?;
     let signatures = vec![Signature([0; 64]); header.signers.len()];
     let submission = Submission::public(SignedRecord { record: record.to_vec(), signatures });

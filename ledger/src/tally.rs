@@ -24,6 +24,8 @@ mod share;
 mod standing;
 mod succession;
 
+#[doc(hidden)]
+pub use crate::compat::tally::*;
 pub(crate) use certain::certainly_succeeds;
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, Outcome, Reason, Remedy, ShareBase, TerritoryCounts,
@@ -33,9 +35,9 @@ pub use difference::{Difference, differences};
 pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
 pub use places::{Flip, UnitResult, UnitWithheld, flips, unit_results};
-pub use seats::{Elected, Seats, seats, seats_with_lots};
+pub use seats::{ElectedCandidate, Seats, seats, seats_with_lots};
 pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
-pub use standing::Standing;
+pub use standing::LegalStatus;
 pub use succession::{Succession, successor};
 
 use crate::codec;
@@ -49,9 +51,9 @@ use serde::{Deserialize, Serialize};
 /// How many of the places that should report have reported.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
-    /// The number that have reported.
+    /// The number of places that have reported.
     pub n: u32,
-    /// The number that should report.
+    /// The number of places that should report.
     pub of: u32,
 }
 
@@ -101,7 +103,7 @@ pub struct ConstituencyResult {
     pub seats: Seats,
     /// The effect of the acts in force on this result.
     #[serde(default)]
-    pub standing: Standing,
+    pub standing: LegalStatus,
 }
 
 impl ConstituencyResult {
@@ -144,7 +146,7 @@ impl ConstituencyResult {
     /// because their recount cannot affect the outcome.
     #[must_use]
     pub fn recounts(&self) -> Vec<UnitId> {
-        let Standing { awaiting_recount, annulled_units, annulled_by, .. } = &self.standing;
+        let LegalStatus { awaiting_recount, annulled_units, annulled_by, .. } = &self.standing;
         let decides = |unit: &&UnitId| annulled_by.is_empty() && !annulled_units.contains(unit);
         awaiting_recount.iter().filter(decides).copied().collect()
     }
@@ -276,7 +278,7 @@ fn convert_certain(
     certain: &CertainResult,
 ) -> ConstituencyResult {
     let (seats, second_round) = certain.seats();
-    let mut standing = Standing { second_round, ..Standing::of(state, constituency, legal) };
+    let mut standing = LegalStatus { second_round, ..LegalStatus::new(state, constituency, legal) };
     standing.apply_declaration(&seats, legal, constituency.number);
     ConstituencyResult {
         constituency: constituency.number,
@@ -300,7 +302,7 @@ pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> C
         machine: basis_result(state, constituency, Basis::Machine, legal),
         hand: basis_result(state, constituency, Basis::Hand, legal),
         seats: Seats::Incomplete,
-        standing: Standing::of(state, constituency, legal),
+        standing: LegalStatus::new(state, constituency, legal),
     };
     if !result.standing.annulled_by.is_empty() {
         result.seats = Seats::Annulled;
@@ -349,7 +351,7 @@ fn basis_result(state: &State, constituency: &Constituency, basis: Basis, legal:
         result.remote_counts = opening.counts.clone();
         result.remote_uncertain = state.remote_changes(opening, basis, number, legal).papers;
         add(&mut result.counts, &opening.counts);
-    } else if state.covers_no_paper(basis, number, legal) {
+    } else if state.covers_no_ballot(basis, number, legal) {
         result.remote_opened = true;
     }
     result

@@ -50,7 +50,7 @@ fn copy() -> Copy {
         trust,
         entries: world.leaves.iter().map(|leaf| leaf.entry.clone()).collect(),
         confidential: world.leaves.iter().map(|leaf| leaf.confidential.clone()).collect(),
-        hashes: world.leaves.iter().map(|leaf| LeafHashes::of(&leaf.entry)).collect(),
+        hashes: world.leaves.iter().map(|leaf| LeafHashes::from_entry(&leaf.entry)).collect(),
         note,
     }
 }
@@ -282,7 +282,7 @@ fn trust_begins_with_the_pinned_digest() {
 #[test]
 fn a_receipt_holds_for_its_entry_only() {
     let copy = copy();
-    let leaves: Vec<LeafHashes> = copy.entries.iter().map(|entry| LeafHashes::of(entry)).collect();
+    let leaves: Vec<LeafHashes> = copy.entries.iter().map(|entry| LeafHashes::from_entry(entry)).collect();
     fn reader<H: tamga_ledger::tree::TreeHash>(hashes: Vec<Hash>) -> impl HashReader<Error = std::convert::Infallible> {
         move |level: u8, index: u64| {
             let mut tree = Frontier::<H>::new();

@@ -6,7 +6,8 @@ use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::AttestedVoter;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::submission::{
-    AttestationCheck, Chance, Confidential, Content, Secret, Submission, authenticate_all, authenticate_submission,
+    AttestationCheck, Confidential, Content, RandomnessSource, Secret, Submission, authenticate_all,
+    authenticate_submission,
 };
 use tamga_test_election::*;
 
@@ -22,10 +23,10 @@ fn assert_alike(world: &World, submissions: &[Submission]) -> usize {
     let policy = Confidential::Required;
     let alone: Vec<_> =
         submissions.iter().map(|one| authenticate_submission(one.clone(), &election, &world.state, policy)).collect();
-    for chance in [Chance::Public, Chance::Secret([3; 32])] {
+    for randomness in [RandomnessSource::Public, RandomnessSource::Secret([3; 32])] {
         let due = submissions.iter().enumerate().map(|(at, one)| (at, (at != 20).then(|| (one.clone(), election))));
-        for (at, together) in authenticate_all(due, &world.state, policy, chance) {
-            assert_eq!(together.as_ref(), (at != 20).then_some(&alone[at]), "{at}, {chance:?}");
+        for (at, verifier) in authenticate_all(due, &world.state, policy, randomness) {
+            assert_eq!(verifier.as_ref(), (at != 20).then_some(&alone[at]), "{at}, {randomness:?}");
         }
     }
     alone.iter().filter(|result| result.is_ok()).count()

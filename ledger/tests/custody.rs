@@ -6,7 +6,7 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::{Piece, Stand};
+use tamga_ledger::state::{CustodyStatus, Piece};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::*;
 
@@ -21,7 +21,7 @@ fn codes(verdict: &Verdict) -> Vec<u16> {
 
 fn event(event: CustodyEvent) -> Custody {
     Custody {
-        item: Item::Device as u8,
+        item: EquipmentKind::Device as u8,
         serial: "D-1".to_owned(),
         event: event as u8,
         from: Maybe(None),
@@ -101,7 +101,7 @@ fn a_device_goes_from_the_store_to_its_unit_and_opens_it() {
     assert_eq!(crew.store(&mut world, &sealed(&["S-2", "S-1"], event(CustodyEvent::Move))), clean());
     assert_eq!(crew.hand_over(&mut world, &["S-1", "S-2"]), clean());
     let piece = the_piece(&world);
-    assert_eq!((piece.holder, piece.scope, piece.stand()), (id(&crew.member), Scope::Station(1), Stand::Held));
+    assert_eq!((piece.holder, piece.scope, piece.stand()), (id(&crew.member), Scope::Station(1), CustodyStatus::Held));
 
     // The custodians no longer hold the item. Anything they still sign about it is recorded, but flagged.
     let theirs = crew.store(&mut world, &sealed(&["S-1", "S-2"], event(CustodyEvent::Store)));
@@ -163,6 +163,6 @@ fn a_lost_device_signs_nothing_once_the_commission_knows() {
     assert_eq!(world.identify(1, 1, voter(1, 1)), Verdict::Refused(Refusal::KeyRevoked));
 
     assert_eq!(crew.store(&mut world, &event(CustodyEvent::Find)), clean());
-    assert_eq!(the_piece(&world).stand(), Stand::Held);
+    assert_eq!(the_piece(&world).stand(), CustodyStatus::Held);
     assert_eq!(world.identify(1, 1, voter(1, 2)), Verdict::Refused(Refusal::KeyRevoked), "it stays revoked");
 }

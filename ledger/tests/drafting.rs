@@ -30,12 +30,12 @@ fn a_draft_gets_the_verdict_that_its_signed_record_gets_later() {
         let refused = world.draft(Scope::Unit(unit(9)), &keys, &case);
         for record in [accepted, closure, refused] {
             let size = world.state.head().size;
-            let said = world.state.review_draft(world.time_ms, &record.to_bytes());
+            let predicted = world.state.review_draft(world.time_ms, &record.to_bytes());
             assert_eq!(world.state.head().size, size, "a question changes nothing");
             match world.try_submit(&Submission::public(record.sign(&keys).unwrap())) {
-                Outcome::Leaf(leaf) => assert_eq!(said, Ok(Some(leaf.verdict))),
+                Outcome::Leaf(leaf) => assert_eq!(predicted, Ok(Some(leaf.verdict))),
                 // Under version 1, a kind that it does not define is rejected outright.
-                Outcome::Rejected(rejection) => assert_eq!((said, version), (Err(rejection), 1)),
+                Outcome::Rejected(rejection) => assert_eq!((predicted, version), (Err(rejection), 1)),
                 Outcome::Duplicate => panic!("never sent before"),
             }
         }

@@ -18,8 +18,8 @@ use tamga_ledger::policy::{IntersectionError, Name, Policy, Witness, tolerated_l
 use tamga_ledger::promise::Promise;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::Scope;
-use tamga_ledger::saved::{Mark, load};
 use tamga_ledger::sign::{self, Domain};
+use tamga_ledger::state_cache::{Mark, load};
 use tamga_ledger::store::repair::Proofs as _;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
 use tamga_ledger::submission::Submission;
@@ -84,7 +84,7 @@ fn objection(world: &mut World, organisations: &[u32], change: &Governance) -> S
 
 #[test]
 fn a_policy_is_refused_unless_it_holds_together() {
-    let mut world = World::of(5);
+    let mut world = World::with_organisations(5);
     let all = [1, 2, 3, 4, 5];
     let mut decide = |change: &Governance| world.govern(&all, change);
     assert_eq!(decide(&epoch(2, &usual(4, &all))), refused(Refusal::PolicyEpochOrder));
@@ -126,7 +126,7 @@ fn a_policy_is_refused_unless_it_holds_together() {
 
 #[test]
 fn an_epoch_is_signed_by_quorums_of_both_policies_and_counts_from_its_leaf_on() {
-    let mut world = World::of(5);
+    let mut world = World::with_organisations(5);
     let without = usual(3, &[1, 2, 3, 4]);
     assert_eq!(world.govern(&[1, 2, 3], &epoch(1, &without)), refused(Refusal::GovernanceQuorum));
     assert_eq!(world.govern(&[1, 2, 3, 5], &epoch(1, &usual(5, &[1, 2, 3, 4, 5]))), refused(Refusal::GovernanceQuorum));
@@ -231,7 +231,7 @@ fn a_node_gets_other_keys_and_the_old_ones_stay_used() {
 
 #[test]
 fn nobody_changes_a_nodes_keys_without_its_organisation() {
-    let mut world = World::of(5);
+    let mut world = World::with_organisations(5);
     let change = rotated(1, |keys| keys.log_key = public(&key(501)));
     assert_eq!(world.govern(&[2, 3, 4, 5], &change), refused(Refusal::OrganisationConsent));
     assert_eq!(world.govern(&[1, 2, 3, 4], &change), clean());
@@ -251,7 +251,7 @@ fn organisation_keys(world: &World, organisation: u32, record: &SigningKey, stan
 
 #[test]
 fn an_organisation_that_lost_its_record_key_gets_another_from_the_others() {
-    let mut world = World::of(5);
+    let mut world = World::with_organisations(5);
     let new = key(601);
     let change = organisation_keys(&world, 1, &new, public(&standby_key(1)));
     assert_eq!(world.govern(&[2, 3, 4], &change), refused(Refusal::GovernanceQuorum));
@@ -336,7 +336,7 @@ struct Publisher {
 }
 
 impl Publisher {
-    fn of(world: &World) -> Self {
+    fn new(world: &World) -> Self {
         let (store, _) = Store::open(Arc::new(MemDisk::default()), "/ledger".as_ref(), Options::default()).unwrap();
         let entries: Vec<NewEntry<'_>> = world.leaves.iter().map(|leaf| NewEntry::public(&leaf.entry)).collect();
         store.append(LogPosition::default(), &entries).unwrap();
@@ -350,7 +350,7 @@ impl Publisher {
         let size = TreeSize::new(size).unwrap();
         let roots = self.store.roots_at(size).unwrap();
         let origin = self.trust.origin().clone();
-        let mut note = UnverifiedCheckpoint::unsigned(Checkpoint { origin: origin.clone(), size, roots }).unwrap();
+        let mut note = UnverifiedCheckpoint::new_unsigned(Checkpoint { origin: origin.clone(), size, roots }).unwrap();
         for (name, key) in cosigners {
             let key = CosignerKey::new(KeyName::new(name).unwrap(), key.clone()).unwrap();
             note.add(key.cosign(note.note(), 1_764_489_600).unwrap()).unwrap();
@@ -379,7 +379,7 @@ fn a_false_line_of_a_log_key_that_came_later_spoils_no_earlier_checkpoint() {
     let size = world.state.size().get();
     let keys = node_keys(4);
     assert_eq!(world.govern(&[1, 2, 3], &node_add(2, NodeRole::Learner, keys)), clean());
-    let publisher = Publisher::of(&world);
+    let publisher = Publisher::new(&world);
     let later = LogKey::new(publisher.trust.origin().clone(), key(100_042)).unwrap();
     let foreign = UnverifiedCheckpoint::from_bytes(publisher.note(1, &[cosigner(1)]).as_bytes()).unwrap();
     let line = later.sign(foreign.note());
@@ -411,7 +411,7 @@ fn changed() -> (World, Cosigner) {
 #[test]
 fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     let (world, new) = changed();
-    let publisher = Publisher::of(&world);
+    let publisher = Publisher::new(&world);
     let old_ones = [cosigner(1), cosigner(2), cosigner(3)];
     let new_ones = [new.clone(), cosigner(2), cosigner(3)];
     let both = [cosigner(1), new, cosigner(2), cosigner(3)];
@@ -451,7 +451,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
     let audit = |trust: &Trust, notes: &[(u64, &String)]| {
         let mut auditor = Auditor::new(trust.clone());
         for (before, note) in notes {
-            auditor.archived(size(*before), note.as_bytes());
+            auditor.add_archived(size(*before), note.as_bytes());
         }
         auditor.add(&entries, &[]);
         auditor.finish().0.findings.into_iter().map(|finding| finding.check).collect::<Vec<_>>()
@@ -485,7 +485,7 @@ fn a_verifier_walks_from_the_genesis_digest_to_todays_policy() {
 #[test]
 fn a_checkpoint_by_unknown_decisions_is_no_lie_and_a_changed_one_is() {
     let (world, new) = changed();
-    let publisher = Publisher::of(&world);
+    let publisher = Publisher::new(&world);
     let last = world.state.size().get();
     let after = publisher.note(last, &[new, cosigner(2), cosigner(3)]);
     let is_lie = |note: &str| {
@@ -510,7 +510,7 @@ fn a_history_that_is_served_has_no_step_that_changes_nothing() {
     let mut world = World::new();
     let steps_after = |role: NodeRole| {
         assert_eq!(world.govern(&[1, 2, 3], &Governance::NodeSetRole { node: 3, role: role as u8 }), clean());
-        let publisher = Publisher::of(&world);
+        let publisher = Publisher::new(&world);
         let leaves = world.state.nodes().leaves();
         let note = publisher.note(world.state.size().get(), &[cosigner(1), cosigner(2), cosigner(3)]);
         let receipts: Vec<Receipt> = leaves.iter().map(|leaf| publisher.step(*leaf, &note)).collect();
@@ -526,7 +526,7 @@ fn a_history_that_is_served_has_no_step_that_changes_nothing() {
 #[test]
 fn each_byte_of_a_history_is_guarded() {
     let (world, new) = changed();
-    let publisher = Publisher::of(&world);
+    let publisher = Publisher::new(&world);
     let old_ones = [cosigner(1), cosigner(2), cosigner(3)];
     let both = [cosigner(1), new, cosigner(2), cosigner(3)];
     let before = publisher.note(2, &old_ones);
@@ -558,7 +558,7 @@ fn each_byte_of_a_history_is_guarded() {
 #[test]
 fn a_history_that_lacks_anything_leads_nowhere() {
     let (world, new) = changed();
-    let publisher = Publisher::of(&world);
+    let publisher = Publisher::new(&world);
     let old_ones = [cosigner(1), cosigner(2), cosigner(3)];
     let new_ones = [new.clone(), cosigner(2), cosigner(3)];
     let both = [cosigner(1), new, cosigner(2), cosigner(3)];
@@ -582,7 +582,7 @@ fn a_history_that_lacks_anything_leads_nowhere() {
     // A refused record has no effect.
     let mut refused_epoch = world;
     assert_eq!(refused_epoch.govern(&[1, 2, 3], &epoch(7, "quorum none\n")), refused(Refusal::PolicyEpochOrder));
-    let publisher = Publisher::of(&refused_epoch);
+    let publisher = Publisher::new(&refused_epoch);
     let last = refused_epoch.state.size().get();
     let step = publisher.step(last - 1, &publisher.note(last, &both));
     assert!(not_next(publisher.trust.follow(&History { steps: vec![step] })));

@@ -11,7 +11,7 @@ use tamga_ledger::evidence::*;
 use tamga_ledger::ids::{ElectionId, PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::*;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
-use tamga_ledger::promise::{Judged, Promise};
+use tamga_ledger::promise::{Judgement, Promise};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::{Scope, SignedRecord};
 use tamga_ledger::sign::{self, Domain};
@@ -88,7 +88,7 @@ impl Case {
         Receipt { leaf: index, entry: entries[leaf as usize].clone(), proof, checkpoint }.to_bytes()
     }
 
-    fn promise(&self, node: u32, record: RecordId, deadline_ms: u64, judged: Option<Judged>) -> Vec<u8> {
+    fn promise(&self, node: u32, record: RecordId, deadline_ms: u64, judged: Option<Judgement>) -> Vec<u8> {
         let promise = Promise { election: self.election, record, node, deadline_ms, judged };
         promise.sign(&promise_key(node))
     }
@@ -122,7 +122,7 @@ fn head(entries: &[Vec<u8>]) -> TreeHead {
 
 /// Returns a note cosigned by these organisations' nodes. The first one also signs as the log.
 fn note(checkpoint: &Checkpoint, cosigners: &[u32], time_s: u64) -> String {
-    let mut note = UnverifiedCheckpoint::unsigned(checkpoint.clone()).unwrap();
+    let mut note = UnverifiedCheckpoint::new_unsigned(checkpoint.clone()).unwrap();
     for number in cosigners {
         let name = KeyName::new(&format!("node{number}.example/cosigner")).unwrap();
         let line = CosignerKey::new(name, cosigner_key(*number)).unwrap().cosign(note.note(), time_s).unwrap();
@@ -259,7 +259,7 @@ fn whoever_signs_alone_against_the_published_ledger_is_named_and_of_two_loners_n
     // Use organisation 3's standby key, which has not signed the published checkpoint.
     let standby = CosignerKey::new(KeyName::new("org3.example/standby").unwrap(), standby_key(3)).unwrap();
     let checkpoint = Checkpoint { origin: case.trust.origin().clone(), size: lie.size, roots: lie.roots };
-    let mut liar = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
+    let mut liar = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
     let line = standby.cosign(liar.note(), NOW_S).unwrap();
     liar.add(line).unwrap();
     let liar = liar.note().to_string();
@@ -432,7 +432,7 @@ fn a_verdict_that_is_not_what_the_ledger_has_convicts_whoever_promised_it() {
     let leaf = case.size() - 2;
     let entry = &case.world.leaves[leaf as usize];
     let time_ms = tamga_ledger::entry::Entry::from_bytes(&entry.entry).unwrap().time_ms;
-    let judged = |verdict: Verdict, time_ms| Some(Judged { leaf: LeafIndex::new(leaf).unwrap(), time_ms, verdict });
+    let judged = |verdict: Verdict, time_ms| Some(Judgement { leaf: LeafIndex::new(leaf).unwrap(), time_ms, verdict });
     let claim = |promise| Claim::PromisedLeaf { promise, receipt: case.receipt(leaf) };
     let truth = case.promise(3, entry.id, NOON_MS, judged(entry.verdict.clone(), time_ms));
     assert!(matches!(case.verify(claim(truth)), Err(EvidenceError::AsPromised(_))));

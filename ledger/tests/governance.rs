@@ -71,7 +71,7 @@ fn a_registry_changes_hands_only_when_it_changes() {
 #[test]
 fn the_quorum_is_the_trust_policys_and_counts_organisations() {
     for (organisations, k) in [(3_u32, 3), (4, 3), (5, 4), (7, 5)] {
-        let mut world = World::of(organisations);
+        let mut world = World::with_organisations(organisations);
         for signing in 1..=organisations {
             let signers: Vec<u32> = (1..=signing).collect();
             let verdict = world.govern(&signers, &node_add(1, NodeRole::Learner, node_keys(20 + signing)));
@@ -102,7 +102,7 @@ fn nobody_else_signs() {
 
 #[test]
 fn nobody_puts_a_node_in_anothers_name() {
-    let mut world = World::of(5);
+    let mut world = World::with_organisations(5);
     let body = node_add(5, NodeRole::Learner, node_keys(9));
     assert_eq!(world.govern(&[1, 2, 3, 4], &body), refused(Refusal::OrganisationConsent));
     assert_eq!(world.govern(&[1, 2, 3, 5], &body), clean());
@@ -299,7 +299,7 @@ fn receipt_of_last(world: &World, trust: &Trust, log: &ed25519_dalek::SigningKey
     let head = store.append(LogPosition::default(), &entries).unwrap();
     assert_eq!(head, world.state.head());
     let leaf = LeafIndex::new(head.size.get() - 1).unwrap();
-    let mut note = UnverifiedCheckpoint::unsigned(Checkpoint {
+    let mut note = UnverifiedCheckpoint::new_unsigned(Checkpoint {
         origin: trust.origin().clone(),
         size: head.size,
         roots: head.roots,
@@ -419,7 +419,7 @@ proptest! {
     }
 }
 
-fn begin_anew(world: &World, voters: &[u32], learners: &[u32]) -> Governance {
+fn new_cluster_epoch(world: &World, voters: &[u32], learners: &[u32]) -> Governance {
     let head = world.state.head();
     Governance::ClusterEpoch {
         number: world.state.nodes().cluster_epoch() + 1,
@@ -437,7 +437,7 @@ fn a_cluster_begins_anew_at_the_very_leaf_that_says_so_and_with_nobody_else() {
     assert_eq!(world.govern(&ALL, &node_add(2, NodeRole::Learner, node_keys(4))), clean());
     let first = world.state.nodes().cluster_epoch();
     let at = world.state.head().size.get();
-    assert_eq!(world.govern(&ALL, &begin_anew(&world, &[1, 4], &[2])), clean());
+    assert_eq!(world.govern(&ALL, &new_cluster_epoch(&world, &[1, 4], &[2])), clean());
     let nodes = Arc::clone(world.state.nodes());
     assert_eq!((nodes.cluster_epoch(), nodes.cluster_epochs()[0].leaf), (first + 1, at));
     assert_eq!(nodes.voters().map(|(id, _)| id).collect::<Vec<_>>(), [1, 4]);
@@ -447,8 +447,8 @@ fn a_cluster_begins_anew_at_the_very_leaf_that_says_so_and_with_nobody_else() {
     // A node that has left cannot return, either by a role change or by a new cluster epoch.
     let back = Governance::NodeSetRole { node: 3, role: NodeRole::Voter as u8 };
     assert_eq!(world.govern(&ALL, &back), refused(Refusal::NodeUnknown));
-    assert_eq!(world.govern(&ALL, &begin_anew(&world, &[1, 3], &[])), refused(Refusal::NodeUnknown));
-    assert_eq!(world.govern(&ALL, &begin_anew(&world, &[1], &[])), clean());
+    assert_eq!(world.govern(&ALL, &new_cluster_epoch(&world, &[1, 3], &[])), refused(Refusal::NodeUnknown));
+    assert_eq!(world.govern(&ALL, &new_cluster_epoch(&world, &[1], &[])), clean());
     assert_eq!(world.state.nodes().cluster_epoch(), first + 2);
 }
 
@@ -456,16 +456,16 @@ fn a_cluster_begins_anew_at_the_very_leaf_that_says_so_and_with_nobody_else() {
 fn a_new_beginning_neither_rolls_back_nor_skips_nor_names_anybody_twice() {
     let mut world = World::new();
     world.define();
-    let good = begin_anew(&world, &[1, 2], &[3]);
+    let good = new_cluster_epoch(&world, &[1, 2], &[3]);
     assert_eq!(world.govern(&[1, 2], &good), refused(Refusal::GovernanceQuorum));
     // One leaf later, the position that the decision names is out of date.
     assert_eq!(world.govern(&ALL, &good), refused(Refusal::ClusterEpochPlace));
-    let mut other_roots = begin_anew(&world, &[1, 2], &[3]);
+    let mut other_roots = new_cluster_epoch(&world, &[1, 2], &[3]);
     if let Governance::ClusterEpoch { blake3, .. } = &mut other_roots {
         blake3.0[0] ^= 1;
     }
     assert_eq!(world.govern(&ALL, &other_roots), refused(Refusal::ClusterEpochPlace));
-    let mut later = begin_anew(&world, &[1, 2], &[3]);
+    let mut later = new_cluster_epoch(&world, &[1, 2], &[3]);
     if let Governance::ClusterEpoch { number, .. } = &mut later {
         *number += 1;
     }
@@ -477,7 +477,7 @@ fn a_new_beginning_neither_rolls_back_nor_skips_nor_names_anybody_twice() {
         (&[], &[1, 2], Refusal::LastVoter),
         (&[1, 9], &[], Refusal::NodeUnknown),
     ] {
-        assert_eq!(world.govern(&ALL, &begin_anew(&world, voters, learners)), refused(refusal), "{voters:?}");
+        assert_eq!(world.govern(&ALL, &new_cluster_epoch(&world, voters, learners)), refused(refusal), "{voters:?}");
     }
 }
 

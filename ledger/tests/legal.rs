@@ -9,8 +9,8 @@ use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::ids::{Digest, KeyId, Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
-use tamga_ledger::saved::{self, Mark};
 use tamga_ledger::state::{RecordedAct, State, in_force};
+use tamga_ledger::state_cache::{self, Mark};
 use tamga_ledger::tally::{Seats, differences, flips, tally, tally_at, unit_results};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::*;
@@ -477,7 +477,7 @@ fn acts_and_cases_are_saved() {
     world.record(Scope::Election, &[&record_key(2)], &case(CaseState::Filed, None, 0));
     let step = world.state.save(&Mark::new(), None);
     let loaded =
-        saved::load(&step.head.unwrap(), &mut step.append.as_slice(), &world.state.election_id()).unwrap().state;
+        state_cache::load(&step.head.unwrap(), &mut step.append.as_slice(), &world.state.election_id()).unwrap().state;
     assert_eq!((loaded.acts(), loaded.cases()), (world.state.acts(), world.state.cases()));
     let openings = |state: &State| [1, 2].map(|number| state.remote_openings(Basis::Hand, number).to_vec());
     assert_eq!(openings(&loaded), openings(&world.state));

@@ -1,6 +1,7 @@
-//! The ledger's tests by topic, in one program: it is linked once. Stores, vectors and version 2 of the rules have their own.
+//! The ledger's tests by topic, in one program so that they are linked only once. The store, the vectors and later
+//! rules versions have their own programs.
 //!
-//! One topic: `cargo test -p tamga-ledger --test ledger tally`.
+//! To run one topic, use `cargo test -p tamga-ledger --test ledger tally`.
 
 mod audit;
 mod batch_verify;

@@ -154,7 +154,7 @@ fn a_paper_without_its_commission_is_typed_in_by_the_commission_above_and_says_s
     );
 }
 
-fn copy(target: Option<RecordId>, finding: Finding, lines: &[(&str, u64)], counts: &[u64]) -> Countersign {
+fn copy(target: Option<RecordId>, finding: CountersignFinding, lines: &[(&str, u64)], counts: &[u64]) -> Countersign {
     Countersign {
         target: Maybe(target),
         finding: finding as u8,
@@ -171,38 +171,38 @@ fn an_observer_assents_or_shows_the_figures_of_another_paper() {
     let grant = world.grant(&observer, HolderClass::Observer, Scope::Election, &[Kind::Countersign, Kind::Case]);
     assert_eq!(world.record(Scope::Election, &[&record_key(1)], &KeyRegistration { grants: vec![grant] }), clean());
     let scope = Scope::Unit(unit(1));
-    let early = copy(None, Finding::Copy, &[("2", 12)], &[]);
+    let early = copy(None, CountersignFinding::Copy, &[("2", 12)], &[]);
     assert_eq!(world.record(scope, &[&observer], &early), clean(), "there is nothing yet to compare it with");
     sign(&mut world, 1, &hand([8, 2, 1, 1, 0]), None);
     let (first, leaf) = last(&world);
 
-    let assent = copy(Some(first), Finding::Assent, &[], &[]);
+    let assent = copy(Some(first), CountersignFinding::Assent, &[], &[]);
     assert_eq!(world.record(scope, &[&observer], &assent), clean());
     assert_eq!(world.record(scope, &[&record_key(3)], &assent), clean(), "an organisation");
     assert_eq!(world.record(scope, &[&member_key(1, 1)], &assent), refused(Refusal::KeyNotAuthorised), "not granted");
-    let nothing = copy(None, Finding::Assent, &[], &[]);
+    let nothing = copy(None, CountersignFinding::Assent, &[], &[]);
     assert_eq!(world.record(scope, &[&observer], &nothing), refused(Refusal::ContentInvalid), "assent to what?");
-    let same = copy(Some(first), Finding::Copy, &[("1", 30), ("2", 12)], &[8, 2, 1, 1, 0]);
+    let same = copy(Some(first), CountersignFinding::Copy, &[("1", 30), ("2", 12)], &[8, 2, 1, 1, 0]);
     assert_eq!(world.record(scope, &[&observer], &same), clean());
-    let other = copy(None, Finding::Copy, &[("1", 30), ("2", 12), ("10", 12)], &[6, 4, 1, 1, 0]);
+    let other = copy(None, CountersignFinding::Copy, &[("1", 30), ("2", 12), ("10", 12)], &[6, 4, 1, 1, 0]);
     assert_eq!(world.record(scope, &[&observer], &other), flagged(&[(FlagCode::CopyDiffers, 2)]));
-    let refusal = copy(None, Finding::CopyRefused, &[], &[]);
+    let refusal = copy(None, CountersignFinding::CopyRefused, &[], &[]);
     assert_eq!(world.record(scope, &[&observer], &refusal), clean());
 
     sign(&mut world, 1, &Protocol { explanation: 1, ..hand([7, 3, 1, 1, 0]) }, Some(first));
     let late = world.record(scope, &[&observer], &assent);
     assert_eq!(late, flagged(&[(FlagCode::CopyOfOtherVersion, 0)]), "it was corrected in the meantime");
-    let said = &world.state.unit(unit(1)).unwrap().countersigned;
-    let about = said.iter().map(|one| (one.finding, one.protocol, one.differing)).collect::<Vec<_>>();
+    let countersigns = &world.state.unit(unit(1)).unwrap().countersigned;
+    let about = countersigns.iter().map(|one| (one.finding, one.protocol, one.differing)).collect::<Vec<_>>();
     let first = Some(leaf);
     let due = [
-        (Finding::Copy, None, 0),
-        (Finding::Assent, first, 0),
-        (Finding::Assent, first, 0),
-        (Finding::Copy, first, 0),
-        (Finding::Copy, first, 2),
-        (Finding::CopyRefused, None, 0),
-        (Finding::Assent, None, 0),
+        (CountersignFinding::Copy, None, 0),
+        (CountersignFinding::Assent, first, 0),
+        (CountersignFinding::Assent, first, 0),
+        (CountersignFinding::Copy, first, 0),
+        (CountersignFinding::Copy, first, 2),
+        (CountersignFinding::CopyRefused, None, 0),
+        (CountersignFinding::Assent, None, 0),
     ];
     assert_eq!(about, due);
 }
@@ -211,13 +211,13 @@ fn an_observer_assents_or_shows_the_figures_of_another_paper() {
 fn a_copy_shows_no_more_than_a_protocol_may() {
     let mut world = World::open();
     let scope = Scope::Unit(unit(1));
-    let counts = copy(None, Finding::Copy, &[], &[8, 2, 1, 1, 0]);
+    let counts = copy(None, CountersignFinding::Copy, &[], &[8, 2, 1, 1, 0]);
     assert_eq!(world.record(scope, &[&record_key(3)], &counts), refused(Refusal::Embargo));
-    let invalid = copy(None, Finding::Copy, &[("9", 1)], &[]);
+    let invalid = copy(None, CountersignFinding::Copy, &[("9", 1)], &[]);
     assert_eq!(world.record(scope, &[&record_key(3)], &invalid), refused(Refusal::Embargo));
     world.time_ms = EMBARGO_MS;
     assert_eq!(world.record(scope, &[&record_key(3)], &invalid), refused(Refusal::SmallCell));
-    let few = copy(None, Finding::Copy, &[], &[1, 0, 0, 0, 0]);
+    let few = copy(None, CountersignFinding::Copy, &[], &[1, 0, 0, 0, 0]);
     assert_eq!(world.record(scope, &[&record_key(3)], &few), refused(Refusal::SmallCell));
     assert_eq!(world.record(scope, &[&record_key(3)], &counts), clean());
 }

@@ -283,7 +283,7 @@ fn genesis_rules_have_teeth() {
         let bytes = sign_genesis(&body).to_bytes();
         let mut state = State::empty();
         let authentic = authenticate(&bytes, &state.election_id(), &NoKeys).unwrap();
-        let tamga_ledger::judge::Integrated::Leaf(leaf) = state.integrate(NOON_MS, authentic) else { panic!() };
+        let tamga_ledger::judge::IntegrationOutcome::Leaf(leaf) = state.integrate(NOON_MS, authentic) else { panic!() };
         assert_eq!(leaf.verdict, refused(Refusal::GenesisInvalid), "{what}");
     }
 }
@@ -459,12 +459,16 @@ fn a_broken_protocol_is_recorded_flagged_and_kept_out() {
     assert_eq!(tally(&world.state).blocked, [unit(1)]);
     assert_eq!(tally(&world.state).constituencies[0].hand.coverage.n, 0);
 
-    let mended = hand_protocol(1, &[8, 2, 1, 1, 0], &[(2, [9, 0, 1, 0, 1])], [30, 12, 0, 12]);
-    let mended = Protocol { explanation: 1, ..mended };
-    assert_eq!(world.by_members(1, &mended), refused(Refusal::SupersedesInvalid), "a second protocol names the first");
+    let corrected = hand_protocol(1, &[8, 2, 1, 1, 0], &[(2, [9, 0, 1, 0, 1])], [30, 12, 0, 12]);
+    let corrected = Protocol { explanation: 1, ..corrected };
+    assert_eq!(
+        world.by_members(1, &corrected),
+        refused(Refusal::SupersedesInvalid),
+        "a second protocol names the first"
+    );
     let keys = [member_key(1, 1), member_key(1, 2)];
     let first = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().clone();
-    let mut record = world.draft(Scope::Unit(unit(1)), &[&keys[0], &keys[1]], &mended);
+    let mut record = world.draft(Scope::Unit(unit(1)), &[&keys[0], &keys[1]], &corrected);
     record.supersedes = Maybe(Some(first.id));
     let verdict = world.submit(&Submission::public(record.sign(&[&keys[0], &keys[1]]).unwrap()));
     assert_eq!(verdict.flags(), [Flag::with(FlagCode::Correction, first.leaf)]);

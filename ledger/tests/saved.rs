@@ -8,8 +8,8 @@ use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{Digest, ElectionId, Maybe};
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::*;
-use tamga_ledger::saved::{self, FileReader, Mark, SavedError};
 use tamga_ledger::state::State;
+use tamga_ledger::state_cache::{self, FileReader, Mark, SavedError};
 use tamga_ledger::store::LogPosition;
 use tamga_ledger::submission::{Confidential, Submission, authenticate_submission, reread};
 use tamga_ledger::verdict::Verdict;
@@ -25,7 +25,7 @@ struct Files {
 }
 
 impl Files {
-    fn of(state: &State) -> Self {
+    fn from_state(state: &State) -> Self {
         let mut files = Self::default();
         files.save(state);
         files
@@ -49,8 +49,8 @@ impl Files {
         }
     }
 
-    fn load(&self, election: &ElectionId) -> Result<saved::Loaded, SavedError> {
-        saved::load(&self.head, &mut self.journal.as_slice(), election)
+    fn load(&self, election: &ElectionId) -> Result<state_cache::LoadedState, SavedError> {
+        state_cache::load(&self.head, &mut self.journal.as_slice(), election)
     }
 }
 
@@ -137,8 +137,8 @@ fn protocol(world: &mut World, station: u32) -> Verdict {
 /// Asserts that two states are equal by comparing their saved bytes, which cover the whole state.
 fn assert_same(a: &State, b: &State) {
     assert_eq!(a.head(), b.head());
-    let a = Files::of(a);
-    let b = Files::of(b);
+    let a = Files::from_state(a);
+    let b = Files::from_state(b);
     assert!(a.head == b.head && a.journal == b.journal);
 }
 
@@ -161,7 +161,7 @@ fn replay(state: &mut State, leaves: &[NewLeaf]) {
 fn what_is_loaded_judges_as_what_was_saved() {
     let mut snapshots = Vec::new();
     let world = story(|world| {
-        let loaded = Files::of(&world.state).load(&world.state.election_id()).unwrap();
+        let loaded = Files::from_state(&world.state).load(&world.state.election_id()).unwrap();
         assert_eq!(loaded.position, Some(LogPosition { term: 3, leader: 2, index: 1_000 }));
         assert_same(&loaded.state, &world.state);
         snapshots.push(loaded.state);
@@ -243,7 +243,7 @@ fn a_new_journal_overwrites_a_useless_one() {
 /// The saved state at the end of the scenario.
 static SAVED: LazyLock<(Files, ElectionId)> = LazyLock::new(|| {
     let world = story(|_| {});
-    (Files::of(&world.state), world.state.election_id())
+    (Files::from_state(&world.state), world.state.election_id())
 });
 
 #[test]
@@ -272,7 +272,7 @@ fn each_doubt_has_its_own_reason() {
         with(&|files| files.journal.rotate_left(first)),
         SavedError::Journal { at: 0, what: "its digest differs" }
     ));
-    assert_eq!(saved::peek(&files.head, election).unwrap().journal_bytes, files.journal.len() as u64);
+    assert_eq!(state_cache::peek(&files.head, election).unwrap().journal_bytes, files.journal.len() as u64);
 }
 
 #[test]
@@ -281,7 +281,7 @@ fn it_is_read_from_a_disk() {
     let disk = MemDisk::default();
     let file = disk.open("journal".as_ref(), Open::ReadWrite).unwrap();
     file.write_all_at(&files.journal, 0).unwrap();
-    let loaded = saved::load(&files.head, &mut FileReader::new(file.as_ref()), election).unwrap();
+    let loaded = state_cache::load(&files.head, &mut FileReader::new(file.as_ref()), election).unwrap();
     assert_eq!(loaded.mark, files.mark);
 }
 
@@ -378,7 +378,7 @@ proptest! {
     #[test]
     fn any_bytes_are_read_or_refused(head in proptest::collection::vec(any::<u8>(), 0..300), journal in proptest::collection::vec(any::<u8>(), 0..300)) {
         let (_, election) = &*SAVED;
-        let load = |head: &[u8], journal: &[u8]| saved::load(head, &mut &*journal, election).is_err();
+        let load = |head: &[u8], journal: &[u8]| state_cache::load(head, &mut &*journal, election).is_err();
         prop_assert!(load(&head, &journal));
         prop_assert!(load(&SAVED.0.head, &journal));
         let framed: Vec<u8> =

@@ -3,7 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use tamga_ledger::balance::{Discrepancy, Moment, Term, discrepancies};
+use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
 use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
@@ -131,7 +131,7 @@ fn a_void_needs_two_members_an_admission_of_this_unit_and_counts_in_the_balance(
     let two = Counters { scanned: 2, ..counters };
     assert_eq!(
         discrepancies(&two, unit_state, Moment::Running),
-        [Discrepancy { term: Term::Papers, reported: 2, due: 1 }]
+        [Discrepancy { term: BalanceCheck::Papers, reported: 2, due: 1 }]
     );
     let batch = world.batch(1, 1, [[2, 0, 0, 0, 0], [0; 5]], true);
     assert_eq!(codes(&batch), numbers(&[FlagCode::PapersAboveIdentified]), "two papers, one voter with a ballot");
@@ -233,10 +233,10 @@ fn a_collision_explains_the_balance_of_the_station_that_could_not_know() {
     let remote = Counters { identified_remote: 1, slips: 1, printed_other: 1, scanned: 1, ..Counters::default() };
     assert_eq!(codes(&world.phase(3, Phase::Close, remote)), numbers(&[FlagCode::CountersDiffer]));
 
-    let due = [Discrepancy { term: Term::IdentifiedRemote, reported: 1, due: 0 }];
+    let due = [Discrepancy { term: BalanceCheck::IdentifiedRemote, reported: 1, due: 0 }];
     assert_eq!(world.state.unit(unit(3)).unwrap().reported_discrepancies(), due);
     let explained: Vec<_> = world.state.explained_by_collisions(unit(3)).into_iter().collect();
-    assert_eq!(explained, [(Term::IdentifiedRemote, vec![leaf])]);
+    assert_eq!(explained, [(BalanceCheck::IdentifiedRemote, vec![leaf])]);
     for flag in [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified] {
         assert_eq!(world.state.flag_explained_by_collisions(unit(3), flag), [leaf], "{flag}");
     }
@@ -260,7 +260,10 @@ fn a_collision_explains_one_voter_and_not_two() {
     for (reported, explains) in [(2, false), (1, true)] {
         let mut world = World { state: world.state.clone(), leaves: vec![], ..world };
         assert!(world.phase(3, Phase::Close, counters(reported)).is_accepted());
-        assert_eq!(world.state.explained_by_collisions(unit(3)).contains_key(&Term::IdentifiedRemote), explains);
+        assert_eq!(
+            world.state.explained_by_collisions(unit(3)).contains_key(&BalanceCheck::IdentifiedRemote),
+            explains
+        );
         assert_eq!(!world.state.flag_explained_by_collisions(unit(3), FlagCode::CountersDiffer).is_empty(), explains);
     }
 }

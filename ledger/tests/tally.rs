@@ -123,26 +123,26 @@ fn with(contest: &Contest<'_>, place: usize, votes: u64) -> (bool, bool) {
 /// The outcome of a majority contest: a winner, the candidates for a second round, or a lot. The oracle derives it from
 /// the text of the law by brute force.
 #[derive(Debug, PartialEq)]
-enum Named {
+enum ExpectedOutcome {
     Elected(u32),
     GoOn(Vec<u32>),
     Lot,
 }
 
 /// Applies the law to the counts for three candidates, "against all" and invalid ballots.
-fn by_the_law(counts: &[u64; 5]) -> Named {
+fn by_the_law(counts: &[u64; 5]) -> ExpectedOutcome {
     let took_part: u64 = counts.iter().sum();
     let votes = |position: u32| counts[position as usize - 1];
     if let Some(elected) = (1..=3).find(|position| votes(*position) > took_part - votes(*position)) {
-        return Named::Elected(elected);
+        return ExpectedOutcome::Elected(elected);
     }
     let better = |one: u32| (1..=3).filter(|other| votes(*other) > votes(one)).count();
     let not_worse = |one: u32| (1..=3).filter(|other| *other != one && votes(*other) >= votes(one)).count();
     let voted: Vec<u32> = (1..=3).filter(|position| votes(*position) > 0).collect();
     if voted.iter().any(|one| better(*one) < 2 && not_worse(*one) >= 2) {
-        return Named::Lot;
+        return ExpectedOutcome::Lot;
     }
-    Named::GoOn(voted.into_iter().filter(|one| better(*one) < 2).collect())
+    ExpectedOutcome::GoOn(voted.into_iter().filter(|one| better(*one) < 2).collect())
 }
 
 /// Returns every result that adding or removing up to `papers` ballots can produce.
@@ -168,11 +168,15 @@ fn changed(counts: [u64; 5], papers: u64) -> Vec<[u64; 5]> {
 }
 
 /// Converts the ledger's outcome, and checks that it is consistent: nobody is elected if there is a second round.
-fn said((seats, second_round): &(Seats, Option<SecondRound>)) -> Named {
+fn convert_outcome((seats, second_round): &(Seats, Option<SecondRound>)) -> ExpectedOutcome {
     match (seats, second_round) {
-        (Seats::Filled { elected }, None) => Named::Elected(elected[0].position),
-        (Seats::Filled { elected }, Some(next)) if elected.is_empty() => Named::GoOn(next.positions().unwrap()),
-        (Seats::NeedsLot { tied, elected }, Some(next)) if elected.is_empty() && *tied == next.tied => Named::Lot,
+        (Seats::Filled { elected }, None) => ExpectedOutcome::Elected(elected[0].position),
+        (Seats::Filled { elected }, Some(next)) if elected.is_empty() => {
+            ExpectedOutcome::GoOn(next.positions().unwrap())
+        }
+        (Seats::NeedsLot { tied, elected }, Some(next)) if elected.is_empty() && *tied == next.tied => {
+            ExpectedOutcome::Lot
+        }
         other => panic!("{other:?}"),
     }
 }
@@ -182,12 +186,12 @@ fn check_majority(counts: [u64; 5]) {
     let list = candidates(&[0, 1, 0]);
     let contest = MajorityContest { candidates: &list, counts: &counts, took_part: counts.iter().sum() };
     let due = by_the_law(&counts);
-    assert_eq!(said(&contest.outcome(0, &[])), due, "{counts:?}");
+    assert_eq!(convert_outcome(&contest.outcome(0, &[])), due, "{counts:?}");
     for papers in 1..=2 {
         let certain = changed(counts, papers).iter().all(|other| by_the_law(other) == due);
         match contest.outcome(papers, &[]) {
             (Seats::Uncertain { papers: told }, None) => assert!(!certain && told == papers, "{counts:?} {papers}"),
-            outcome => assert!(certain && said(&outcome) == due, "{counts:?} {papers}: {outcome:?}"),
+            outcome => assert!(certain && convert_outcome(&outcome) == due, "{counts:?} {papers}: {outcome:?}"),
         }
     }
     for (place, margin) in contest.margins().iter().enumerate() {
@@ -195,7 +199,7 @@ fn check_majority(counts: [u64; 5]) {
         let elected = |own| {
             let mut counts = counts;
             counts[place] = own;
-            by_the_law(&counts) == Named::Elected(margin.position)
+            by_the_law(&counts) == ExpectedOutcome::Elected(margin.position)
         };
         let tried = if elected(own) {
             (0..=own).find(|less| !elected(own - less))
@@ -219,7 +223,7 @@ fn a_lot_says_who_goes_on_and_votes_for_nobody_count_against_a_majority() {
     let contest = MajorityContest { candidates: &list, counts: &[40, 20, 20, 5, 0, 0], took_part: 85 };
     let (_, Some(SecondRound { going_on, tied, took_part })) = contest.outcome(0, &[]) else { panic!() };
     assert_eq!((going_on.len(), going_on[0].position, tied, took_part), (1, 1, vec![2, 3], 85));
-    assert_eq!(said(&contest.outcome(0, &[vec![3, 2]])), Named::GoOn(vec![1, 3]));
+    assert_eq!(convert_outcome(&contest.outcome(0, &[vec![3, 2]])), ExpectedOutcome::GoOn(vec![1, 3]));
     // 40 votes are a majority of 79, but not of 80. Those who took part include votes for struck candidates, "against
     // all" and invalid ballots.
     assert_eq!(MajorityContest { took_part: 79, ..contest }.outcome(0, &[]).0.positions(), Some(vec![1]));

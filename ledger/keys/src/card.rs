@@ -24,7 +24,7 @@ const P256_HEAD: [u8; 26] = [
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CardError {
-    /// Another kind of file, or a newer version.
+    /// The file is not a card, or has a newer version.
     #[error("it is not a card of this version: its format is {0:?}")]
     Format(String),
     /// A field has an invalid value.
@@ -42,23 +42,23 @@ pub enum CardError {
     },
 }
 
-/// A node's card.
+/// A node's public keys, with proofs that the node has the secret keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeCard {
-    /// [`NodeCard::FORMAT`].
+    /// The file format, which must be [`NodeCard::FORMAT`].
     pub format: String,
-    /// Node id, agreed beforehand.
+    /// The node's id, which the organisations agree on in advance.
     pub id: u32,
-    /// Name of its cosigner, a C2SP key name.
+    /// The name of the node's cosigner, which is a C2SP key name.
     pub cosigner_name: String,
-    /// Cosigns checkpoints.
+    /// The key that cosigns checkpoints.
     pub cosigner_key: PublicKey,
-    /// Signs published checkpoints.
+    /// The key that signs published checkpoints.
     pub log_key: PublicKey,
-    /// Signs promises and refusals.
+    /// The key that signs promises and refusals.
     pub promise_key: PublicKey,
-    /// Signs batches.
+    /// The key that signs batches.
     pub batch_key: PublicKey,
     /// SubjectPublicKeyInfo of its TLS key, hexadecimal DER.
     pub tls_spki: String,
@@ -119,7 +119,7 @@ impl NodeCard {
         let text = card.text();
         let prove = |signer: &dyn Signer| sign::sign_with(signer, Domain::Card, text.as_bytes());
         card.proofs = signers.into_iter().map(prove).collect::<Result<_, _>>()?;
-        card.tls_proof = hex::encode(tls_sign(&signed(&text)).map_err(SignerError)?);
+        card.tls_proof = hex::encode(tls_sign(&signed_bytes(&text)).map_err(SignerError)?);
         Ok(card)
     }
 
@@ -147,10 +147,10 @@ impl NodeCard {
         if self.format != Self::FORMAT {
             return Err(CardError::Format(self.format.chars().take(40).collect()));
         }
-        if self.cosigner_name.len() > 255 || !is_line(&self.cosigner_name) {
+        if self.cosigner_name.len() > 255 || !is_single_line(&self.cosigner_name) {
             return Err(CardError::Content("the cosigner's name is not one line of at most 255 bytes"));
         }
-        if self.address.as_ref().is_some_and(|address| address.len() > 255 || !is_line(address)) {
+        if self.address.as_ref().is_some_and(|address| address.len() > 255 || !is_single_line(address)) {
             return Err(CardError::Content("the node's address is not one line of at most 255 bytes"));
         }
         let holder = || format!("node {}", self.id);
@@ -172,7 +172,7 @@ impl NodeCard {
         let spki = self.tls_spki()?;
         let proof = hex::decode(&self.tls_proof).map_err(|_| CardError::Content("the TLS proof is not hexadecimal"))?;
         let point = UnparsedPublicKey::new(&ECDSA_P256_SHA256_ASN1, &spki[P256_HEAD.len()..]);
-        point.verify(&signed(&text), &proof).map_err(|_| CardError::Proof { key: "TLS", holder: holder() })?;
+        point.verify(&signed_bytes(&text), &proof).map_err(|_| CardError::Proof { key: "TLS", holder: holder() })?;
         Ok(NodeKeys {
             id: self.id,
             cosigner_name: self.cosigner_name.clone(),
@@ -194,21 +194,21 @@ impl NodeCard {
     }
 }
 
-/// An organisation's card, with those of its nodes.
+/// An organisation's public keys and its nodes' cards, with proofs that it has the secret keys.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OrganisationCard {
-    /// [`OrganisationCard::FORMAT`].
+    /// The file format, which must be [`OrganisationCard::FORMAT`].
     pub format: String,
-    /// Short name, as in the trust policy.
+    /// The organisation's short name, as used in the trust policy.
     pub name: String,
     /// The organisation's display name.
     pub title: Title,
-    /// Signs its records.
+    /// The key that signs the organisation's records.
     pub record_key: PublicKey,
-    /// Cosigns if a node's own key is lost.
+    /// The spare key that cosigns checkpoints if a node's own key is lost.
     pub standby_cosigner_key: PublicKey,
-    /// Its nodes.
+    /// The cards of the organisation's nodes.
     pub nodes: Vec<NodeCard>,
     /// Proofs of possession for the record key and the standby key.
     pub proofs: Vec<Signature>,
@@ -263,7 +263,7 @@ impl OrganisationCard {
             return Err(CardError::Format(self.format.chars().take(40).collect()));
         }
         let Title { ky, ru, en } = &self.title;
-        if [&self.name, ky, ru, en].into_iter().any(|text| text.len() > 500 || !is_line(text)) {
+        if [&self.name, ky, ru, en].into_iter().any(|text| text.len() > 500 || !is_single_line(text)) {
             return Err(CardError::Content("names and titles are single lines of at most 500 bytes"));
         }
         if self.nodes.len() > NODES_MAX || self.proofs.len() != 2 {
@@ -293,7 +293,7 @@ impl OrganisationCard {
     }
 }
 
-/// Digits in groups of four, for reading aloud.
+/// Splits a string of digits into groups of four, for reading aloud.
 #[must_use]
 pub fn grouped(digits: &str) -> String {
     let mut text = String::with_capacity(digits.len() * 5 / 4);
@@ -306,10 +306,10 @@ pub fn grouped(digits: &str) -> String {
     text
 }
 
-fn is_line(text: &str) -> bool {
+fn is_single_line(text: &str) -> bool {
     !text.is_empty() && !text.chars().any(char::is_control)
 }
 
-fn signed(text: &str) -> Vec<u8> {
+fn signed_bytes(text: &str) -> Vec<u8> {
     [Domain::Card.line(), text.as_bytes()].concat()
 }

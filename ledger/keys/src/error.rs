@@ -28,10 +28,10 @@ pub enum KeyFileError {
     Mode {
         /// The key file.
         path: PathBuf,
-        /// Its permission bits.
+        /// The file's permission bits.
         mode: u32,
     },
-    /// Not a key file.
+    /// The file is not a key file.
     #[error("{path} is not a key file: expected a first line \"tamga-key/v2 {} <public key>\" and the key", .purpose.name())]
     Content {
         /// The file's path.
@@ -39,7 +39,7 @@ pub enum KeyFileError {
         /// The purpose of the key that it should hold.
         purpose: Purpose,
     },
-    /// Not the file of a holder's share key.
+    /// The file does not contain a holder's share key.
     #[error("{path} is not a holder's share key")]
     NotAShareKey {
         /// The file's path.

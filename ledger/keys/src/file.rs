@@ -40,10 +40,10 @@ pub const KEY_FILE_BYTES_MAX: u64 = 64 * 1024;
 pub struct KeyFile {
     pub(crate) path: PathBuf,
     public: PublicKey,
-    pub(crate) form: Form,
+    pub(crate) form: KeyStorage,
 }
 
-pub(crate) enum Form {
+pub(crate) enum KeyStorage {
     Clear(SigningKey),
     Encrypted(String),
     Device { uri: TokenUri, encrypted_pin: Option<String> },
@@ -124,7 +124,7 @@ impl KeyFile {
         let path = path.to_owned();
         if form == CLEAR {
             let key = SigningKey::from_bytes(&bytes);
-            return Ok(Self { path, public: public_key(&key), form: Form::Clear(key) });
+            return Ok(Self { path, public: public_key(&key), form: KeyStorage::Clear(key) });
         }
         let public = PublicKey(*bytes);
         let form = match rest.trim_start().starts_with("pkcs11:") {
@@ -134,9 +134,9 @@ impl KeyFile {
                     path: path.clone(),
                     what: error.to_string(),
                 })?;
-                Form::Device { uri, encrypted_pin: (!pem.is_empty()).then(|| pem.to_owned()) }
+                KeyStorage::Device { uri, encrypted_pin: (!pem.is_empty()).then(|| pem.to_owned()) }
             }
-            false if pbes2::is_encrypted(rest) => Form::Encrypted(rest.to_owned()),
+            false if pbes2::is_encrypted(rest) => KeyStorage::Encrypted(rest.to_owned()),
             false => return Err(content()),
         };
         Ok(Self { path, public, form })
@@ -152,7 +152,7 @@ impl KeyFile {
     /// Returns whether the key is stored unencrypted.
     #[must_use]
     pub const fn is_clear(&self) -> bool {
-        matches!(self.form, Form::Clear(_))
+        matches!(self.form, KeyStorage::Clear(_))
     }
 
     /// Decrypts the key, or opens the device that holds it.
@@ -164,13 +164,13 @@ impl KeyFile {
         let path = || self.path.clone();
         let passphrase = || passphrases.get().map_err(|source| KeyFileError::Passphrase { path: path(), source });
         let key = match &self.form {
-            Form::Clear(key) => Key::Memory(Box::new(key.clone())),
-            Form::Encrypted(pem) => {
-                let seed = pbes2::open_seed(pem, &passphrase()?)
+            KeyStorage::Clear(key) => Key::Memory(Box::new(key.clone())),
+            KeyStorage::Encrypted(pem) => {
+                let seed = pbes2::decrypt_seed(pem, &passphrase()?)
                     .map_err(|source| KeyFileError::Encryption { path: path(), source })?;
                 Key::Memory(Box::new(SigningKey::from_bytes(&seed)))
             }
-            Form::Device { uri, .. } => {
+            KeyStorage::Device { uri, .. } => {
                 let passphrase = passphrase()?;
                 let pin = self.decrypt_pin(&passphrase)?.unwrap_or(passphrase);
                 Key::Device(device(uri, self.public, &pin, &self.path)?)
@@ -227,7 +227,7 @@ pub fn write_key(
     protection: Option<(&Passphrase, &dyn Entropy)>,
 ) -> Result<(), KeyFileError> {
     let path = folder.join(purpose.file());
-    let text = text_of(&path, purpose, key, protection)?;
+    let text = format_key_file(&path, purpose, key, protection)?;
     write_new(disk, &path, text.as_bytes())
 }
 
@@ -243,11 +243,11 @@ pub fn rewrite_key(
     protection: (&Passphrase, &dyn Entropy),
 ) -> Result<(), KeyFileError> {
     let path = folder.join(purpose.file());
-    let text = text_of(&path, purpose, key, Some(protection))?;
+    let text = format_key_file(&path, purpose, key, Some(protection))?;
     disk.replace(&path, text.as_bytes()).map_err(io_error("replace", &path))
 }
 
-fn text_of(
+fn format_key_file(
     path: &Path,
     purpose: Purpose,
     key: &SigningKey,
@@ -259,7 +259,7 @@ fn text_of(
         let digits = Zeroizing::new(hex::encode(*seed));
         return Ok(Zeroizing::new(format!("{CLEAR} {name} {}\n", *digits)));
     };
-    let pem = pbes2::seal_seed(&seed, passphrase, entropy)
+    let pem = pbes2::encrypt_seed(&seed, passphrase, entropy)
         .map_err(|source| KeyFileError::Encryption { path: path.to_owned(), source })?;
     Ok(Zeroizing::new(format!("{SEALED} {name} {}\n{pem}", public_key(key))))
 }

@@ -1,5 +1,22 @@
 //! Stores and unlocks secret keys, and creates the cards that present their public keys.
 //!
+//! ```no_run
+//! use std::path::Path;
+//! use tamga_keys::{KeyFile, Passphrases, Purpose};
+//! use tamga_ledger::sign::{Domain, sign_with};
+//! use tamga_platform::disk::OsDisk;
+//!
+//! // The public key can be read without a passphrase.
+//! let file = KeyFile::read(&OsDisk, Path::new("keys"), Purpose::Record)?;
+//! println!("unlocking {}", file.public_key());
+//!
+//! // Take the passphrase from the environment or, failing that, from the terminal.
+//! let key = file.unlock(&Passphrases::choose(None, None))?;
+//! let signature = sign_with(key.signer(), Domain::Record, &std::fs::read("record.bin")?)?;
+//! println!("{signature}");
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
 //! | module | contents |
 //! |---|---|
 //! | `purpose` | what a key is used for; a key never has two purposes |

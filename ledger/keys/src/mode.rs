@@ -16,7 +16,7 @@ pub fn check_mode(path: &Path) -> Result<(), KeyFileError> {
     let stat = rustix::fs::stat(path).map_err(|error| io_error("look at", path)(error.into()))?;
     let mode = stat.st_mode & 0o7777;
     let others_read = match access_list(path) {
-        Some(list) => list_lets_others(&list, rustix::process::geteuid().as_raw(), stat.st_uid),
+        Some(list) => acl_grants_others(&list, rustix::process::geteuid().as_raw(), stat.st_uid),
         None => mode & 0o077 != 0,
     };
     if others_read { Err(KeyFileError::Mode { path: path.to_owned(), mode }) } else { Ok(()) }
@@ -47,7 +47,7 @@ const MASK: u16 = 0x10;
 
 /// Returns whether the ACL grants access to anyone but the file's owner, root and this process's user. A malformed ACL
 /// counts as granting access.
-fn list_lets_others(list: &[u8], own_user: u32, owner: u32) -> bool {
+fn acl_grants_others(list: &[u8], own_user: u32, owner: u32) -> bool {
     let Some((LIST_VERSION, entries)) = list.split_first_chunk::<4>().map(|(version, rest)| (*version, rest)) else {
         return true;
     };
@@ -85,14 +85,14 @@ mod tests {
         let credential = |user| {
             list(&[(OWNER, 4, nobody), (USER, 4, user), (ROOT_GROUP, 0, nobody), (MASK, 4, nobody), (OTHER, 0, nobody)])
         };
-        assert!(!list_lets_others(&credential(990), 990, 0));
-        assert!(list_lets_others(&credential(991), 990, 0), "another user");
+        assert!(!acl_grants_others(&credential(990), 990, 0));
+        assert!(acl_grants_others(&credential(991), 990, 0), "another user");
         let group = list(&[(OWNER, 4, nobody), (ROOT_GROUP, 4, nobody), (OTHER, 0, nobody)]);
-        assert!(list_lets_others(&group, 990, 0));
+        assert!(acl_grants_others(&group, 990, 0));
         let all = list(&[(OWNER, 4, nobody), (ROOT_GROUP, 0, nobody), (OTHER, 4, nobody)]);
-        assert!(list_lets_others(&all, 990, 0));
+        assert!(acl_grants_others(&all, 990, 0));
         for cut in [0, 3, 11, 13] {
-            assert!(list_lets_others(&credential(990)[..cut], 990, 0), "cut at {cut}");
+            assert!(acl_grants_others(&credential(990)[..cut], 990, 0), "cut at {cut}");
         }
     }
 }

@@ -82,7 +82,7 @@ impl fmt::Debug for Passphrase {
 }
 
 #[derive(Debug, Clone)]
-enum Source {
+enum PassphraseSource {
     Nowhere,
     Fixed(Passphrase),
     File(PathBuf),
@@ -93,7 +93,7 @@ enum Source {
 /// A passphrase source that caches the passphrase after the first read. Clones share the cache.
 #[derive(Debug, Clone)]
 pub struct Passphrases {
-    source: Source,
+    source: PassphraseSource,
     known: Arc<Mutex<Option<Passphrase>>>,
 }
 
@@ -104,20 +104,20 @@ impl Default for Passphrases {
 }
 
 impl Passphrases {
-    fn of(source: Source) -> Self {
+    fn from_source(source: PassphraseSource) -> Self {
         Self { source, known: Arc::default() }
     }
 
     /// Creates a source with no passphrase, with which only unencrypted keys can be read.
     #[must_use]
     pub fn nowhere() -> Self {
-        Self::of(Source::Nowhere)
+        Self::from_source(PassphraseSource::Nowhere)
     }
 
     /// Creates a source that always returns the first line of `text`.
     #[must_use]
     pub fn fixed(text: &str) -> Self {
-        Self::of(Source::Fixed(Passphrase::new(text)))
+        Self::from_source(PassphraseSource::Fixed(Passphrase::new(text)))
     }
 
     /// Chooses the first available source out of `file`, `descriptor`, the environment and the terminal.
@@ -125,11 +125,11 @@ impl Passphrases {
     pub fn choose(file: Option<&Path>, descriptor: Option<u32>) -> Self {
         let variable = || std::env::var(PASSPHRASE_VARIABLE).ok().map(Zeroizing::new);
         match (file, descriptor) {
-            (Some(path), _) => Self::of(Source::File(path.to_owned())),
-            (None, Some(number)) => Self::of(Source::Descriptor(number)),
+            (Some(path), _) => Self::from_source(PassphraseSource::File(path.to_owned())),
+            (None, Some(number)) => Self::from_source(PassphraseSource::Descriptor(number)),
             (None, None) => match variable() {
                 Some(text) => Self::fixed(&text),
-                None if std::io::stdin().is_terminal() => Self::of(Source::Terminal),
+                None if std::io::stdin().is_terminal() => Self::from_source(PassphraseSource::Terminal),
                 None => Self::nowhere(),
             },
         }
@@ -140,7 +140,7 @@ impl Passphrases {
     #[must_use]
     pub fn choose_new(file: Option<&Path>) -> Self {
         if file.is_none() && std::io::stdin().is_terminal() {
-            Self::of(Source::Terminal)
+            Self::from_source(PassphraseSource::Terminal)
         } else {
             Self::choose(file, None)
         }
@@ -149,7 +149,7 @@ impl Passphrases {
     /// Returns whether a source is available.
     #[must_use]
     pub const fn are_somewhere(&self) -> bool {
-        !matches!(self.source, Source::Nowhere)
+        !matches!(self.source, PassphraseSource::Nowhere)
     }
 
     /// Returns the passphrase for existing files.
@@ -171,7 +171,7 @@ impl Passphrases {
     /// # Errors
     /// Returns a [`PassphraseError`] if the passphrase cannot be read, is too short or was not repeated correctly.
     pub fn get_new(&self) -> Result<Passphrase, PassphraseError> {
-        let found = if matches!(self.source, Source::Terminal) {
+        let found = if matches!(self.source, PassphraseSource::Terminal) {
             let first = self.ask("New passphrase: ")?;
             let again = self.ask("Once more: ")?;
             if first.as_str() != again.as_str() {
@@ -190,19 +190,19 @@ impl Passphrases {
 
     fn ask(&self, prompt: &str) -> Result<Passphrase, PassphraseError> {
         match &self.source {
-            Source::Nowhere => Err(PassphraseError::None),
-            Source::Fixed(passphrase) => Ok(passphrase.clone()),
-            Source::File(path) => {
+            PassphraseSource::Nowhere => Err(PassphraseError::None),
+            PassphraseSource::Fixed(passphrase) => Ok(passphrase.clone()),
+            PassphraseSource::File(path) => {
                 let from = path.display().to_string();
                 check_mode(path)
                     .map_err(|error| PassphraseError::Unreadable { from: from.clone(), what: error.to_string() })?;
                 read(path, from)
             }
             // `/proc/self/fd` gives every descriptor a path, so reading one needs no unsafe code.
-            Source::Descriptor(number) => {
+            PassphraseSource::Descriptor(number) => {
                 read(Path::new(&format!("/proc/self/fd/{number}")), format!("file descriptor {number}"))
             }
-            Source::Terminal => match rpassword::prompt_password(prompt) {
+            PassphraseSource::Terminal => match rpassword::prompt_password(prompt) {
                 Ok(text) => Ok(Passphrase::new(&Zeroizing::new(text))),
                 Err(error) => {
                     Err(PassphraseError::Unreadable { from: "the terminal".to_owned(), what: error.to_string() })

@@ -64,7 +64,7 @@ pub enum EncryptError {
 }
 
 /// Encrypts an Ed25519 seed as a PEM block.
-pub(crate) fn seal_seed(
+pub(crate) fn encrypt_seed(
     seed: &[u8; 32],
     passphrase: &Passphrase,
     entropy: &dyn Entropy,
@@ -86,7 +86,7 @@ pub(crate) fn encrypt_pin(
 
 /// Decrypts a PIN. A wrong passphrase fails here, on the DER structure, and so never uses up one of the device's tries.
 pub(crate) fn decrypt_pin(pem: &str, passphrase: &Passphrase) -> Result<Passphrase, EncryptError> {
-    let document = open(pem, passphrase)?;
+    let document = decrypt_document(pem, passphrase)?;
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
     let pin = std::str::from_utf8(info.private_key.as_bytes()).ok().filter(|_| info.algorithm.oid == DATA);
     pin.map(Passphrase::new).ok_or(EncryptError::Malformed)
@@ -111,7 +111,7 @@ pub fn encrypt_secret_key(
 /// # Errors
 /// Returns an [`EncryptError`] if the passphrase is wrong, or the file is damaged or holds another kind of key.
 pub fn decrypt_secret_key(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<[u8; 32]>, EncryptError> {
-    let document = open(pem, passphrase)?;
+    let document = decrypt_document(pem, passphrase)?;
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
     match info.private_key.as_bytes().split_first_chunk::<32>() {
         Some((key, check)) if *check == Sha256::digest(key)[..] => Ok(Zeroizing::new(*key)),
@@ -129,12 +129,12 @@ fn encrypt_secret(
     let inner = pkcs8::der::asn1::OctetStringRef::new(secret).map_err(|_| EncryptError::Malformed)?;
     let info = PrivateKeyInfoRef::new(algorithm, inner);
     let document = SecretDocument::try_from(info).map_err(|_| EncryptError::Malformed)?;
-    seal(document.as_bytes(), passphrase.as_str(), entropy)
+    encrypt_document(document.as_bytes(), passphrase.as_str(), entropy)
 }
 
 /// Decrypts the Ed25519 seed in a PEM block.
-pub(crate) fn open_seed(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<[u8; 32]>, EncryptError> {
-    let document = open(pem, passphrase)?;
+pub(crate) fn decrypt_seed(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<[u8; 32]>, EncryptError> {
+    let document = decrypt_document(pem, passphrase)?;
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;
     if info.algorithm.oid != ED25519 {
         return Err(EncryptError::OtherKind);
@@ -163,7 +163,7 @@ pub fn protect_pem(pem: &str, passphrase: &Passphrase, entropy: &dyn Entropy) ->
     if label != CLEAR {
         return Err(EncryptError::Malformed);
     }
-    seal(document.as_bytes(), passphrase.as_str(), entropy)
+    encrypt_document(document.as_bytes(), passphrase.as_str(), entropy)
 }
 
 /// Decrypts a PEM-encoded PKCS #8 key of any algorithm.
@@ -172,11 +172,11 @@ pub fn protect_pem(pem: &str, passphrase: &Passphrase, entropy: &dyn Entropy) ->
 /// Returns an [`EncryptError`] if the input is malformed, its encryption is unsupported or too expensive, or the
 /// passphrase is wrong.
 pub fn unprotect_pem(pem: &str, passphrase: &Passphrase) -> Result<Zeroizing<String>, EncryptError> {
-    let document = open(pem, passphrase)?;
+    let document = decrypt_document(pem, passphrase)?;
     document.to_pem(CLEAR, LineEnding::LF).map_err(|_| EncryptError::Malformed)
 }
 
-fn seal(document: &[u8], passphrase: &str, entropy: &dyn Entropy) -> Result<String, EncryptError> {
+fn encrypt_document(document: &[u8], passphrase: &str, entropy: &dyn Entropy) -> Result<String, EncryptError> {
     let kdf = Kdf::Scrypt(ScryptParams {
         salt: Salt::new(random_bytes::<16>(entropy)).map_err(|_| EncryptError::Malformed)?,
         cost_parameter: COST,
@@ -194,7 +194,7 @@ fn seal(document: &[u8], passphrase: &str, entropy: &dyn Entropy) -> Result<Stri
     document.to_pem(EncryptedPrivateKeyInfoOwned::PEM_LABEL, LineEnding::LF).map_err(|_| EncryptError::Malformed)
 }
 
-fn open(pem: &str, passphrase: &Passphrase) -> Result<SecretDocument, EncryptError> {
+fn decrypt_document(pem: &str, passphrase: &Passphrase) -> Result<SecretDocument, EncryptError> {
     let (label, document) = Document::from_pem(pem).map_err(|_| EncryptError::Malformed)?;
     if label != EncryptedPrivateKeyInfoOwned::PEM_LABEL {
         return Err(EncryptError::Malformed);
@@ -249,7 +249,7 @@ mod tests {
     fn a_key_encrypted_under_a_passphrase_with_a_byte_order_mark_still_opens() {
         const EMPTY_SEQUENCE: [u8; 2] = [0x30, 0];
         let marked = "\u{feff}correct horse battery staple";
-        let pem = seal(&EMPTY_SEQUENCE, marked, &tamga_platform::entropy::SeededEntropy::new(1)).unwrap();
-        assert_eq!(open(&pem, &Passphrase::new(marked)).unwrap().as_bytes(), EMPTY_SEQUENCE);
+        let pem = encrypt_document(&EMPTY_SEQUENCE, marked, &tamga_platform::entropy::SeededEntropy::new(1)).unwrap();
+        assert_eq!(decrypt_document(&pem, &Passphrase::new(marked)).unwrap().as_bytes(), EMPTY_SEQUENCE);
     }
 }

@@ -10,7 +10,7 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
 use crate::error::{KeyFileError, io_error};
-use crate::file::{Form, KeyFile, SEALED, device};
+use crate::file::{KeyFile, KeyStorage, SEALED, device};
 use crate::passphrase::Passphrase;
 use crate::pbes2;
 use crate::purpose::Purpose;
@@ -27,7 +27,7 @@ pub fn store_device_pin(
     (passphrase, entropy): (&Passphrase, &dyn Entropy),
 ) -> Result<bool, KeyFileError> {
     let file = KeyFile::read(disk, folder, purpose)?;
-    let Form::Device { uri, .. } = &file.form else { return Ok(false) };
+    let KeyStorage::Device { uri, .. } = &file.form else { return Ok(false) };
     let public = file.public_key();
     let path = &file.path;
     device(uri, public, pin, path)?;
@@ -44,7 +44,7 @@ impl KeyFile {
     /// # Errors
     /// [`KeyFileError::Encryption`] if the passphrase is wrong.
     pub fn decrypt_pin(&self, passphrase: &Passphrase) -> Result<Option<Passphrase>, KeyFileError> {
-        let Form::Device { encrypted_pin: Some(pem), .. } = &self.form else { return Ok(None) };
+        let KeyStorage::Device { encrypted_pin: Some(pem), .. } = &self.form else { return Ok(None) };
         let pin = pbes2::decrypt_pin(pem, passphrase);
         pin.map(Some).map_err(|source| KeyFileError::Encryption { path: self.path.clone(), source })
     }

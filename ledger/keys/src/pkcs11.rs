@@ -33,10 +33,10 @@ pub struct DeviceKey {
     pin: Passphrase,
     public: PublicKey,
     /// `None` after a failure. The next signature reopens the session.
-    session: Mutex<Option<Opened>>,
+    session: Mutex<Option<KeySession>>,
 }
 
-struct Opened {
+struct KeySession {
     session: Session,
     private: ObjectHandle,
 }
@@ -47,7 +47,7 @@ impl fmt::Debug for DeviceKey {
     }
 }
 
-fn fault(what: impl fmt::Display) -> SignerError {
+fn signer_error(what: impl fmt::Display) -> SignerError {
     SignerError(what.to_string())
 }
 
@@ -63,18 +63,18 @@ impl DeviceKey {
         Ok(key)
     }
 
-    fn connect(&self) -> Result<Opened, SignerError> {
+    fn connect(&self) -> Result<KeySession, SignerError> {
         let session = log_in(&self.uri, &self.pin)?;
         let template = [
             Attribute::Class(ObjectClass::PRIVATE_KEY),
             Attribute::KeyType(KeyType::EC_EDWARDS),
             Attribute::Label(self.uri.object.clone().into_bytes()),
         ];
-        let found = session.find_objects(&template).map_err(fault)?;
+        let found = session.find_objects(&template).map_err(signer_error)?;
         match found.as_slice() {
-            [private] => Ok(Opened { private: *private, session }),
-            [] => Err(fault(format!("token {:?} has no Ed25519 key {:?}", self.uri.token, self.uri.object))),
-            _ => Err(fault(format!("token {:?} has several keys {:?}", self.uri.token, self.uri.object))),
+            [private] => Ok(KeySession { private: *private, session }),
+            [] => Err(signer_error(format!("token {:?} has no Ed25519 key {:?}", self.uri.token, self.uri.object))),
+            _ => Err(signer_error(format!("token {:?} has several keys {:?}", self.uri.token, self.uri.object))),
         }
     }
 }
@@ -87,61 +87,61 @@ impl Signer for DeviceKey {
     fn sign_bytes(&self, message: &[u8]) -> Result<Signature, SignerError> {
         let mut held = self.session.lock().unwrap_or_else(PoisonError::into_inner);
         let was_open = held.is_some();
-        let mut signed = self.sign_in(&mut held, message);
+        let mut signed = self.sign_in_session(&mut held, message);
         if signed.is_err() && was_open {
-            signed = self.sign_in(&mut held, message);
+            signed = self.sign_in_session(&mut held, message);
         }
         let signature = signed?;
         let verified = VerifyingKey::from_bytes(&self.public.0)
             .and_then(|key| key.verify_strict(message, &ed25519_dalek::Signature::from_bytes(&signature.0)));
         match verified {
             Ok(()) => Ok(signature),
-            Err(_) => {
-                Err(fault("its signature does not verify under the public key in the key file: it is another key"))
-            }
+            Err(_) => Err(signer_error(
+                "its signature does not verify under the public key in the key file: it is another key",
+            )),
         }
     }
 }
 
 impl DeviceKey {
-    fn sign_in(&self, held: &mut Option<Opened>, message: &[u8]) -> Result<Signature, SignerError> {
+    fn sign_in_session(&self, held: &mut Option<KeySession>, message: &[u8]) -> Result<Signature, SignerError> {
         let opened = match held.take() {
             Some(opened) => opened,
             None => self.connect()?,
         };
         let mechanism = Mechanism::Eddsa(EddsaParams::new(EddsaSignatureScheme::Pure));
-        let signature = opened.session.sign(&mechanism, opened.private, message).map_err(fault)?;
-        let signature = signature.try_into().map_err(|_| fault("its signature does not have 64 bytes"))?;
+        let signature = opened.session.sign(&mechanism, opened.private, message).map_err(signer_error)?;
+        let signature = signature.try_into().map_err(|_| signer_error("its signature does not have 64 bytes"))?;
         *held = Some(opened);
         Ok(Signature(signature))
     }
 }
 
 fn module(path: &Path) -> Result<Pkcs11, SignerError> {
-    let module = Pkcs11::new(path).map_err(|error| fault(format!("module {}: {error}", path.display())))?;
+    let module = Pkcs11::new(path).map_err(|error| signer_error(format!("module {}: {error}", path.display())))?;
     match module.initialize(CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK)) {
         // The module is initialised once per process, even if it holds several keys.
         Ok(()) | Err(Error::Pkcs11(RvError::CryptokiAlreadyInitialized, Function::Initialize)) => Ok(module),
-        Err(error) => Err(fault(format!("module {}: {error}", path.display()))),
+        Err(error) => Err(signer_error(format!("module {}: {error}", path.display()))),
     }
 }
 
 fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
     let module = module(&uri.module)?;
-    let slots = module.get_slots_with_token().map_err(fault)?;
+    let slots = module.get_slots_with_token().map_err(signer_error)?;
     let labelled = |slot: &cryptoki::slot::Slot| {
         module.get_token_info(*slot).is_ok_and(|info| info.label().trim_end() == uri.token)
     };
     let mut slots = slots.into_iter().filter(labelled);
-    let slot = slots.next().ok_or_else(|| fault(format!("there is no token {:?}", uri.token)))?;
+    let slot = slots.next().ok_or_else(|| signer_error(format!("there is no token {:?}", uri.token)))?;
     if slots.next().is_some() {
-        return Err(fault(format!("several tokens are called {:?}", uri.token)));
+        return Err(signer_error(format!("several tokens are called {:?}", uri.token)));
     }
-    let session = module.open_rw_session(slot).map_err(fault)?;
+    let session = module.open_rw_session(slot).map_err(signer_error)?;
     // A login applies to all of this process's sessions with the token.
     match session.login(UserType::User, Some(&AuthPin::new(pin.as_str().into()))) {
         Ok(()) | Err(Error::Pkcs11(RvError::UserAlreadyLoggedIn, Function::Login)) => Ok(session),
-        Err(error) => Err(fault(format!("the login (the passphrase is the PIN): {error}"))),
+        Err(error) => Err(signer_error(format!("the login (the passphrase is the PIN): {error}"))),
     }
 }
 
@@ -152,9 +152,9 @@ fn log_in(uri: &TokenUri, pin: &Passphrase) -> Result<Session, SignerError> {
 pub fn make_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, SignerError> {
     let session = log_in(uri, pin)?;
     let label = uri.object.clone().into_bytes();
-    let taken = session.find_objects(&[Attribute::Label(label.clone())]).map_err(fault)?;
+    let taken = session.find_objects(&[Attribute::Label(label.clone())]).map_err(signer_error)?;
     if !taken.is_empty() {
-        return Err(fault(format!(
+        return Err(signer_error(format!(
             "token {:?} has an object {:?} already; keys are not replaced. To use the key that is there, name it with --device-key",
             uri.token, uri.object
         )));
@@ -167,7 +167,7 @@ pub fn make_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, Si
         Attribute::Sign(true),
         Attribute::Label(label.clone()),
     ];
-    let (public, _) = in_a_form_it_takes(|curve| {
+    let (public, _) = try_curve_encodings(|curve| {
         let public = [
             Attribute::Token(true),
             Attribute::Private(false),
@@ -177,8 +177,8 @@ pub fn make_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, Si
         ];
         session.generate_key_pair(&Mechanism::EccEdwardsKeyPairGen, &public, &private)
     })
-    .map_err(fault)?;
-    public_half(&session, public)
+    .map_err(signer_error)?;
+    read_public_key(&session, public)
 }
 
 /// Returns the public key of a pair that is already in the device, such as one created with the vendor's tool. A test
@@ -193,22 +193,22 @@ pub fn existing_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey
         Attribute::KeyType(KeyType::EC_EDWARDS),
         Attribute::Label(uri.object.clone().into_bytes()),
     ];
-    let found = session.find_objects(&template).map_err(fault)?;
+    let found = session.find_objects(&template).map_err(signer_error)?;
     let [public] = found.as_slice() else {
-        return Err(fault(format!(
+        return Err(signer_error(format!(
             "token {:?} has {} public Ed25519 keys {:?}, and exactly one is needed",
             uri.token,
             found.len(),
             uri.object
         )));
     };
-    let key = public_half(&session, *public)?;
+    let key = read_public_key(&session, *public)?;
     DeviceKey::open(uri.clone(), key, pin.clone())?;
     Ok(key)
 }
 
 /// Calls `make` with each encoding of the curve until the device accepts one. Other errors are returned at once.
-fn in_a_form_it_takes<T>(mut make: impl FnMut(&[u8]) -> Result<T, Error>) -> Result<T, Error> {
+fn try_curve_encodings<T>(mut make: impl FnMut(&[u8]) -> Result<T, Error>) -> Result<T, Error> {
     let [first, second] = CURVE_FORMS;
     match make(first) {
         Err(Error::Pkcs11(
@@ -219,20 +219,20 @@ fn in_a_form_it_takes<T>(mut make: impl FnMut(&[u8]) -> Result<T, Error>) -> Res
     }
 }
 
-fn public_half(session: &Session, public: ObjectHandle) -> Result<PublicKey, SignerError> {
-    let attributes = session.get_attributes(public, &[AttributeType::EcPoint]).map_err(fault)?;
+fn read_public_key(session: &Session, public: ObjectHandle) -> Result<PublicKey, SignerError> {
+    let attributes = session.get_attributes(public, &[AttributeType::EcPoint]).map_err(signer_error)?;
     let point = attributes.into_iter().find_map(|attribute| match attribute {
         Attribute::EcPoint(point) => Some(point),
         _ => None,
     });
-    let point = point.ok_or_else(|| fault("it does not give the public key"))?;
+    let point = point.ok_or_else(|| signer_error("it does not give the public key"))?;
     // Version 2.40 wraps the point as an octet string, some as a bit string; others give it bare.
     let bare = match point.as_slice() {
         [0x04, 0x20, rest @ ..] if rest.len() == 32 => rest,
         [0x03, 0x21, 0x00, rest @ ..] if rest.len() == 32 => rest,
         bare => bare,
     };
-    bare.try_into().map(PublicKey).map_err(|_| fault("its public key does not have 32 bytes"))
+    bare.try_into().map(PublicKey).map_err(|_| signer_error("its public key does not have 32 bytes"))
 }
 
 #[cfg(test)]
@@ -245,14 +245,14 @@ mod tests {
         let refusals = [RvError::CurveNotSupported, RvError::AttributeValueInvalid, RvError::DomainParamsInvalid];
         for refusal in refusals {
             let mut asked = Vec::new();
-            let made = in_a_form_it_takes(|curve| {
+            let made = try_curve_encodings(|curve| {
                 asked.push(curve.to_vec());
                 if curve[0] == 6 { Ok(()) } else { Err(Error::Pkcs11(refusal, Function::GenerateKeyPair)) }
             });
             assert!(made.is_ok() && asked == CURVE_FORMS);
         }
         let mut asked = 0;
-        let full = in_a_form_it_takes(|_| {
+        let full = try_curve_encodings(|_| {
             asked += 1;
             Err::<(), _>(Error::Pkcs11(RvError::DeviceMemory, Function::GenerateKeyPair))
         });

@@ -33,7 +33,7 @@ pub fn write_share_key(
     let path = folder.join(SHARE_KEY_FILE);
     let text = Zeroizing::new(match protection {
         Some((passphrase, entropy)) => {
-            let pem = pbes2::seal_seed(seed, passphrase, entropy)
+            let pem = pbes2::encrypt_seed(seed, passphrase, entropy)
                 .map_err(|source| KeyFileError::Encryption { path: path.clone(), source })?;
             format!("{ENCRYPTED}{pem}")
         }
@@ -55,7 +55,7 @@ pub fn read_share_key(
     let text = read_text(disk, &path)?;
     if let Some(pem) = text.strip_prefix(ENCRYPTED.trim_end()) {
         let passphrase = passphrases.get().map_err(|source| KeyFileError::Passphrase { path: path.clone(), source })?;
-        return pbes2::open_seed(pem.trim_start(), &passphrase)
+        return pbes2::decrypt_seed(pem.trim_start(), &passphrase)
             .map_err(|source| KeyFileError::Encryption { path, source });
     }
     let mut seed = Zeroizing::new([0; 32]);

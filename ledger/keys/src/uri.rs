@@ -49,7 +49,7 @@ impl FromStr for TokenUri {
                 "type" if value == "private" => continue,
                 _ => return Err(UriError("an attribute that this software does not know")),
             };
-            if place.replace(decoded(value)?).is_some() {
+            if place.replace(percent_decode(value)?).is_some() {
                 return Err(UriError("an attribute stands twice"));
             }
         }
@@ -61,7 +61,7 @@ impl FromStr for TokenUri {
     }
 }
 
-fn decoded(value: &str) -> Result<String, UriError> {
+fn percent_decode(value: &str) -> Result<String, UriError> {
     let mut bytes = Vec::with_capacity(value.len());
     let mut rest = value.as_bytes();
     while let Some((first, after)) = rest.split_first() {
@@ -79,15 +79,20 @@ fn decoded(value: &str) -> Result<String, UriError> {
     String::from_utf8(bytes).map_err(|_| UriError("it is not text"))
 }
 
-fn encoded(text: &str) -> String {
+fn percent_encode(text: &str) -> String {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte);
     text.bytes().map(|byte| if plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") }).collect()
 }
 
 impl fmt::Display for TokenUri {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let module = encoded(&self.module.to_string_lossy());
-        write!(f, "pkcs11:token={};object={}?module-path={module}", encoded(&self.token), encoded(&self.object))
+        let module = percent_encode(&self.module.to_string_lossy());
+        write!(
+            f,
+            "pkcs11:token={};object={}?module-path={module}",
+            percent_encode(&self.token),
+            percent_encode(&self.object)
+        )
     }
 }
 

@@ -81,7 +81,7 @@ fn in_the_device(module: &Path) {
     // The device produces a cosignature that an ordinary verifier accepts.
     let cosigner = CosignerKey::new(KeyName::new("hsm.example").unwrap(), key.into_signer()).unwrap();
     let note =
-        SignedNote::unsigned("example.org/log\n1\nAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=\n".into()).unwrap();
+        SignedNote::new_unsigned("example.org/log\n1\nAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=\n".into()).unwrap();
     let line = cosigner.cosign(&note, 1_764_489_600).unwrap();
     assert_eq!(cosigner.verifier_key().verify(note.text(), &line), Ok(Some(1_764_489_600)));
     // The key file must match the key in the device.

@@ -5,24 +5,27 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 
+#[doc(hidden)]
+pub use crate::compat::blocking::*;
+
 /// A boxed, sendable future that borrows nothing.
 pub type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send + 'static>>;
 
 /// An executor for closures that block (disk I/O) or are CPU-heavy (signatures).
 ///
 /// Callers normally use [`run`](BlockingExt::run) on the trait object.
-pub trait Blocking: Debug + Send + Sync + 'static {
+pub trait BlockingExecutor: Debug + Send + Sync + 'static {
     /// Runs `work` to completion, then resolves the future. The work finishes even if the future is dropped.
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()>;
 }
 
-/// Adds a typed interface to [`Blocking`].
+/// Adds a typed interface to [`BlockingExecutor`].
 pub trait BlockingExt {
     /// Runs `work` and returns its result.
     fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<T>;
 }
 
-impl BlockingExt for dyn Blocking {
+impl BlockingExt for dyn BlockingExecutor {
     fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> BoxFuture<T> {
         // Use a shared slot instead of a channel. A channel was monomorphised for every result type, which made up an
         // eighth of the node's compiled code.
@@ -49,7 +52,7 @@ impl BlockingExt for dyn Blocking {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Inline;
 
-impl Blocking for Inline {
+impl BlockingExecutor for Inline {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         Box::pin(async move { work() })
     }
@@ -61,7 +64,7 @@ impl Blocking for Inline {
 pub struct ThreadPool;
 
 #[cfg(feature = "tokio")]
-impl Blocking for ThreadPool {
+impl BlockingExecutor for ThreadPool {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let handle = tokio::task::spawn_blocking(work);
         Box::pin(async move {

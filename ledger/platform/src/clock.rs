@@ -27,7 +27,7 @@ impl Clock for SystemClock {
 pub struct ManualClock(AtomicU64);
 
 impl ManualClock {
-    /// A clock that shows `now_ms`.
+    /// Creates a clock that is set to `now_ms`.
     #[must_use]
     pub fn at(now_ms: u64) -> Self {
         Self(AtomicU64::new(now_ms))

@@ -115,7 +115,7 @@ pub fn lacks_room(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-/// Holds a lock of [`Disk::lock`] until it is dropped.
+/// A guard that holds the lock taken by [`Disk::lock`] until it is dropped.
 pub type LockGuard = Box<dyn Any + Send + Sync>;
 
 /// The buffer size used by [`DiskFile::write_again`].

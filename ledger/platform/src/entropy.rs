@@ -13,7 +13,7 @@ pub trait Entropy: Debug + Send + Sync + 'static {
     fn fill(&self, out: &mut [u8]);
 }
 
-/// `N` random bytes from `source`.
+/// Returns `N` random bytes from `source`.
 pub fn random_bytes<const N: usize>(source: &dyn Entropy) -> [u8; N] {
     let mut out = [0; N];
     source.fill(&mut out);

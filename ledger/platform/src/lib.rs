@@ -3,17 +3,31 @@
 //! Production code always receives these as trait objects, so that a deterministic simulation can replace all of them
 //! (ARCHITECTURE.md). This crate knows nothing about records or Raft.
 //!
+//! ```
+//! use tamga_platform::clock::{Clock, ManualClock};
+//!
+//! fn has_expired(clock: &dyn Clock, deadline_ms: u64) -> bool {
+//!     clock.now_ms() > deadline_ms
+//! }
+//!
+//! // A program passes `SystemClock`. A test passes a clock that it controls.
+//! let clock = ManualClock::at(1_000);
+//! assert!(!has_expired(&clock, 5_000));
+//! clock.advance(60_000);
+//! assert!(has_expired(&clock, 5_000));
+//! ```
+//!
 //! | module | trait | real implementation | test implementation |
 //! |---|---|---|---|
 //! | [`disk`] | [`disk::Disk`], [`disk::DiskFile`] | [`disk::OsDisk`] | `sim_disk::SimDisk` (feature `testing`) |
 //! | [`clock`] | [`clock::Clock`] | [`clock::SystemClock`] | [`clock::ManualClock`] |
 //! | [`entropy`] | [`entropy::Entropy`] | [`entropy::OsEntropy`] | [`entropy::SeededEntropy`] |
-//! | [`blocking`] | [`blocking::Blocking`] | `ThreadPool` (feature `tokio`) | [`blocking::Inline`] |
+//! | [`blocking`] | [`blocking::BlockingExecutor`] | `ThreadPool` (feature `tokio`) | [`blocking::Inline`] |
 //!
 //! `SimDisk` distinguishes cached from durable bytes, injects faults and can record a journal of operations.
 //!
-//! [`calendar`] formats and parses timestamps. [`open_files`] raises the open-file limit for programs that serve many
-//! connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
+//! [`calendar`] formats and parses timestamps, and defines Bishkek time. [`open_files`] raises the open-file limit for
+//! programs that serve many connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
@@ -21,6 +35,7 @@
 pub mod blocking;
 pub mod calendar;
 pub mod clock;
+mod compat;
 pub mod disk;
 pub mod entropy;
 pub mod open_files;

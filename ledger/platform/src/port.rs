@@ -46,7 +46,7 @@ impl ReservedPort {
     /// Reserves `count` different ports.
     ///
     /// # Errors
-    /// The same as [`new`](Self::new).
+    /// Returns the same errors as [`new`](Self::new).
     pub fn several(count: usize) -> io::Result<Vec<Self>> {
         (0..count).map(|_| Self::new()).collect()
     }

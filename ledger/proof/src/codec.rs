@@ -68,9 +68,9 @@ pub fn encode<T: Encode<()>>(value: &T) -> Vec<u8> {
 }
 
 /// A writer that compares its input with the remaining expected bytes instead of storing it.
-struct Expected<'a>(&'a [u8]);
+struct ComparingWriter<'a>(&'a [u8]);
 
-impl minicbor::encode::Write for Expected<'_> {
+impl minicbor::encode::Write for ComparingWriter<'_> {
     type Error = ();
 
     fn write_all(&mut self, bytes: &[u8]) -> Result<(), ()> {
@@ -89,7 +89,7 @@ pub fn decode<T: Encode<()> + for<'b> Decode<'b, ()>>(bytes: &[u8], bytes_max: u
     }
     check(bytes)?;
     let value: T = minicbor::decode(bytes).map_err(|error| CodecError::Shape(error.to_string()))?;
-    let mut rest = Expected(bytes);
+    let mut rest = ComparingWriter(bytes);
     if minicbor::encode(&value, &mut rest).is_ok() && rest.0.is_empty() {
         Ok(value)
     } else {
@@ -140,13 +140,13 @@ pub fn check(bytes: &[u8]) -> Result<(), CodecError> {
     }
 }
 
-struct Head {
+struct CborHead {
     major: u8,
     argument: u64,
     next: usize,
 }
 
-fn read_head(bytes: &[u8], at: usize) -> Result<Head, CodecError> {
+fn read_head(bytes: &[u8], at: usize) -> Result<CborHead, CodecError> {
     let initial = *bytes.get(at).ok_or(CodecError::Truncated(at))?;
     let major = initial >> 5;
     let info = initial & 0x1f;
@@ -154,7 +154,7 @@ fn read_head(bytes: &[u8], at: usize) -> Result<Head, CodecError> {
         return Err(CodecError::Type(at));
     }
     let (width, least) = match info {
-        0..=23 => return Ok(Head { major, argument: u64::from(info), next: at + 1 }),
+        0..=23 => return Ok(CborHead { major, argument: u64::from(info), next: at + 1 }),
         24 => (1, 24),
         25 => (2, 1 << 8),
         26 => (4, 1 << 16),
@@ -166,7 +166,7 @@ fn read_head(bytes: &[u8], at: usize) -> Result<Head, CodecError> {
     if argument < least {
         return Err(CodecError::NotShortest(at));
     }
-    Ok(Head { major, argument, next: at + 1 + width })
+    Ok(CborHead { major, argument, next: at + 1 + width })
 }
 
 #[cfg(test)]

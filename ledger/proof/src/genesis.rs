@@ -100,7 +100,7 @@ pub struct Decree {
     /// The BLAKE3 hash of the decree's published text.
     #[n(2)]
     pub blake3: Digest,
-    /// SHA-256 of the same bytes.
+    /// The SHA-256 hash of the decree's published text.
     #[n(3)]
     pub sha256: Digest,
 }

@@ -92,7 +92,7 @@ pub enum Governance {
     #[n(16)]
     #[cbor(array)]
     PolicyEpoch {
-        /// 1 for the first change, and so on.
+        /// The epoch number, which is 1 for the first change of policy.
         #[n(0)]
         number: u32,
         /// C2SP tlog-policy text without `log` lines.
@@ -187,15 +187,15 @@ crate::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum RemovalReason: u8 {
-        /// Another node replaces it as planned.
+        /// Another node replaces this one, as planned.
         Replaced = 1,
-        /// Its machine or its disk is lost.
+        /// The node's machine or disk is lost.
         Lost = 2,
-        /// One of its keys may be compromised.
+        /// One of the node's keys may be compromised.
         KeyCompromised = 3,
-        /// Its organisation withdraws it.
+        /// The node's organisation withdraws it.
         Withdrawn = 4,
-        /// It signed contradictory statements or broke promises.
+        /// The node signed contradictory statements or broke promises.
         Misbehaved = 5,
     }
 }

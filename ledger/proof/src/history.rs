@@ -32,12 +32,12 @@ struct HistoryBytes {
     #[n(0)]
     version: u64,
     #[n(1)]
-    steps: Vec<Step>,
+    steps: Vec<StepBytes>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
-struct Step(
+struct StepBytes(
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     Vec<u8>,
@@ -145,7 +145,7 @@ impl History {
     pub fn to_bytes(&self) -> Vec<u8> {
         codec::encode(&HistoryBytes {
             version: 1,
-            steps: self.steps.iter().map(|step| Step(step.to_bytes())).collect(),
+            steps: self.steps.iter().map(|step| StepBytes(step.to_bytes())).collect(),
         })
     }
 
@@ -159,7 +159,7 @@ impl History {
         if raw.version != 1 || raw.steps.len() > HISTORY_STEPS_MAX {
             return Err(HistoryError::Content);
         }
-        let step = |Step(bytes): &Step| {
+        let step = |StepBytes(bytes): &StepBytes| {
             if bytes.len() > RECEIPT_BYTES_MAX { Err(ReceiptError::Content) } else { Receipt::from_bytes(bytes) }
         };
         Ok(Self { steps: raw.steps.iter().map(step).collect::<Result<_, _>>()? })

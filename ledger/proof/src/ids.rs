@@ -115,8 +115,8 @@ byte_id!(
     /// A 32-byte digest. The hash function and context are documented wherever it is used.
     Digest, 32);
 byte_id!(
-    /// A voter tag: a keyed hash of the voter's personal number (docs/design/how-it-works.md). It is opaque to this crate and
-    /// belongs to confidentiality class V.
+    /// A voter tag: a keyed hash of the voter's personal number (docs/design/how-it-works.md). It is opaque to this
+    /// crate and belongs to confidentiality class V.
     Tag, 32);
 byte_id!(
     /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag, with context
@@ -151,7 +151,7 @@ impl ElectionId {
 impl RecordId {
     /// Computes the id from a record's bytes, without signatures.
     #[must_use]
-    pub fn of(record: &[u8]) -> Self {
+    pub fn from_record_bytes(record: &[u8]) -> Self {
         Self(derive(RECORD_ID, record))
     }
 

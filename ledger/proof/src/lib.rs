@@ -6,6 +6,23 @@
 //! genesis record ─► Trust ─► History (decisions about who cosigns) ─► current Trust ─► Receipt ─► VerifiedReceipt
 //! ```
 //!
+//! ```no_run
+//! use std::fs;
+//! use tamga_proof::history::History;
+//! use tamga_proof::ids::ElectionId;
+//! use tamga_proof::receipt::Receipt;
+//! use tamga_proof::trust::Trust;
+//!
+//! // Only the election id has to come from a trusted source. The other files are verified against it.
+//! let pinned: ElectionId = fs::read_to_string("election-id.txt")?.trim().parse()?;
+//! let history = History::from_bytes(&fs::read("history")?)?;
+//! let trust = Trust::from_entry(&fs::read("genesis")?, &pinned)?.follow(&history)?;
+//!
+//! let receipt = Receipt::from_bytes(&fs::read("protocol.receipt")?)?.verify(&trust)?;
+//! println!("record {} is entry {}: {:?}", receipt.record_id(), receipt.leaf().get(), receipt.entry().verdict);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
+//!
 //! Read the modules in this order. Each one uses only the modules above it.
 //!
 //! | layer | modules | contents |
@@ -69,6 +86,7 @@ macro_rules! numbered {
 
 pub mod checkpoint;
 pub mod codec;
+mod compat;
 pub mod entry;
 pub mod genesis;
 pub mod governance;

@@ -5,11 +5,14 @@
 
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, PublicKey, RecordId};
-use crate::sign::{Domain, Signed, Signer, SignerError, VerificationKey};
+use crate::sign::{Domain, SignedMessage, Signer, SignerError, VerificationKey};
 use crate::tree::LeafIndex;
 use crate::verdict::{Flag, Verdict};
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
+
+#[doc(hidden)]
+pub use crate::compat::promise::*;
 
 /// Maximum size of an encoded promise or refusal.
 pub const PROMISE_BYTES_MAX: usize = 4_096;
@@ -28,12 +31,12 @@ struct PromiseBytes {
     #[n(4)]
     deadline_ms: u64,
     #[n(5)]
-    judged: Vec<JudgedBytes>,
+    judged: Vec<JudgementBytes>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-struct JudgedBytes {
+struct JudgementBytes {
     #[n(0)]
     leaf: u64,
     #[n(1)]
@@ -49,7 +52,7 @@ struct JudgedBytes {
 /// A node's promise to include a record in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Promise {
-    /// The election.
+    /// The id of the election.
     pub election: ElectionId,
     /// The record.
     pub record: RecordId,
@@ -58,12 +61,12 @@ pub struct Promise {
     /// The time by which a published checkpoint will cover the record, in Unix milliseconds.
     pub deadline_ms: u64,
     /// The record's position and verdict, if this node has already applied it.
-    pub judged: Option<Judged>,
+    pub judged: Option<Judgement>,
 }
 
 /// The position, time and verdict of a judged record.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Judged {
+pub struct Judgement {
     /// The record's leaf index.
     pub leaf: LeafIndex,
     /// The sequenced time, in Unix milliseconds.
@@ -79,7 +82,7 @@ pub struct NodeRefusal {
     /// The format version, currently 1.
     #[n(0)]
     pub version: u64,
-    /// The election.
+    /// The id of the election.
     #[n(1)]
     pub election: ElectionId,
     /// BLAKE3 of the bytes as submitted.
@@ -103,7 +106,7 @@ impl Promise {
     /// Signs with the node's promise key.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
-        Signed::seal(key, Domain::Promise, self.message())
+        SignedMessage::seal(key, Domain::Promise, self.message())
     }
 
     /// Like [`sign`](Self::sign), but the key may be held in a device.
@@ -111,11 +114,11 @@ impl Promise {
     /// # Errors
     /// A [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
-        Signed::seal_with(signer, Domain::Promise, self.message())
+        SignedMessage::seal_with(signer, Domain::Promise, self.message())
     }
 
     fn message(&self) -> Vec<u8> {
-        let judged = self.judged.iter().map(|judged| JudgedBytes {
+        let judged = self.judged.iter().map(|judged| JudgementBytes {
             leaf: judged.leaf.get(),
             time_ms: judged.time_ms,
             verdict: judged.verdict.number(),
@@ -151,12 +154,12 @@ impl Promise {
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
     ) -> Result<Self, PromiseError> {
-        let signed: Signed = codec::decode(bytes, PROMISE_BYTES_MAX)?;
+        let signed: SignedMessage = codec::decode(bytes, PROMISE_BYTES_MAX)?;
         let raw: PromiseBytes = codec::decode(&signed.message, PROMISE_BYTES_MAX)?;
         check(&signed, Domain::Promise, raw.node, keys_of)?;
         let judged = match raw.judged.as_slice() {
             [] => None,
-            [judged] => Some(Judged {
+            [judged] => Some(Judgement {
                 leaf: LeafIndex::new(judged.leaf).map_err(|_| PromiseError::Content)?,
                 time_ms: judged.time_ms,
                 verdict: Verdict::from_parts(judged.verdict, judged.code, judged.flags.clone())
@@ -173,7 +176,7 @@ impl NodeRefusal {
     /// Signs with the node's promise key.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
-        Signed::seal(key, Domain::Refusal, codec::encode(self))
+        SignedMessage::seal(key, Domain::Refusal, codec::encode(self))
     }
 
     /// Like [`sign`](Self::sign), but the key may be held in a device.
@@ -181,7 +184,7 @@ impl NodeRefusal {
     /// # Errors
     /// A [`SignerError`] if the device fails. An in-memory key never fails.
     pub fn sign_with(&self, signer: &dyn Signer) -> Result<Vec<u8>, SignerError> {
-        Signed::seal_with(signer, Domain::Refusal, codec::encode(self))
+        SignedMessage::seal_with(signer, Domain::Refusal, codec::encode(self))
     }
 
     /// Decodes a refusal and verifies it against the named node's keys ([`crate::nodes::Nodes::promise_keys`]).
@@ -192,7 +195,7 @@ impl NodeRefusal {
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
     ) -> Result<Self, PromiseError> {
-        let signed: Signed = codec::decode(bytes, PROMISE_BYTES_MAX)?;
+        let signed: SignedMessage = codec::decode(bytes, PROMISE_BYTES_MAX)?;
         let refusal: Self = codec::decode(&signed.message, PROMISE_BYTES_MAX)?;
         let keys_of = |node| keys_of(node).into_iter().map(|key| VerificationKey::new(&key));
         check(&signed, Domain::Refusal, refusal.node, keys_of)?;
@@ -201,7 +204,7 @@ impl NodeRefusal {
 }
 
 fn check<K: IntoIterator<Item = VerificationKey>>(
-    signed: &Signed,
+    signed: &SignedMessage,
     domain: Domain,
     node: u32,
     keys_of: impl FnOnce(u32) -> K,

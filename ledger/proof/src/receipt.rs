@@ -186,11 +186,11 @@ impl Receipt {
     /// # Errors
     /// A [`ReceiptError`] for the first check that fails.
     pub fn verify(&self, trust: &Trust) -> Result<VerifiedReceipt, ReceiptError> {
-        self.under(trust.verify_checkpoint(self.checkpoint.as_bytes())?)
+        self.verify_against(trust.verify_checkpoint(self.checkpoint.as_bytes())?)
     }
 
     /// Verifies both proofs against `checkpoint`, which must be this receipt's own checkpoint.
-    fn under(&self, checkpoint: VerifiedCheckpoint) -> Result<VerifiedReceipt, ReceiptError> {
+    fn verify_against(&self, checkpoint: VerifiedCheckpoint) -> Result<VerifiedReceipt, ReceiptError> {
         self.proof.verify(&self.entry, self.leaf, &checkpoint.checkpoint().head())?;
         Ok(VerifiedReceipt { leaf: self.leaf, entry: Entry::from_bytes(&self.entry)?, checkpoint })
     }
@@ -224,7 +224,7 @@ impl<'a> ReceiptVerifier<'a> {
                 checkpoint
             }
         };
-        receipt.under(checkpoint)
+        receipt.verify_against(checkpoint)
     }
 }
 

@@ -153,7 +153,7 @@ pub struct Record {
     /// The record that this one corrects, if any.
     #[n(9)]
     pub supersedes: Maybe<RecordId>,
-    /// Makes the id unguessable.
+    /// A random value that makes the record's id unguessable.
     #[n(10)]
     pub nonce: Nonce,
     /// Canonical bytes of the kind's public body.
@@ -261,7 +261,7 @@ impl SignedRecord {
     /// The record's id.
     #[must_use]
     pub fn id(&self) -> RecordId {
-        RecordId::of(&self.record)
+        RecordId::from_record_bytes(&self.record)
     }
 
     /// Encodes the record and its signatures canonically.
@@ -308,7 +308,7 @@ impl SignedRecord {
     /// Like [`verify`](Self::verify), but calls `holds` to check each signature.
     ///
     /// # Errors
-    /// The same as [`verify`](Self::verify).
+    /// Returns the same errors as [`verify`](Self::verify).
     pub fn verify_by(
         &self,
         record: &Record,
@@ -352,10 +352,10 @@ pub enum RecordError {
         /// The number of signatures supplied.
         signatures: usize,
     },
-    /// A key that is not registered.
+    /// A signer's key is not registered.
     #[error("key {0} is not registered in this election")]
     UnknownKey(KeyId),
-    /// A signature that does not verify.
+    /// The signature by this key is invalid.
     #[error("the signature of key {0} does not verify")]
     Signature(KeyId),
 }

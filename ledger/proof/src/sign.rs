@@ -14,6 +14,9 @@ use ed25519_dalek::{Signer as _, SigningKey, Verifier as _, VerifyingKey};
 use minicbor::{Decode, Encode};
 use sha2::{Digest as _, Sha512};
 
+#[doc(hidden)]
+pub use crate::compat::sign::*;
+
 /// The purpose of a signature. The signed bytes are the domain's line followed by the message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Domain {
@@ -27,7 +30,7 @@ pub enum Domain {
     Promise,
     /// A node's refusal of one submission at admission.
     Refusal,
-    /// A batch, by its proposer.
+    /// A batch of submissions, signed by the node that proposes it.
     Batch,
     /// An inquiry to one node about one voter.
     Inquiry,
@@ -130,7 +133,7 @@ pub fn sign(key: &SigningKey, domain: Domain, bytes: &[u8]) -> Signature {
 /// A message with one signature. This is the wire format of batches, promises, refusals, inquiries and answers.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub struct Signed {
+pub struct SignedMessage {
     /// The canonically encoded message.
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
@@ -140,7 +143,7 @@ pub struct Signed {
     pub signature: Signature,
 }
 
-impl Signed {
+impl SignedMessage {
     /// Signs a message and returns the encoded envelope, ready to send.
     #[must_use]
     pub fn seal(key: &SigningKey, domain: Domain, message: Vec<u8>) -> Vec<u8> {
@@ -208,8 +211,8 @@ impl VerificationKey {
     pub fn verify(&self, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         let Some(key) = &self.point else { return false };
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
-        let quickly = if self.has_prime_order { is_quickly_by(key, domain, bytes, &signature) } else { None };
-        quickly.unwrap_or_else(|| is_strictly_by(key, &domain.message(bytes), &signature))
+        let quickly = if self.has_prime_order { verify_fast(key, domain, bytes, &signature) } else { None };
+        quickly.unwrap_or_else(|| is_strictly_valid(key, &domain.message(bytes), &signature))
     }
 }
 
@@ -228,14 +231,9 @@ pub fn equation(
     Some((s, Scalar::from_bytes_mod_order_wide(&hash.into())))
 }
 
-/// A faster [`is_strictly_by`] for keys of prime order. In rare cases it returns `None`, and the caller must fall back
-/// to `is_strictly_by`.
-fn is_quickly_by(
-    key: &VerifyingKey,
-    domain: Domain,
-    bytes: &[u8],
-    signature: &ed25519_dalek::Signature,
-) -> Option<bool> {
+/// A faster [`is_strictly_valid`] for keys of prime order. In rare cases it returns `None`, and the caller must fall
+/// back to `is_strictly_valid`.
+fn verify_fast(key: &VerifyingKey, domain: Domain, bytes: &[u8], signature: &ed25519_dalek::Signature) -> Option<bool> {
     let Some((s, k)) = equation(key, domain, bytes, signature) else { return Some(false) };
     if SMALL_ORDER.contains(signature.r_bytes()) {
         return Some(false);
@@ -253,7 +251,7 @@ pub type SignatureCheck<'c> = dyn FnMut(&VerificationKey, Domain, &[u8], &Signat
 /// encoding of a curve point. The only other requirement of `verify_strict` is that R must not have small order, and
 /// there are just eight such encodings to compare against. Decompressing R only for that test would cost an eighth of
 /// each verification.
-fn is_strictly_by(key: &VerifyingKey, message: &[u8], signature: &ed25519_dalek::Signature) -> bool {
+fn is_strictly_valid(key: &VerifyingKey, message: &[u8], signature: &ed25519_dalek::Signature) -> bool {
     !SMALL_ORDER.contains(signature.r_bytes()) && key.verify(message, signature).is_ok()
 }
 

@@ -44,7 +44,7 @@ impl Submission {
     /// Decodes a submission from canonical bytes.
     ///
     /// # Errors
-    /// The same as [`codec::decode`], with the limit of [`bytes_max`](Self::bytes_max).
+    /// Returns the same errors as [`codec::decode`], with the limit of [`bytes_max`](Self::bytes_max).
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
         if bytes.len() > SUBMISSION_BYTES_MAX
             && let Ok(large) = codec::decode::<Self>(bytes, LARGE_SUBMISSION_BYTES_MAX)
@@ -89,15 +89,15 @@ pub enum Rejection {
     /// The record belongs to another election.
     #[error("the record belongs to election {0}, not to this one")]
     WrongElection(ElectionId),
-    /// A kind this software does not know.
+    /// This software does not support the record's kind.
     #[error("record kind {0} is not known here")]
     UnknownKind(u16),
-    /// A version of the kind this software does not know.
+    /// This software does not support this version of the record's kind.
     #[error("version {version} of record kind {kind} is not known here")]
     UnknownKindVersion {
         /// The kind's number.
         kind: u16,
-        /// The version asked for.
+        /// The body version in the record.
         version: u16,
     },
     /// The public body is not valid for the record's kind.

@@ -112,7 +112,7 @@ impl Trust {
         Self::with_registry(self.id, self.election.clone(), self.origin.clone(), registry.clone())
     }
 
-    /// All nodes that are known, removed ones included.
+    /// Returns the registry of all known nodes, including removed ones.
     #[must_use]
     pub const fn registry(&self) -> &Nodes {
         &self.registry
@@ -124,13 +124,13 @@ impl Trust {
         &self.id
     }
 
-    /// The genesis body.
+    /// Returns the body of the genesis record.
     #[must_use]
     pub const fn election(&self) -> &Election {
         &self.election
     }
 
-    /// The checkpoints' origin.
+    /// Returns the origin that this election's checkpoints must have.
     #[must_use]
     pub const fn origin(&self) -> &KeyName {
         &self.origin

@@ -234,13 +234,13 @@ pub struct Flag {
 }
 
 impl Flag {
-    /// A flag without detail.
+    /// Creates a flag whose detail is 0.
     #[must_use]
     pub const fn new(code: FlagCode) -> Self {
         Self { code: code as u16, detail: 0 }
     }
 
-    /// A flag with its detail.
+    /// Creates a flag with the given detail.
     #[must_use]
     pub const fn with(code: FlagCode, detail: u64) -> Self {
         Self { code: code as u16, detail }
@@ -257,7 +257,7 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// Whether the record is in force.
+    /// Returns whether the record was accepted, with or without flags.
     #[must_use]
     pub const fn is_accepted(&self) -> bool {
         matches!(self, Self::Accepted(_))

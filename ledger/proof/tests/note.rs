@@ -52,7 +52,7 @@ fn policy(k: usize) -> Policy {
 }
 
 fn note_by(cosigners: &[u8], logs: &[u8]) -> UnverifiedCheckpoint {
-    let mut unverified = UnverifiedCheckpoint::unsigned(checkpoint()).unwrap();
+    let mut unverified = UnverifiedCheckpoint::new_unsigned(checkpoint()).unwrap();
     for number in logs {
         let line = log_key(*number).sign(unverified.note());
         assert_eq!(unverified.add(line), Ok(true));
@@ -145,7 +145,7 @@ fn tlog_tiles_reads_our_checkpoints() {
 /// Assembles the signed payload by hand, following the text of tlog-cosignature.
 #[test]
 fn a_cosignature_is_time_and_signature_over_the_prefixed_text() {
-    let note = SignedNote::unsigned(checkpoint().to_string()).unwrap();
+    let note = SignedNote::new_unsigned(checkpoint().to_string()).unwrap();
     let line = cosigner(1).cosign(&note, 1_679_315_147).unwrap();
     let message = ["cosignature/v1\n", "time 1679315147\n", note.text()].concat();
     let expected = [&1_679_315_147_u64.to_be_bytes()[..], &secret(1).sign(message.as_bytes()).to_bytes()].concat();
@@ -252,7 +252,7 @@ fn a_key_that_shares_its_hash_with_another_spoils_no_signature() {
     }
     // A signature line that neither key verifies is still invalid.
     let mut unverified = note_by(&[1, 3], &[11]);
-    let foreign = one.sign(&SignedNote::unsigned("another text\n".to_owned()).unwrap());
+    let foreign = one.sign(&SignedNote::new_unsigned("another text\n".to_owned()).unwrap());
     unverified.add(foreign).unwrap();
     let refused = unverified.clone().verify(&policy, &name(ORIGIN)).unwrap_err();
     assert!(matches!(refused, CheckpointVerifyError::BadSignature { .. }));
@@ -269,7 +269,7 @@ fn moved_by_a_second(line: &str) -> NoteSignature {
 
 #[test]
 fn roles_are_not_interchangeable() {
-    let note = SignedNote::unsigned(checkpoint().to_string()).unwrap();
+    let note = SignedNote::new_unsigned(checkpoint().to_string()).unwrap();
     // With the same secret and name in both roles, the key hashes differ and neither verifies as the other.
     let log = LogKey::new(name(ORIGIN), secret(1)).unwrap();
     let cosigner = CosignerKey::new(name(ORIGIN), secret(1)).unwrap();
@@ -291,7 +291,7 @@ fn late_and_surplus_cosignatures_join() {
     archived.merge(late.note()).unwrap();
     assert_eq!(archived.note().signatures().len(), 6, "nothing twice");
 
-    let other = SignedNote::unsigned("another text\n".to_owned()).unwrap();
+    let other = SignedNote::new_unsigned("another text\n".to_owned()).unwrap();
     assert_eq!(archived.merge(&other), Err(NoteError::DifferentTexts));
 }
 
@@ -332,8 +332,8 @@ fn notes_have_one_shape() {
         let expected = if last_blank { NoteError::NoSignatures } else { NoteError::BadSignatureLine { line: 2 } };
         assert_eq!(refused, Err(expected), "{bad:?}");
     }
-    assert_eq!(SignedNote::unsigned("no newline".to_owned()), Err(NoteError::TextWithoutNewline));
-    assert_eq!(SignedNote::unsigned(String::new()), Err(NoteError::TextWithoutNewline));
+    assert_eq!(SignedNote::new_unsigned("no newline".to_owned()), Err(NoteError::TextWithoutNewline));
+    assert_eq!(SignedNote::new_unsigned(String::new()), Err(NoteError::TextWithoutNewline));
 }
 
 #[test]
@@ -423,7 +423,7 @@ proptest! {
     /// Flipping any bit invalidates a signature. Verification is strict, so a valid signature has no second encoding.
     #[test]
     fn no_flipped_bit_verifies(bit in 0..72 * 8_usize) {
-        let note = SignedNote::unsigned(checkpoint().to_string()).unwrap();
+        let note = SignedNote::new_unsigned(checkpoint().to_string()).unwrap();
         let key = cosigner(1);
         let line = key.cosign(&note, 1_700_000_000).unwrap();
         let mut payload = line.signature().to_vec();

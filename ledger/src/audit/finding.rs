@@ -170,27 +170,28 @@ impl Finding {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NotProven {
-    /// That the ballots reflect the voters' intent.
+    /// The audit cannot prove that the ballots reflect the voters' intent.
     Papers,
-    /// That devices and the register told the truth.
+    /// The audit cannot prove that the devices and the population register reported truthfully.
     Devices,
-    /// That no unopened cell contains a negative count.
+    /// The audit cannot prove that no unopened cell contains a negative count.
     ClosedCells,
-    /// That no complete quorum of organisations colluded.
+    /// The audit cannot rule out collusion by a whole quorum of organisations.
     Collusion,
-    /// That insignificant data, such as surplus signature lines, was not altered.
+    /// The audit cannot detect changes to data that affects no result, such as surplus signature lines.
     Weightless,
-    /// The contents of withheld confidential bodies.
+    /// The audit cannot check the contents of withheld confidential bodies.
     Withheld,
-    /// That refused records whose content is hidden were refused correctly.
+    /// The audit cannot prove that records whose content is hidden were refused correctly.
     Stubs,
-    /// That every earlier checkpoint was properly published. Applies when the copy has no checkpoint archive.
+    /// The copy has no checkpoint archive, so the audit cannot prove that earlier checkpoints were properly published.
     Archive,
-    /// That the copy's early entries are unchanged. Applies when they were only read by an earlier run.
+    /// The first entries were only read by an earlier run, so the audit cannot prove that they are unchanged in this
+    /// copy.
     EarlierRun,
-    /// Anything about the entries after the last published checkpoint.
+    /// The audit proves nothing about the entries after the last published checkpoint.
     Unpublished,
-    /// That the ledger's time went back only to correct a wrong clock.
+    /// The audit cannot prove that the ledger's time was set back only to correct a wrong clock.
     TimeSetBack,
 }
 

@@ -26,7 +26,7 @@ use crate::record::Scope;
 use crate::rules::seals::Stage;
 use crate::state::State;
 use crate::submission::{
-    Authentic, Chance, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_all,
+    Authentic, Confidential, Content, KeyRing, RandomnessSource, Rejection, Secret, Submission, authenticate_all,
     authenticate_submission, record_of,
 };
 use crate::tally::{Tally, tally};
@@ -66,7 +66,7 @@ pub struct Auditor {
     kept: Option<Box<State>>,
     /// Set after reading an entry that differs from the published one. From then on, rule violations say nothing about
     /// the real ledger.
-    astray: bool,
+    has_diverged: bool,
 }
 
 /// How many of the identifications in this run came with their confidential body.
@@ -91,7 +91,7 @@ pub struct Chunk {
 /// A chunk and the results of checking its entries in parallel.
 struct CheckedChunk {
     chunk: Chunk,
-    checked: Vec<Checked>,
+    checked: Vec<CheckedEntry>,
 }
 
 impl CheckedChunk {
@@ -115,34 +115,35 @@ impl Chunk {
                 }
                 _ => None,
             };
-            let differs = self.hashes.get(offset).is_some_and(|hashes| *hashes != LeafHashes::of(bytes));
+            let differs = self.hashes.get(offset).is_some_and(|hashes| *hashes != LeafHashes::from_entry(bytes));
             ((entry, differs), submission)
         };
         // Size the groups so that every core gets work.
         let size = self.entries.len().div_ceil(rayon::current_num_threads()).clamp(GROUP_MIN, GROUP_MAX);
         let check_group = |first: usize| {
             let group = (first..self.entries.len().min(first + size)).map(read);
-            let checked = authenticate_all(group, keys, Confidential::MayBeWithheld, Chance::Public).into_iter();
-            checked.map(|((entry, differs), authentic)| Checked { entry, authentic, differs })
+            let checked =
+                authenticate_all(group, keys, Confidential::MayBeWithheld, RandomnessSource::Public).into_iter();
+            checked.map(|((entry, differs), authentic)| CheckedEntry { entry, authentic, differs })
         };
         let groups = (0..self.entries.len()).into_par_iter().step_by(size);
-        let checked: Vec<Checked> = groups.flat_map_iter(check_group).collect();
+        let checked: Vec<CheckedEntry> = groups.flat_map_iter(check_group).collect();
         // One proof takes as long as a whole group of signatures, so each gets its own task.
-        let proofs: Vec<&Authentic> = checked.iter().filter_map(Checked::proof_to_verify).collect();
+        let proofs: Vec<&Authentic> = checked.iter().filter_map(CheckedEntry::proof_to_verify).collect();
         proofs.into_par_iter().with_max_len(1).for_each(|authentic| _ = authentic.verify_proof());
         CheckedChunk { chunk: self, checked }
     }
 }
 
 /// The result of checking one entry in isolation.
-struct Checked {
+struct CheckedEntry {
     entry: Result<Entry, EntryError>,
     authentic: Option<Result<Authentic, Rejection>>,
     /// Whether the entry's hash differs from the one in the copy's tiles.
     differs: bool,
 }
 
-impl Checked {
+impl CheckedEntry {
     /// Returns the record if it is a CellProof whose stated verdict depends on its proof. If that verdict is false,
     /// judging verifies the proof itself, so this only affects speed.
     fn proof_to_verify(&self) -> Option<&Authentic> {
@@ -168,7 +169,7 @@ impl Auditor {
             pending: BTreeMap::new(),
             keep_at: None,
             kept: None,
-            astray: false,
+            has_diverged: false,
         }
     }
 
@@ -259,20 +260,20 @@ impl Auditor {
     /// Call this before adding the entries that it covers. A checkpoint added later is only compared if its size equals
     /// the number of entries added so far. One that fails verification becomes a finding and is not used.
     pub fn checkpoint(&mut self, note: &[u8]) -> Option<VerifiedCheckpoint> {
-        self.verified(self.trust.verify_checkpoint(note))
+        self.record_verification(self.trust.verify_checkpoint(note))
     }
 
     /// Like [`checkpoint`](Self::checkpoint), for a checkpoint from a complete archive. `before` is the size of the
     /// previous one. The first checkpoint that covers a policy epoch must satisfy both the old and the new policy.
-    pub fn archived(&mut self, before: TreeSize, note: &[u8]) -> Option<VerifiedCheckpoint> {
-        self.verified(self.trust.verify_due(before, note))
+    pub fn add_archived(&mut self, before: TreeSize, note: &[u8]) -> Option<VerifiedCheckpoint> {
+        self.record_verification(self.trust.verify_due(before, note))
     }
 
     /// Adds the next checkpoints of an archive, in ascending order of size, and verifies them in parallel.
     ///
-    /// As in [`archived`](Self::archived), the first checkpoint that covers a policy epoch must satisfy both the old
-    /// and the new policy. Checkpoints added earlier also count as published. Each one that fails verification becomes
-    /// a finding that states its size.
+    /// As in [`add_archived`](Self::add_archived), the first checkpoint that covers a policy epoch must satisfy both
+    /// the old and the new policy. Checkpoints added earlier also count as published. Each one that fails verification
+    /// becomes a finding that states its size.
     pub fn archive(&mut self, notes: &[(TreeSize, Vec<u8>)]) {
         let known = |size: TreeSize| self.checkpoints.range(..size.get()).next_back().map(|(known, _)| *known);
         let mut last = self.progress.confirmed;
@@ -324,7 +325,10 @@ impl Auditor {
         }
     }
 
-    fn verified(&mut self, verified: Result<VerifiedCheckpoint, CheckpointVerifyError>) -> Option<VerifiedCheckpoint> {
+    fn record_verification(
+        &mut self,
+        verified: Result<VerifiedCheckpoint, CheckpointVerifyError>,
+    ) -> Option<VerifiedCheckpoint> {
         match verified {
             Ok(verified) => {
                 self.add_published(&verified);
@@ -375,7 +379,7 @@ impl Auditor {
         let Ok(()) = self.add_chunks(|| Ok::<_, Infallible>(chunks.next()), |_| ());
     }
 
-    /// Adds chunks until `next` returns `None`, calling `heard` with the total number of entries after each one.
+    /// Adds chunks until `next` returns `None`, calling `on_progress` with the total number of entries after each one.
     ///
     /// Judging is sequential, so while one chunk is judged, the next is read and its signatures are verified on the
     /// other cores.
@@ -385,7 +389,7 @@ impl Auditor {
     pub fn add_chunks<E: Send>(
         &mut self,
         mut next: impl FnMut() -> Result<Option<Chunk>, E> + Send,
-        mut heard: impl FnMut(u64) + Send,
+        mut on_progress: impl FnMut(u64) + Send,
     ) -> Result<(), E> {
         let rules = self.trust.election().rules_version;
         let mut ring = KeyRing::of_rules(rules);
@@ -402,7 +406,7 @@ impl Auditor {
                 || next().map(|chunk| chunk.map(|chunk| chunk.check(&election, &ring, start))),
                 || {
                     self.add_checked_chunk(current);
-                    heard(self.state.size().get());
+                    on_progress(self.state.size().get());
                 },
             );
             ahead = read?;
@@ -421,10 +425,10 @@ impl Auditor {
         }
     }
 
-    fn add_checked(&mut self, bytes: &[u8], checked: Checked, body: &[u8]) {
+    fn add_checked(&mut self, bytes: &[u8], checked: CheckedEntry, body: &[u8]) {
         let leaf = self.state.size().get();
         if checked.differs {
-            self.astray = true;
+            self.has_diverged = true;
             let place = checked.entry.as_ref().ok().and_then(place);
             let text = format!("entry {leaf} does not hash to the leaf its tiles have");
             self.find_at(Check::LeafDiffers, leaf, place, text);
@@ -591,7 +595,7 @@ impl Auditor {
     }
 
     fn find_at(&mut self, check: Check, leaf: u64, place: Option<Scope>, text: String) {
-        if self.astray && check.class() == Class::Consistency {
+        if self.has_diverged && check.class() == Class::Consistency {
             return;
         }
         let finding = Finding::new(check, Some(leaf), text);
@@ -639,7 +643,7 @@ impl Auditor {
         }
         self.compare_policies();
         self.check_bodies_complete();
-        (Report::of(self.progress, &self.state), self.state)
+        (Report::new(self.progress, &self.state), self.state)
     }
 }
 

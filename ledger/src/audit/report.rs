@@ -122,7 +122,7 @@ impl Report {
         })
     }
 
-    pub(super) fn of(mut progress: Progress, state: &State) -> Self {
+    pub(super) fn new(mut progress: Progress, state: &State) -> Self {
         // A stable sort keeps the order of discovery within a leaf; findings without one come last.
         progress.findings.sort_by_key(|finding| finding.leaf.unwrap_or(u64::MAX));
         let entries = state.size().get();

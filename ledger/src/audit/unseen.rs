@@ -24,7 +24,7 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
 /// Flags of an offline identification that depend on its confidential body.
 const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
 
-/// Why the rules cannot have produced this stub as the next entry, or `None` if they may have.
+/// Explains why the rules cannot have produced this stub as the next entry. Returns `None` if they could have.
 pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<String> {
     if let Verdict::Refused(stated) = entry.verdict
         && state.has_rules_4()
@@ -50,7 +50,7 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
     })
 }
 
-/// Why no confidential body could give this identification the entry's verdict, or `None` if one could.
+/// Explains why no confidential body could give this identification the entry's verdict. Returns `None` if one could.
 pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Authentic) -> Option<String> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let time_ms = state.sequenced_ms(entry.time_ms);

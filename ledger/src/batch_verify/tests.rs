@@ -10,13 +10,13 @@ use sha2::{Digest as _, Sha512};
 
 const B: EdwardsPoint = ED25519_BASEPOINT_POINT;
 
-struct Signed {
+struct SignedSample {
     key: VerificationKey,
     message: Vec<u8>,
     signature: Signature,
 }
 
-impl Signed {
+impl SignedSample {
     fn holds_alone(&self) -> bool {
         self.key.verify(Domain::Record, &self.message, &self.signature)
     }
@@ -39,39 +39,39 @@ impl Signed {
 }
 
 /// Returns enough valid signatures to form a group, made with a few keys.
-fn honest() -> Vec<Signed> {
+fn honest() -> Vec<SignedSample> {
     let keys: Vec<SigningKey> = (1..=5).map(|seed| SigningKey::from_bytes(&[seed; 32])).collect();
     let sign = |number: usize| {
         let key = &keys[number % keys.len()];
         let message = number.to_le_bytes().to_vec();
         let signature = sign::sign(key, Domain::Record, &message);
-        Signed { key: VerificationKey::new(&sign::public_key(key)), message, signature }
+        SignedSample { key: VerificationKey::new(&sign::public_key(key)), message, signature }
     };
-    (0..Chance::Public.group_min()).map(sign).collect()
+    (0..RandomnessSource::Public.group_min()).map(sign).collect()
 }
 
 /// Adds the signatures to a new group. Returns `None` if one is rejected immediately.
-fn group<'s>(all: impl IntoIterator<Item = &'s Signed>) -> Option<Together> {
-    let mut together = Together::new(Chance::Public);
-    let noted = all.into_iter().all(|one| together.add(&one.key, Domain::Record, &one.message, &one.signature));
-    noted.then_some(together)
+fn group<'s>(all: impl IntoIterator<Item = &'s SignedSample>) -> Option<BatchVerifier> {
+    let mut verifier = BatchVerifier::new(RandomnessSource::Public);
+    let noted = all.into_iter().all(|one| verifier.add(&one.key, Domain::Record, &one.message, &one.signature));
+    noted.then_some(verifier)
 }
 
 /// Verifies the group with both public and secret randomness, and asserts that the results agree.
-fn hold<'s>(all: impl IntoIterator<Item = &'s Signed>) -> bool {
-    let Some(together) = group(all) else { return false };
-    let publicly = together.hold();
-    let chance = Chance::Secret([7; 32]);
-    let secretly = Together { hasher: chance.hasher(), chance, ..together };
-    assert_eq!(secretly.hold(), publicly);
+fn verify_group<'s>(all: impl IntoIterator<Item = &'s SignedSample>) -> bool {
+    let Some(verifier) = group(all) else { return false };
+    let publicly = verifier.verify();
+    let randomness = RandomnessSource::Secret([7; 32]);
+    let secretly = BatchVerifier { hasher: randomness.hasher(), randomness, ..verifier };
+    assert_eq!(secretly.verify(), publicly);
     publicly
 }
 
 #[test]
 fn honest_signatures_hold_together() {
     let honest = honest();
-    assert!(hold(&honest));
-    assert!(!group(&honest[1..]).unwrap().hold(), "too few are left to the check one by one");
+    assert!(verify_group(&honest));
+    assert!(!group(&honest[1..]).unwrap().verify(), "too few are left to the check one by one");
 }
 
 #[test]
@@ -80,9 +80,9 @@ fn an_altered_signature_never_holds_among_honest_ones() {
     for bit in 0..512 {
         let mut altered = honest[7].signature;
         altered.0[bit / 8] ^= 1 << (bit % 8);
-        let altered = Signed { key: honest[7].key, message: honest[7].message.clone(), signature: altered };
+        let altered = SignedSample { key: honest[7].key, message: honest[7].message.clone(), signature: altered };
         assert!(!altered.holds_alone());
-        assert!(!hold(honest.iter().chain([&altered])), "bit {bit}");
+        assert!(!verify_group(honest.iter().chain([&altered])), "bit {bit}");
     }
 }
 
@@ -95,12 +95,12 @@ fn no_part_of_small_order_holds_that_is_refused_alone() {
     let mut accepted = 0;
     for (at, of_nonce) in EIGHT_TORSION.into_iter().enumerate() {
         for (seed, of_key) in [none, EIGHT_TORSION[4], EIGHT_TORSION[1]].into_iter().enumerate() {
-            let made = Signed::made_up((at * 3 + seed) as u8 + 40, of_key, of_nonce, Scalar::ZERO);
+            let made = SignedSample::made_up((at * 3 + seed) as u8 + 40, of_key, of_nonce, Scalar::ZERO);
             let alone = made.holds_alone();
-            let together = hold(honest.iter().chain([&made]));
-            assert!(alone || !together, "{at} {seed}");
+            let in_group = verify_group(honest.iter().chain([&made]));
+            assert!(alone || !in_group, "{at} {seed}");
             refused += u32::from(!alone);
-            accepted += u32::from(together);
+            accepted += u32::from(in_group);
         }
     }
     assert!(refused >= 7 && accepted == 1, "{refused} refused alone, {accepted} accepted together");
@@ -113,12 +113,12 @@ fn errors_of_small_order_that_cancel_out_are_seen() {
     let none = EIGHT_TORSION[0];
     let mut cancelled = 0;
     for seed in 10..26 {
-        let pair = [seed, seed + 100].map(|seed| Signed::made_up(seed, none, EIGHT_TORSION[4], Scalar::ZERO));
+        let pair = [seed, seed + 100].map(|seed| SignedSample::made_up(seed, none, EIGHT_TORSION[4], Scalar::ZERO));
         assert!(pair.iter().all(|one| !one.holds_alone()));
-        let together = group(honest.iter().chain(&pair)).unwrap();
-        let nonces: Vec<_> = together.claims.iter().map(|claim| claim.r.decompress().unwrap()).collect();
-        cancelled += u32::from(together.errors_vanish(&nonces, &mut together.hasher.finalize_xof()));
-        assert!(!together.hold());
+        let verifier = group(honest.iter().chain(&pair)).unwrap();
+        let nonces: Vec<_> = verifier.claims.iter().map(|claim| claim.r.decompress().unwrap()).collect();
+        cancelled += u32::from(verifier.errors_vanish(&nonces, &mut verifier.hasher.finalize_xof()));
+        assert!(!verifier.verify());
     }
     assert!(cancelled > 2, "{cancelled} of 16");
 }
@@ -127,9 +127,9 @@ fn errors_of_small_order_that_cancel_out_are_seen() {
 fn opposite_errors_do_not_cancel_out() {
     let honest = honest();
     let none = EIGHT_TORSION[0];
-    let pair = [(11, Scalar::ONE), (12, -Scalar::ONE)].map(|(seed, off)| Signed::made_up(seed, none, none, off));
+    let pair = [(11, Scalar::ONE), (12, -Scalar::ONE)].map(|(seed, off)| SignedSample::made_up(seed, none, none, off));
     assert!(pair.iter().all(|one| !one.holds_alone()));
-    assert!(!hold(honest.iter().chain(&pair)));
+    assert!(!verify_group(honest.iter().chain(&pair)));
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn other_encodings_are_refused_as_alone() {
     let honest = honest();
     let made = |r: [u8; 32], s: Scalar| {
         let signature = Signature([r, s.to_bytes()].concat().try_into().unwrap());
-        Signed { key: honest[0].key, message: Vec::new(), signature }
+        SignedSample { key: honest[0].key, message: Vec::new(), signature }
     };
     let mut one_with_sign = [0; 32];
     let mut above_prime = [0xff; 32];
@@ -146,7 +146,7 @@ fn other_encodings_are_refused_as_alone() {
     for r in [one_with_sign, above_prime] {
         assert!(CompressedEdwardsY(r).decompress().is_some(), "the library reads it");
         assert!(!made(r, Scalar::ONE).holds_alone());
-        assert!(!hold(honest.iter().chain([&made(r, Scalar::ONE)])));
+        assert!(!verify_group(honest.iter().chain([&made(r, Scalar::ONE)])));
     }
     let mut high = made([0; 32], Scalar::ONE);
     high.signature.0[63] = 0xff;
@@ -204,10 +204,10 @@ fn a_nonce_of_zero_is_refused() {
     let hash = Sha512::new().chain_update(point).chain_update(key).chain_update(Domain::Record.line());
     let s = Scalar::from_bytes_mod_order_wide(&hash.finalize().into()) * secret;
     let signature = Signature([point, s.to_bytes()].concat().try_into().unwrap());
-    let made = Signed { key: VerificationKey::new(&PublicKey(key)), message: Vec::new(), signature };
+    let made = SignedSample { key: VerificationKey::new(&PublicKey(key)), message: Vec::new(), signature };
     assert!(!made.holds_alone());
-    let together = group(honest.iter().chain([&made])).unwrap();
-    let nonces: Vec<_> = together.claims.iter().map(|claim| claim.r.decompress().unwrap()).collect();
-    assert!(together.errors_vanish(&nonces, &mut together.hasher.finalize_xof()), "the equation holds");
-    assert!(!together.hold());
+    let verifier = group(honest.iter().chain([&made])).unwrap();
+    let nonces: Vec<_> = verifier.claims.iter().map(|claim| claim.r.decompress().unwrap()).collect();
+    assert!(verifier.errors_vanish(&nonces, &mut verifier.hasher.finalize_xof()), "the equation holds");
+    assert!(!verifier.verify());
 }

@@ -64,14 +64,14 @@ impl Commitment {
         self.encoded
     }
 
-    pub(crate) fn of(point: RistrettoPoint) -> Self {
+    pub(crate) fn from_point(point: RistrettoPoint) -> Self {
         Self { encoded: point.compress().to_bytes(), point: Some(point) }
     }
 
     /// Restores a commitment from the checksummed output of [`to_bytes`](Self::to_bytes), without decoding it until it
     /// is needed. Each decoding takes a square root, and decoding every cell of a national election would delay
     /// start-up by most of a second.
-    pub(crate) const fn recalled(encoded: [u8; 32]) -> Self {
+    pub(crate) const fn from_trusted_bytes(encoded: [u8; 32]) -> Self {
         Self { encoded, point: None }
     }
 
@@ -104,14 +104,14 @@ impl fmt::Debug for Commitment {
 #[must_use]
 pub fn commit(counts: &Counts, blinding: &Blinding) -> Commitment {
     let nonzero = counts.as_slice().iter().zip(g()).filter(|(count, _)| **count != 0);
-    Commitment::of(nonzero.fold(h() * blinding.scalar(), |sum, (count, g)| sum + Scalar::from(*count) * g))
+    Commitment::from_point(nonzero.fold(h() * blinding.scalar(), |sum, (count, g)| sum + Scalar::from(*count) * g))
 }
 
 /// Adds commitments. The result opens to the sum of the counts, with the sum of the blinding factors. An empty slice
 /// gives the identity, which opens with zeros.
 #[must_use]
 pub fn sum(commitments: &[Commitment]) -> Commitment {
-    Commitment::of(commitments.iter().fold(RistrettoPoint::identity(), |sum, one| sum + one.point()))
+    Commitment::from_point(commitments.iter().fold(RistrettoPoint::identity(), |sum, one| sum + one.point()))
 }
 
 /// Adds openings, giving the opening of the sum of their commitments. Returns `None` for an empty slice, because the

@@ -39,7 +39,7 @@ pub struct Link {
 
 /// A ledger entry in a bundle.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Item {
+pub struct CourtItem {
     /// The entry's leaf index.
     pub leaf: LeafIndex,
     /// Whether the entry concerns the subject. Other entries are included only to verify or interpret those that do.
@@ -64,7 +64,7 @@ pub struct CourtBundle {
     /// Published checkpoints, in ascending order of size. All entries are proven against the last one.
     pub checkpoints: Vec<Link>,
     /// The entries, in ascending leaf order. The first is entry 0, the genesis record.
-    pub items: Vec<Item>,
+    pub items: Vec<CourtItem>,
     /// The entries' inclusion proof in the SHA-256 tree.
     pub sha256: MultiProof<Sha256Tree>,
     /// The entries' inclusion proof in the BLAKE3 tree.
@@ -201,9 +201,9 @@ impl RawLink {
 }
 
 impl RawItem {
-    fn read(self) -> Option<Item> {
+    fn read(self) -> Option<CourtItem> {
         let leaf = LeafIndex::new(self.leaf).ok()?;
-        (self.asked <= 1).then_some(Item { leaf, asked: self.asked == 1, entry: self.entry, body: self.body })
+        (self.asked <= 1).then_some(CourtItem { leaf, asked: self.asked == 1, entry: self.entry, body: self.body })
     }
 }
 
@@ -216,7 +216,7 @@ impl CourtBundle {
             sha256: digests(link.proof.sha256.path()),
             blake3: digests(link.proof.blake3.path()),
         };
-        let item = |item: &Item| RawItem {
+        let item = |item: &CourtItem| RawItem {
             leaf: item.leaf.get(),
             asked: u8::from(item.asked),
             entry: item.entry.clone(),
@@ -259,7 +259,7 @@ impl CourtBundle {
         }
         let history = if raw.history.is_empty() { History::default() } else { History::from_bytes(&raw.history)? };
         let checkpoints: Option<Vec<Link>> = raw.checkpoints.iter().map(RawLink::read).collect();
-        let items: Option<Vec<Item>> = raw.items.into_iter().map(RawItem::read).collect();
+        let items: Option<Vec<CourtItem>> = raw.items.into_iter().map(RawItem::read).collect();
         Ok(Self {
             tool: raw.tool,
             subject: Subject::read(raw.subject).ok_or(CourtFileError::Range("a subject"))?,

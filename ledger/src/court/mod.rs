@@ -21,5 +21,7 @@
 mod bytes;
 mod verify;
 
-pub use bytes::{COURT_BYTES_MAX, CourtBundle, CourtFileError, Item, LINKS_MAX, Link, Subject, TEXT_BYTES_MAX};
+#[doc(hidden)]
+pub use crate::compat::court::*;
+pub use bytes::{COURT_BYTES_MAX, CourtBundle, CourtFileError, CourtItem, LINKS_MAX, Link, Subject, TEXT_BYTES_MAX};
 pub use verify::{CourtError, VerifiedCourt, VerifiedItem, concerns};

@@ -128,7 +128,7 @@ impl CourtBundle {
         let checkpoints = self.walk(&trust)?;
         let Some(last) = checkpoints.last() else { return Err(CourtError::Order(0)) };
         let head = last.checkpoint().head();
-        let hashes: Vec<LeafHashes> = self.items.par_iter().map(|item| LeafHashes::of(&item.entry)).collect();
+        let hashes: Vec<LeafHashes> = self.items.par_iter().map(|item| LeafHashes::from_entry(&item.entry)).collect();
         let side = |of: fn(&LeafHashes) -> crate::tree::Hash| -> Vec<_> {
             self.items.iter().zip(&hashes).map(|(item, hashes)| (item.leaf, of(hashes))).collect()
         };
@@ -172,7 +172,7 @@ impl CourtBundle {
             if !item.body.is_empty() && self.order.is_empty() {
                 return Err(CourtError::NoOrder(leaf));
             }
-            let authentic = authentic(&entry, item.body.clone(), trust, &keys, leaf)?;
+            let authentic = authenticate_item(&entry, item.body.clone(), trust, &keys, leaf)?;
             let is_proof = authentic.as_ref().is_some_and(|authentic| authentic.content().kind() == Kind::CellProof);
             // No court order covers encrypted shares: only their holders may receive them.
             if is_proof && !item.body.is_empty() {
@@ -265,7 +265,7 @@ fn known_keys(trust: &Trust) -> KeyRing {
     keys
 }
 
-fn authentic(
+fn authenticate_item(
     entry: &Entry,
     body: Vec<u8>,
     trust: &Trust,

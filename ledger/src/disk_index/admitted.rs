@@ -1,7 +1,7 @@
 //! A sorted list of all admitted voters, with access by position. Readers receive it in buckets after the Voting seal.
 
-use super::folder::Folder;
-use super::table::{Table, Writing};
+use super::folder::StateFolder;
+use super::table::{IndexTable, WriteContext};
 use super::{key, number, row};
 use crate::ids::RollLeaf;
 use crate::state::State;
@@ -12,21 +12,24 @@ use std::sync::Arc;
 /// The rows of [`State::admitted`], stored in an unlinked file that disappears when this value is dropped or the
 /// process exits.
 #[derive(Debug)]
-pub struct AdmittedList(Table<20>);
+pub struct AdmittedList(IndexTable<20>);
 
 impl AdmittedList {
     /// Writes the list for a state whose on-disk index is in `folder`.
     ///
     /// # Errors
-    /// Fails on a disk error, or if the folder has recorded a [`Folder::failure`].
-    pub fn write(state: &State, folder: &Arc<Folder>) -> io::Result<Self> {
+    /// Fails on a disk error, or if the folder has recorded a [`StateFolder::failure`].
+    pub fn write(state: &State, folder: &Arc<StateFolder>) -> io::Result<Self> {
         // No index generation has the number 0. A file left under this name by a crash is removed here or by a sweep.
-        let by = Writing { folder, number: 0, root: state.head().roots.blake3.to_bytes() };
-        let path = folder.path().join(super::folder::table_name(by.number, "admitted"));
+        let context = WriteContext { folder, number: 0, root: state.head().roots.blake3.to_bytes() };
+        let path = folder.path().join(super::folder::table_name(context.number, "admitted"));
         let _absent_as_a_rule = folder.disk().remove(&path);
         // Leaf indices are below 2^32 in every state.
-        let table =
-            Table::write(by, "admitted", state.sorted_admissions().map(|(voter, leaf)| row(&voter.0, &[leaf as u32])));
+        let table = IndexTable::write(
+            context,
+            "admitted",
+            state.sorted_admissions().map(|(voter, leaf)| row(&voter.0, &[leaf as u32])),
+        );
         let _or_swept = folder.disk().remove(&path);
         folder.failure().map_or(table.map(Self), |why| Err(io::Error::other(why.to_owned())))
     }

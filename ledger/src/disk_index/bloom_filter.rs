@@ -3,8 +3,8 @@
 //! It has no false negatives. Its size is fixed, so its memory use never grows. As it fills up, more lookups become
 //! false positives and read the tables for nothing.
 
-use super::folder::Folder;
-use super::table::{Label, Table, Writing};
+use super::folder::StateFolder;
+use super::table::{IndexTable, TableLabel, WriteContext};
 use std::io;
 use std::sync::Arc;
 
@@ -12,15 +12,15 @@ const KIND: &str = "filter";
 
 /// The filter's words, in memory and in their table on disk.
 #[derive(Debug)]
-pub(super) struct Filter {
+pub(super) struct BloomFilter {
     words: Vec<u64>,
-    table: Table<8>,
+    table: IndexTable<8>,
 }
 
-impl Filter {
+impl BloomFilter {
     /// Writes a filter with `keys` added to `before`, or to a new filter of `words` words if `before` is `None`.
     pub(super) fn write(
-        by: Writing<'_>,
+        context: WriteContext<'_>,
         before: Option<&Self>,
         words: usize,
         keys: impl Iterator<Item = [u8; 16]>,
@@ -32,17 +32,17 @@ impl Filter {
                 *word |= bits;
             }
         }
-        let table = Table::write(by, KIND, words.iter().map(|word| word.to_le_bytes()))?;
+        let table = IndexTable::write(context, KIND, words.iter().map(|word| word.to_le_bytes()))?;
         Ok(Self { words, table })
     }
 
-    pub(super) fn open(folder: &Arc<Folder>, label: Label) -> Result<Self, String> {
-        let table = Table::open(folder, KIND, label)?;
+    pub(super) fn open(folder: &Arc<StateFolder>, label: TableLabel) -> Result<Self, String> {
+        let table = IndexTable::open(folder, KIND, label)?;
         let words: Vec<u64> = table.read(table.whole()).map(u64::from_le_bytes).collect();
         folder.failure().map_or(Ok(Self { words, table }), |why| Err(why.to_owned()))
     }
 
-    pub(super) const fn label(&self) -> Label {
+    pub(super) const fn label(&self) -> TableLabel {
         self.table.label()
     }
 
@@ -74,10 +74,10 @@ mod tests {
     #[test]
     fn it_has_every_key_and_few_others() {
         let folder = folder();
-        let by = |number| Writing { folder: &folder, number, root: [0; 32] };
-        let first = Filter::write(by(1), None, 1_000, (0..1_500).map(digest)).unwrap();
-        let second = Filter::write(by(2), Some(&first), 7, (1_500..3_000).map(digest)).unwrap();
-        let filter = Filter::open(&folder, second.label()).unwrap();
+        let context = |number| WriteContext { folder: &folder, number, root: [0; 32] };
+        let first = BloomFilter::write(context(1), None, 1_000, (0..1_500).map(digest)).unwrap();
+        let second = BloomFilter::write(context(2), Some(&first), 7, (1_500..3_000).map(digest)).unwrap();
+        let filter = BloomFilter::open(&folder, second.label()).unwrap();
         assert!((0..3_000).all(|number| filter.may_have(&digest(number))));
         let others = (3_000..13_000).filter(|number| filter.may_have(&digest(*number))).count();
         assert!(others < 100, "{others} of 10,000");

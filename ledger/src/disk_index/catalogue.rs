@@ -1,11 +1,11 @@
 //! The description of the on-disk index that is stored in a saved state's head.
 
-use super::bloom_filter::Filter;
+use super::bloom_filter::BloomFilter;
 use super::flush::{IDS, MARKS, ROLLS, UNITS};
-use super::folder::Folder;
-use super::runs::Runs;
-use super::table::{Label, Table};
-use super::{Shelf, ShelvedRoll};
+use super::folder::StateFolder;
+use super::runs::SortedRuns;
+use super::table::{IndexTable, TableLabel};
+use super::{DiskIndex, DiskRoll};
 use crate::state::{RecordIndex, State};
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
@@ -20,15 +20,15 @@ pub(crate) struct Catalogue {
     #[n(1)]
     size: u32,
     #[n(2)]
-    ids: Vec<Label>,
+    ids: Vec<TableLabel>,
     #[n(3)]
-    marks: Vec<Label>,
+    marks: Vec<TableLabel>,
     #[n(4)]
-    units: Vec<Label>,
+    units: Vec<TableLabel>,
     #[n(5)]
-    rolls: Vec<Label>,
+    rolls: Vec<TableLabel>,
     #[n(6)]
-    filter: Label,
+    filter: TableLabel,
     /// For each station: its number, the generation of the table that holds its roll, and the roll's first row.
     #[n(7)]
     stations: Vec<(u32, u32, u64)>,
@@ -36,42 +36,47 @@ pub(crate) struct Catalogue {
 
 impl Catalogue {
     /// Describes a state's on-disk index. Returns `None` if it has none.
-    pub(crate) fn of(state: &State) -> Option<Self> {
-        let shelf = state.shelf.as_ref()?;
-        let shelved = state.rolls.iter().filter_map(|(station, roll)| Some((*station, roll.voters.shelved()?)));
+    pub(crate) fn from_state(state: &State) -> Option<Self> {
+        let disk_index = state.disk_index.as_ref()?;
+        let on_disk = state.rolls.iter().filter_map(|(station, roll)| Some((*station, roll.voters.on_disk()?)));
         Some(Self {
-            number: shelf.number,
-            size: shelf.size,
-            ids: shelf.ids.labels(),
-            marks: shelf.marks.labels(),
-            units: shelf.units.labels(),
-            rolls: shelf.rolls.iter().map(|table| table.label()).collect(),
-            filter: shelf.filter.label(),
-            stations: shelved.map(|(station, roll)| (station, roll.table.label().number, roll.first)).collect(),
+            number: disk_index.number,
+            size: disk_index.size,
+            ids: disk_index.ids.labels(),
+            marks: disk_index.marks.labels(),
+            units: disk_index.units.labels(),
+            rolls: disk_index.rolls.iter().map(|table| table.label()).collect(),
+            filter: disk_index.filter.label(),
+            stations: on_disk.map(|(station, roll)| (station, roll.table.label().number, roll.first)).collect(),
         })
     }
 
     /// Opens the index files and attaches them to a state whose journal has not been loaded yet.
-    pub(crate) fn open(&self, folder: &Arc<Folder>, state: &mut State) -> Result<(), String> {
-        let shelf = Arc::new(Shelf {
+    pub(crate) fn open(&self, folder: &Arc<StateFolder>, state: &mut State) -> Result<(), String> {
+        let disk_index = Arc::new(DiskIndex {
             number: self.number,
             size: self.size,
-            ids: Runs::open(folder, IDS, &self.ids)?,
-            marks: Runs::open(folder, MARKS, &self.marks)?,
-            units: Runs::open(folder, UNITS, &self.units)?,
-            rolls: self.rolls.iter().map(|label| Table::open(folder, ROLLS, *label).map(Arc::new)).try_collect()?,
-            filter: Filter::open(folder, self.filter)?,
+            ids: SortedRuns::open(folder, IDS, &self.ids)?,
+            marks: SortedRuns::open(folder, MARKS, &self.marks)?,
+            units: SortedRuns::open(folder, UNITS, &self.units)?,
+            rolls: self
+                .rolls
+                .iter()
+                .map(|label| IndexTable::open(folder, ROLLS, *label).map(Arc::new))
+                .try_collect()?,
+            filter: BloomFilter::open(folder, self.filter)?,
         });
         for &(station, number, first) in &self.stations {
             let missing = || format!("the roll of station {station} is not where the head says");
             let roll = state.rolls.get_mut(&station).filter(|roll| roll.is_complete()).ok_or_else(missing)?;
             let end = first.checked_add(roll.total.into()).ok_or_else(missing)?;
-            let table = shelf.rolls.iter().find(|table| table.label().number == number && end <= table.label().rows);
+            let table =
+                disk_index.rolls.iter().find(|table| table.label().number == number && end <= table.label().rows);
             let table = Arc::clone(table.ok_or_else(missing)?);
-            roll.voters.shelve(ShelvedRoll { table, first, count: roll.total });
+            roll.voters.move_to_disk(DiskRoll { table, first, count: roll.total });
         }
         state.ids = RecordIndex::from_leaf(self.size);
-        state.lean_on(shelf);
+        state.attach_index(disk_index);
         Ok(())
     }
 }

@@ -1,11 +1,11 @@
 //! Flushes the state to the on-disk index. This takes three steps, so that judging never waits for the files to be
 //! written.
 
-use super::bloom_filter::Filter;
-use super::folder::Folder;
-use super::runs::Runs;
-use super::table::{Table, Writing};
-use super::{Shelf, ShelvedRoll, key, row};
+use super::bloom_filter::BloomFilter;
+use super::folder::StateFolder;
+use super::runs::SortedRuns;
+use super::table::{IndexTable, WriteContext};
+use super::{DiskIndex, DiskRoll, key, row};
 use crate::ids::RollLeaf;
 use crate::state::{State, StationRoll};
 use std::io;
@@ -21,8 +21,8 @@ const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.
 #[derive(Debug)]
-pub struct Packing {
-    before: Option<Arc<Shelf>>,
+pub struct PendingFlush {
+    before: Option<Arc<DiskIndex>>,
     size: u32,
     root: [u8; 32],
     filter_words: usize,
@@ -33,14 +33,14 @@ pub struct Packing {
     /// Admission marks for rolls that are on disk. Only the positions are known, so the voters must be read from the
     /// roll.
     marks_by_place: Vec<MarksByPlace>,
-    rolls: Vec<PackedRoll<Vec<RollLeaf>>>,
+    rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,
 }
 
 /// A station, its roll, and a list of (position, mark) pairs.
-type MarksByPlace = (u32, ShelvedRoll, Vec<(u32, u32)>);
+type MarksByPlace = (u32, DiskRoll, Vec<(u32, u32)>);
 
 #[derive(Debug)]
-struct PackedRoll<Leaves> {
+struct FlushedRoll<Leaves> {
     station: u32,
     /// The roll's amendment count when it was copied. If the count changes, this copy is stale.
     amendments: u32,
@@ -49,15 +49,15 @@ struct PackedRoll<Leaves> {
 
 /// A new generation of the on-disk index whose files are durable, ready to attach to the state that it came from.
 #[derive(Debug)]
-pub struct Packed {
+pub struct CompletedFlush {
     /// The number of the previous generation.
     after: u32,
-    shelf: Arc<Shelf>,
-    rolls: Vec<PackedRoll<ShelvedRoll>>,
+    disk_index: Arc<DiskIndex>,
+    rolls: Vec<FlushedRoll<DiskRoll>>,
 }
 
 /// Returns a roll's leaves if it is complete and in memory. Incomplete rolls are not flushed, because they still grow.
-fn whole_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
+fn complete_roll_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
     roll.voters.in_memory().filter(|leaves| roll.is_complete() && !leaves.is_empty())
 }
 
@@ -65,11 +65,12 @@ impl State {
     /// Copies the data to flush, once the state holds `entries` entries in memory or four times that many roll voters.
     /// Returns `None` until then. This reads no files. Rolls beyond that number of voters are left for the next flush.
     #[must_use]
-    pub fn packing(&self, entries: u32) -> Option<Packing> {
+    pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
         let first = self.ids.first();
         let size = u32::try_from(self.ids.len()).ok()?;
-        let (entries, most) = (entries.max(1), entries.max(1) as usize * PER_ENTRY);
-        let voters: usize = self.rolls.values().filter_map(whole_in_memory).map(<[_]>::len).sum();
+        let entries = entries.max(1);
+        let most = entries as usize * PER_ENTRY;
+        let voters: usize = self.rolls.values().filter_map(complete_roll_in_memory).map(<[_]>::len).sum();
         if size - first < entries && voters < most {
             return None;
         }
@@ -79,8 +80,8 @@ impl State {
             .units
             .iter()
             .flat_map(|(id, unit)| unit.admissions.iter().map(|leaf| row(&[], &[*leaf, id.station, id.unit])));
-        let mut packing = Packing {
-            before: self.shelf.clone(),
+        let mut flush = PendingFlush {
+            before: self.disk_index.clone(),
             size,
             root: self.head().roots.blake3.to_bytes(),
             filter_words: most,
@@ -90,71 +91,72 @@ impl State {
             marks_by_place: Vec::new(),
             rolls: Vec::new(),
         };
-        let mut packed_voters = 0;
+        let mut flushed_voters = 0;
         for (&station, roll) in &self.rolls {
-            match roll.voters.shelved() {
-                Some(shelved) => packing.marks_by_place.push((station, shelved.clone(), roll.voters.marks().collect())),
-                None => packing.marks.extend(roll.voters.marked().map(|(leaf, mark)| row(&leaf.0, &[mark, station]))),
+            match roll.voters.on_disk() {
+                Some(on_disk) => flush.marks_by_place.push((station, on_disk.clone(), roll.voters.marks().collect())),
+                None => flush.marks.extend(roll.voters.marked().map(|(leaf, mark)| row(&leaf.0, &[mark, station]))),
             }
-            if let Some(leaves) = whole_in_memory(roll).filter(|_| packed_voters < most) {
-                packed_voters += leaves.len();
-                packing.rolls.push(PackedRoll { station, amendments: roll.amendments, leaves: leaves.to_vec() });
+            if let Some(leaves) = complete_roll_in_memory(roll).filter(|_| flushed_voters < most) {
+                flushed_voters += leaves.len();
+                flush.rolls.push(FlushedRoll { station, amendments: roll.amendments, leaves: leaves.to_vec() });
             }
         }
-        Some(packing)
+        Some(flush)
     }
 
     /// Attaches a new index generation and drops its contents from memory. The state may have advanced since it was
     /// copied. If another generation was attached in the meantime, this does nothing.
-    pub fn shelve(&mut self, packed: Packed) {
-        let Packed { after, shelf, rolls } = packed;
-        if after != self.shelf_number() {
+    pub fn finish_flush(&mut self, completed: CompletedFlush) {
+        let CompletedFlush { after, disk_index, rolls } = completed;
+        if after != self.index_generation() {
             return;
         }
-        self.ids.forget_before(shelf.size);
+        self.ids.forget_before(disk_index.size);
         for unit in self.units.values_mut() {
-            unit.admissions = unit.admissions.iter().copied().filter(|leaf| *leaf >= shelf.size).collect();
+            unit.admissions = unit.admissions.iter().copied().filter(|leaf| *leaf >= disk_index.size).collect();
         }
-        self.lean_on(shelf);
-        for PackedRoll { station, amendments, leaves } in rolls {
+        self.attach_index(disk_index);
+        for FlushedRoll { station, amendments, leaves } in rolls {
             if let Some(roll) = self.rolls.get_mut(&station).filter(|roll| roll.amendments == amendments) {
-                roll.voters.shelve(leaves);
+                roll.voters.move_to_disk(leaves);
             }
         }
     }
 
-    pub(super) fn lean_on(&mut self, shelf: Arc<Shelf>) {
-        self.rolls.iter_mut().for_each(|(station, roll)| roll.voters.lean_on(&shelf, *station));
-        self.shelf = Some(shelf);
+    pub(super) fn attach_index(&mut self, disk_index: Arc<DiskIndex>) {
+        self.rolls.iter_mut().for_each(|(station, roll)| roll.voters.evict_flushed(&disk_index, *station));
+        self.disk_index = Some(disk_index);
     }
 
     /// Returns whether part of the state is stored in an on-disk index.
     #[must_use]
-    pub const fn has_shelf(&self) -> bool {
-        self.shelf.is_some()
+    pub const fn has_disk_index(&self) -> bool {
+        self.disk_index.is_some()
     }
 
     /// Returns the index generation, or 0 if there is no on-disk index.
-    pub(crate) fn shelf_number(&self) -> u32 {
-        self.shelf.as_ref().map_or(0, |shelf| shelf.number)
+    pub(crate) fn index_generation(&self) -> u32 {
+        self.disk_index.as_ref().map_or(0, |disk_index| disk_index.number)
     }
 
     /// Returns the name of the journal that [`save`](Self::save) appends to. Each flush starts a new journal.
     #[must_use]
     pub fn journal_name(&self) -> String {
-        super::journal_name(self.shelf_number())
+        super::journal_name(self.index_generation())
     }
 
-    /// Returns the files that a head saved now would refer to. [`Folder::sweep`] must keep them.
+    /// Returns the files that a head saved now would refer to. [`StateFolder::sweep`] must keep them.
     #[must_use]
     pub fn files(&self) -> Vec<String> {
-        self.shelf.iter().flat_map(|shelf| shelf.files()).chain([self.journal_name()]).collect()
+        self.disk_index.iter().flat_map(|disk_index| disk_index.files()).chain([self.journal_name()]).collect()
     }
 }
 
-impl Packing {
-    fn runs(&self) -> (Runs<20>, Runs<24>, Runs<12>) {
-        let of = |shelf: &Arc<Shelf>| (shelf.ids.clone(), shelf.marks.clone(), shelf.units.clone());
+impl PendingFlush {
+    fn runs(&self) -> (SortedRuns<20>, SortedRuns<24>, SortedRuns<12>) {
+        let of =
+            |disk_index: &Arc<DiskIndex>| (disk_index.ids.clone(), disk_index.marks.clone(), disk_index.units.clone());
         self.before.as_ref().map(of).unwrap_or_default()
     }
 
@@ -163,27 +165,27 @@ impl Packing {
     pub fn bytes(&self) -> u64 {
         let (ids, marks, units) = self.runs();
         let by_place: usize = self.marks_by_place.iter().map(|(_, _, marks)| marks.len()).sum();
-        let words = self.before.as_ref().map_or(self.filter_words as u64, |shelf| shelf.filter.label().rows);
+        let words = self.before.as_ref().map_or(self.filter_words as u64, |disk_index| disk_index.filter.label().rows);
         ids.bytes_to_add(self.ids.len())
             + marks.bytes_to_add(self.marks.len() + by_place)
             + units.bytes_to_add(self.units.len())
-            + Table::<16>::bytes_of(self.rolls.iter().map(|roll| roll.leaves.len() as u64).sum())
-            + Table::<8>::bytes_of(words)
+            + IndexTable::<16>::bytes_of(self.rolls.iter().map(|roll| roll.leaves.len() as u64).sum())
+            + IndexTable::<8>::bytes_of(words)
     }
 
     /// Writes the files of the next index generation and makes them durable. `folder` must be the folder of the
     /// previous generation, if there is one.
     ///
     /// # Errors
-    /// Fails on a disk error, or if the folder has recorded a [`Folder::failure`]. Any files already written are left
-    /// unreferenced.
-    pub fn write(self, folder: &Arc<Folder>) -> io::Result<Packed> {
+    /// Fails on a disk error, or if the folder has recorded a [`StateFolder::failure`]. Any files already written are
+    /// left unreferenced.
+    pub fn write(self, folder: &Arc<StateFolder>) -> io::Result<CompletedFlush> {
         let (old_ids, old_marks, old_units) = self.runs();
         let Self { before, size, root, filter_words, ids, units, mut marks, marks_by_place, rolls } = self;
         folder.disk().create_dir_all(folder.path())?;
-        let after = before.as_ref().map_or(0, |shelf| shelf.number);
-        let by = Writing { folder, number: folder.number_after(after)?, root };
-        let mut roll_tables: Vec<Arc<Table<16>>> = Vec::new();
+        let after = before.as_ref().map_or(0, |disk_index| disk_index.number);
+        let context = WriteContext { folder, number: folder.number_after(after)?, root };
+        let mut roll_tables: Vec<Arc<IndexTable<16>>> = Vec::new();
         for (station, roll, by_place) in marks_by_place {
             marks.extend(roll.leaves_at(by_place.into_iter()).map(|(leaf, mark)| row(&leaf.0, &[mark, station])));
             if !roll_tables.iter().any(|table| Arc::ptr_eq(table, &roll.table)) {
@@ -191,15 +193,16 @@ impl Packing {
             }
         }
         let keys = ids.iter().map(|row| key(row)).chain(marks.iter().map(|row| key(row)));
-        let filter = Filter::write(by, before.as_ref().map(|shelf| &shelf.filter), filter_words, keys)?;
-        let rolls = write_rolls(by, rolls)?;
+        let filter =
+            BloomFilter::write(context, before.as_ref().map(|disk_index| &disk_index.filter), filter_words, keys)?;
+        let rolls = write_rolls(context, rolls)?;
         roll_tables.extend(rolls.first().map(|roll| Arc::clone(&roll.leaves.table)));
-        let shelf = Shelf {
-            number: by.number,
+        let disk_index = DiskIndex {
+            number: context.number,
             size,
-            ids: old_ids.and(by, IDS, ids)?,
-            marks: old_marks.and(by, MARKS, marks)?,
-            units: old_units.and(by, UNITS, units)?,
+            ids: old_ids.with_rows(context, IDS, ids)?,
+            marks: old_marks.with_rows(context, MARKS, marks)?,
+            units: old_units.with_rows(context, UNITS, units)?,
             rolls: roll_tables,
             filter,
         };
@@ -208,22 +211,26 @@ impl Packing {
             return Err(io::Error::other(why.to_owned()));
         }
         folder.disk().sync_dir(folder.path())?;
-        Ok(Packed { after, shelf: Arc::new(shelf), rolls })
+        Ok(CompletedFlush { after, disk_index: Arc::new(disk_index), rolls })
     }
 }
 
 /// Writes all rolls consecutively into one table.
-fn write_rolls(by: Writing<'_>, rolls: Vec<PackedRoll<Vec<RollLeaf>>>) -> io::Result<Vec<PackedRoll<ShelvedRoll>>> {
+fn write_rolls(
+    context: WriteContext<'_>,
+    rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,
+) -> io::Result<Vec<FlushedRoll<DiskRoll>>> {
     if rolls.is_empty() {
         return Ok(Vec::new());
     }
-    let table = Arc::new(Table::write(by, ROLLS, rolls.iter().flat_map(|roll| &roll.leaves).map(|leaf| leaf.0))?);
+    let table =
+        Arc::new(IndexTable::write(context, ROLLS, rolls.iter().flat_map(|roll| &roll.leaves).map(|leaf| leaf.0))?);
     let mut end = 0;
-    let placed = rolls.into_iter().map(|PackedRoll { station, amendments, leaves }| {
+    let placed = rolls.into_iter().map(|FlushedRoll { station, amendments, leaves }| {
         // The length fits, because a roll's total is below 2^32.
-        let leaves = ShelvedRoll { table: Arc::clone(&table), first: end, count: leaves.len() as u32 };
+        let leaves = DiskRoll { table: Arc::clone(&table), first: end, count: leaves.len() as u32 };
         end = leaves.rows().end;
-        PackedRoll { station, amendments, leaves }
+        FlushedRoll { station, amendments, leaves }
     });
     Ok(placed.collect())
 }

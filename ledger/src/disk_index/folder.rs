@@ -7,17 +7,17 @@ use tamga_platform::disk::Disk;
 
 const HEAD: &str = "head";
 const JOURNAL: &str = "journal";
-const SHELF: &str = "shelf";
+const INDEX_PREFIX: &str = "shelf";
 
 /// The folder in which a state and its on-disk index are stored. Only one state may use it at a time.
 #[derive(Debug)]
-pub struct Folder {
+pub struct StateFolder {
     disk: Arc<dyn Disk>,
     path: PathBuf,
     failure: OnceLock<String>,
 }
 
-impl Folder {
+impl StateFolder {
     /// Creates the handle without touching the disk. The folder itself is created on the first write.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, path: PathBuf) -> Arc<Self> {
@@ -77,12 +77,12 @@ impl Folder {
 }
 
 /// Returns the name of the journal that follows this index generation. Generation 0 means no index.
-pub(crate) fn journal_name(shelf: u32) -> String {
-    if shelf == 0 { JOURNAL.to_owned() } else { format!("{JOURNAL}-{shelf}") }
+pub(crate) fn journal_name(generation: u32) -> String {
+    if generation == 0 { JOURNAL.to_owned() } else { format!("{JOURNAL}-{generation}") }
 }
 
-pub(super) fn table_name(shelf: u32, kind: &str) -> String {
-    format!("{SHELF}-{shelf}-{kind}")
+pub(super) fn table_name(generation: u32, kind: &str) -> String {
+    format!("{INDEX_PREFIX}-{generation}-{kind}")
 }
 
 /// Returns the index generation that a file belongs to, or `None` for any other file.
@@ -90,7 +90,7 @@ fn number_in(name: &str) -> Option<u32> {
     let mut words = name.split('-');
     match (words.next()?, words.next()) {
         (JOURNAL, None) => Some(0),
-        (JOURNAL | SHELF, Some(number)) => number.parse().ok(),
+        (JOURNAL | INDEX_PREFIX, Some(number)) => number.parse().ok(),
         _ => None,
     }
 }

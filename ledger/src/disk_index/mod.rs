@@ -1,4 +1,5 @@
-//! The on-disk index (the "shelf"), which keeps the judging state's per-entry and per-voter data out of memory.
+//! The on-disk index, which keeps the judging state's per-entry and per-voter data out of memory. The names of its
+//! files begin with `shelf-`.
 //!
 //! Without it, a node's memory use and start-up time would grow with the ledger. With it, the state holds only what was
 //! added since the last flush. Each flush produces a new, numbered generation of the index. Verdicts do not depend on
@@ -12,10 +13,9 @@
 //! | rolls | roll leaf | is this voter on the station's roll? |
 //!
 //! ```text
-//! State::packing ─► Packing::write ─► State::shelve ─► save the state ─► Folder::sweep
-//!  copies the new    writes files      drops the        the head lists    removes files that
-//!  data              without locking   flushed data     the new files     nothing refers to
-//!                    the state         from memory
+//! State::prepare_flush ─► PendingFlush::write ─► State::finish_flush ─► save the state ─► StateFolder::sweep
+//!  copies the new data     writes files without   drops the flushed      the head lists    removes files that
+//!                          locking the state      data from memory       the new files     nothing refers to
 //! ```
 //!
 //! | file | contents |
@@ -29,10 +29,10 @@
 //! | `admitted` | a single list of all admitted voters, for readers |
 //!
 //! # When a read fails
-//! Judging cannot return an error, so it continues as if the row were absent, and the [`Folder`] records the failure.
-//! **The caller must check [`Folder::failure`] before releasing anything that the state has produced**, whether a leaf,
-//! an answer or a saved state. After a failure the state is unusable, but no data is lost: it can be rebuilt from the
-//! entries.
+//! Judging cannot return an error, so it continues as if the row were absent, and the [`StateFolder`] records the
+//! failure. **The caller must check [`StateFolder::failure`] before releasing anything that the state has produced**,
+//! whether a leaf, an answer or a saved state. After a failure the state is unusable, but no data is lost: it can be
+//! rebuilt from the entries.
 //!
 //! # Crash cases
 //! Files are written once, under new names, and are durable before a head refers to them. The previous head's files are
@@ -51,54 +51,54 @@ mod table;
 
 pub use admitted::AdmittedList;
 pub(crate) use catalogue::Catalogue;
-pub use flush::{Packed, Packing};
-pub use folder::Folder;
+pub use flush::{CompletedFlush, PendingFlush};
+pub use folder::StateFolder;
 pub(crate) use folder::journal_name;
 
 use crate::ids::RollLeaf;
 use crate::record::UnitId;
-use bloom_filter::Filter;
-use runs::Runs;
+use bloom_filter::BloomFilter;
+use runs::SortedRuns;
 use std::sync::Arc;
-use table::Table;
+use table::IndexTable;
 
 /// One generation of the on-disk index, holding a state's data up to one size. It is immutable: each flush creates a
 /// new one.
-pub(crate) struct Shelf {
+pub(crate) struct DiskIndex {
     /// The generation number. It increases with each flush, and appears in the names of the files that the flush wrote.
     pub(crate) number: u32,
     /// The index holds the ids and admissions of exactly the leaves below this size.
     pub(crate) size: u32,
-    ids: Runs<20>,
-    marks: Runs<24>,
-    units: Runs<12>,
+    ids: SortedRuns<20>,
+    marks: SortedRuns<24>,
+    units: SortedRuns<12>,
     /// The tables that held at least one station's roll when this generation was written.
-    rolls: Vec<Arc<Table<16>>>,
+    rolls: Vec<Arc<IndexTable<16>>>,
     /// A Bloom filter over the keys of `ids` and `marks`.
-    filter: Filter,
+    filter: BloomFilter,
 }
 
-impl std::fmt::Debug for Shelf {
+impl std::fmt::Debug for DiskIndex {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Shelf").field("number", &self.number).field("size", &self.size).finish_non_exhaustive()
+        f.debug_struct("DiskIndex").field("number", &self.number).field("size", &self.size).finish_non_exhaustive()
     }
 }
 
-impl PartialEq for Shelf {
+impl PartialEq for DiskIndex {
     fn eq(&self, other: &Self) -> bool {
         (self.number, self.size) == (other.number, other.size)
     }
 }
 
-impl Eq for Shelf {}
+impl Eq for DiskIndex {}
 
-impl Shelf {
+impl DiskIndex {
     /// Returns the leaf of the record with this id, or the last such leaf if the id occurs more than once.
     pub(crate) fn leaf_of(&self, id: &[u8; 16]) -> Option<u32> {
         if !self.filter.may_have(id) {
             return None;
         }
-        self.ids.with(id).map(|row| number(&row, 16)).max()
+        self.ids.with_prefix(id).map(|row| number(&row, 16)).max()
     }
 
     /// Returns a voter's mark on a station's roll, which is the leaf of their admission + 1.
@@ -106,12 +106,12 @@ impl Shelf {
         if !self.filter.may_have(&voter.0) {
             return None;
         }
-        self.marks.with(&voter.0).find(|row| number(row, 20) == station).map(|row| number(&row, 16))
+        self.marks.with_prefix(&voter.0).find(|row| number(row, 20) == station).map(|row| number(&row, 16))
     }
 
     /// Returns the unit at which this leaf admitted a voter.
     pub(crate) fn unit_of(&self, leaf: u32) -> Option<UnitId> {
-        let row = self.units.with(&leaf.to_be_bytes()).next()?;
+        let row = self.units.with_prefix(&leaf.to_be_bytes()).next()?;
         Some(UnitId { station: number(&row, 4), unit: number(&row, 8) })
     }
 
@@ -136,21 +136,21 @@ impl Shelf {
 
 /// One station's roll in a table of rolls.
 #[derive(Debug, Clone)]
-pub(crate) struct ShelvedRoll {
-    table: Arc<Table<16>>,
+pub(crate) struct DiskRoll {
+    table: Arc<IndexTable<16>>,
     first: u64,
     count: u32,
 }
 
-impl PartialEq for ShelvedRoll {
+impl PartialEq for DiskRoll {
     fn eq(&self, other: &Self) -> bool {
         (self.table.name(), self.first, self.count) == (other.table.name(), other.first, other.count)
     }
 }
 
-impl Eq for ShelvedRoll {}
+impl Eq for DiskRoll {}
 
-impl ShelvedRoll {
+impl DiskRoll {
     pub(crate) const fn len(&self) -> usize {
         self.count as usize
     }

@@ -3,22 +3,22 @@
 //! Each run has at least twice as many rows as the next. New rows are merged with the newest runs until that holds
 //! again. There are therefore at most log n runs, and each row is written about log n times.
 
-use super::folder::Folder;
-use super::table::{Label, Table, Writing};
+use super::folder::StateFolder;
+use super::table::{IndexTable, TableLabel, WriteContext};
 use itertools::Itertools as _;
 use std::io;
 use std::sync::Arc;
 
 /// The sorted runs, oldest and largest first.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Runs<const WIDTH: usize>(Vec<Arc<Table<WIDTH>>>);
+pub(super) struct SortedRuns<const WIDTH: usize>(Vec<Arc<IndexTable<WIDTH>>>);
 
-impl<const WIDTH: usize> Runs<WIDTH> {
-    pub(super) fn open(folder: &Arc<Folder>, kind: &str, labels: &[Label]) -> Result<Self, String> {
-        labels.iter().map(|label| Table::open(folder, kind, *label).map(Arc::new)).try_collect().map(Self)
+impl<const WIDTH: usize> SortedRuns<WIDTH> {
+    pub(super) fn open(folder: &Arc<StateFolder>, kind: &str, labels: &[TableLabel]) -> Result<Self, String> {
+        labels.iter().map(|label| IndexTable::open(folder, kind, *label).map(Arc::new)).try_collect().map(Self)
     }
 
-    pub(super) fn labels(&self) -> Vec<Label> {
+    pub(super) fn labels(&self) -> Vec<TableLabel> {
         self.0.iter().map(|table| table.label()).collect()
     }
 
@@ -30,14 +30,14 @@ impl<const WIDTH: usize> Runs<WIDTH> {
         self.0.iter().map(|table| table.label().rows).sum()
     }
 
-    /// The rows that begin with this key.
-    pub(super) fn with(&self, key: &[u8]) -> impl Iterator<Item = [u8; WIDTH]> {
+    /// Iterates over the rows that begin with `key`.
+    pub(super) fn with_prefix(&self, key: &[u8]) -> impl Iterator<Item = [u8; WIDTH]> {
         self.0.iter().flat_map(move |table| table.seek(table.whole(), key).take_while(move |row| row.starts_with(key)))
     }
 
-    /// All rows, ascending.
+    /// Iterates over all rows in ascending order.
     pub(super) fn all(&self) -> impl Iterator<Item = [u8; WIDTH]> + '_ {
-        merged(&self.0)
+        merge_tables(&self.0)
     }
 
     /// Plans the insertion of `new` rows. Returns how many runs stay unchanged, and the number of rows in the new run.
@@ -54,22 +54,27 @@ impl<const WIDTH: usize> Runs<WIDTH> {
 
     /// Returns the number of bytes that inserting `new` rows would write.
     pub(super) fn bytes_to_add(&self, new: usize) -> u64 {
-        Table::<WIDTH>::bytes_of(self.plan(new).1)
+        IndexTable::<WIDTH>::bytes_of(self.plan(new).1)
     }
 
     /// Writes a new run, and returns the set with `rows` added.
-    pub(super) fn and(&self, by: Writing<'_>, kind: &str, mut rows: Vec<[u8; WIDTH]>) -> io::Result<Self> {
+    pub(super) fn with_rows(
+        &self,
+        context: WriteContext<'_>,
+        kind: &str,
+        mut rows: Vec<[u8; WIDTH]>,
+    ) -> io::Result<Self> {
         if rows.is_empty() {
             return Ok(self.clone());
         }
         rows.sort_unstable();
         let (kept, taken) = self.0.split_at(self.plan(rows.len()).0);
-        let table = Table::write(by, kind, merged(taken).merge(rows))?;
+        let table = IndexTable::write(context, kind, merge_tables(taken).merge(rows))?;
         Ok(Self(kept.iter().cloned().chain([Arc::new(table)]).collect()))
     }
 }
 
-fn merged<const WIDTH: usize>(tables: &[Arc<Table<WIDTH>>]) -> impl Iterator<Item = [u8; WIDTH]> + '_ {
+fn merge_tables<const WIDTH: usize>(tables: &[Arc<IndexTable<WIDTH>>]) -> impl Iterator<Item = [u8; WIDTH]> + '_ {
     // Box the iterators, because the merge moves them for every row.
     tables.iter().map(|table| Box::new(table.read(table.whole()))).kmerge()
 }
@@ -86,20 +91,20 @@ mod tests {
     fn every_row_stays_and_tables_and_writes_grow_with_the_logarithm() {
         for sizes in [[64].as_slice(), &[1, 200, 0, 37, 90, 5]] {
             let folder = folder();
-            let mut runs = Runs::<16>::default();
+            let mut runs = SortedRuns::<16>::default();
             let mut model = BTreeSet::new();
             let mut written = 0;
             for (number, size) in (1..=128).zip(sizes.iter().cycle()) {
                 let rows: Vec<_> = (0..*size).map(|row| digest(number * 1_000 + row)).collect();
                 model.extend(rows.iter().copied());
                 written += runs.plan(rows.len()).1;
-                runs = runs.and(Writing { folder: &folder, number, root: [0; 32] }, "ids", rows).unwrap();
+                runs = runs.with_rows(WriteContext { folder: &folder, number, root: [0; 32] }, "ids", rows).unwrap();
                 assert!(runs.0.len() as u32 <= model.len().ilog2() + 1, "{} tables", runs.0.len());
             }
             assert!(written <= model.len() as u64 * 8, "{written} rows were written for {}", model.len());
             assert!(runs.all().eq(model.iter().copied()));
-            assert!(model.iter().all(|row| runs.with(row).eq([*row])));
-            assert_eq!(runs.with(&digest(0)).next(), None);
+            assert!(model.iter().all(|row| runs.with_prefix(row).eq([*row])));
+            assert_eq!(runs.with_prefix(&digest(0)).next(), None);
         }
     }
 }

@@ -3,7 +3,7 @@
 //! The file consists of 4,096-byte pages. Each has as many rows as fit, zero padding and a CRC-32C. The checksum also
 //! covers the table's salt and the page number, so a page from another table or position is rejected.
 
-use super::folder::{Folder, table_name};
+use super::folder::{StateFolder, table_name};
 use minicbor::{Decode, Encode};
 use std::io;
 use std::ops::Range;
@@ -12,7 +12,7 @@ use tamga_platform::disk::{DiskFile, Open};
 
 const PAGE: usize = 4_096;
 /// The usable bytes in a page, before its checksum.
-const ROOM: usize = PAGE - 4;
+const PAGE_PAYLOAD: usize = PAGE - 4;
 /// The size of each write.
 const WRITE_BYTES: usize = 64 * PAGE;
 /// The number of interpolation steps in a search. It then falls back to bisection, in case the keys are not uniformly
@@ -22,7 +22,7 @@ const GUESSES: usize = 4;
 /// The metadata for a table that is stored in a saved state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub(super) struct Label {
+pub(super) struct TableLabel {
     /// The index generation that wrote the table.
     #[n(0)]
     pub(super) number: u32,
@@ -34,8 +34,8 @@ pub(super) struct Label {
 
 /// The context for writing the tables of one index generation.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Writing<'a> {
-    pub(super) folder: &'a Arc<Folder>,
+pub(super) struct WriteContext<'a> {
+    pub(super) folder: &'a Arc<StateFolder>,
     pub(super) number: u32,
     /// The ledger's root. It salts the checksums, to distinguish these tables from another ledger's files with the same
     /// names.
@@ -43,21 +43,21 @@ pub(super) struct Writing<'a> {
 }
 
 /// An open table.
-pub(super) struct Table<const WIDTH: usize> {
+pub(super) struct IndexTable<const WIDTH: usize> {
     file: Box<dyn DiskFile>,
-    folder: Arc<Folder>,
+    folder: Arc<StateFolder>,
     name: String,
-    label: Label,
+    label: TableLabel,
 }
 
-impl<const WIDTH: usize> std::fmt::Debug for Table<WIDTH> {
+impl<const WIDTH: usize> std::fmt::Debug for IndexTable<WIDTH> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Table").field("name", &self.name).field("label", &self.label).finish_non_exhaustive()
+        f.debug_struct("IndexTable").field("name", &self.name).field("label", &self.label).finish_non_exhaustive()
     }
 }
 
-impl<const WIDTH: usize> Table<WIDTH> {
-    const PAGE_ROWS: u64 = (ROOM / WIDTH) as u64;
+impl<const WIDTH: usize> IndexTable<WIDTH> {
+    const PAGE_ROWS: u64 = (PAGE_PAYLOAD / WIDTH) as u64;
 
     /// Returns the file size of a table with this many rows.
     pub(super) const fn bytes_of(rows: u64) -> u64 {
@@ -65,22 +65,26 @@ impl<const WIDTH: usize> Table<WIDTH> {
     }
 
     /// Writes the rows and syncs the file. The file's name is not durable until the folder is synced.
-    pub(super) fn write(by: Writing<'_>, kind: &str, rows: impl Iterator<Item = [u8; WIDTH]>) -> io::Result<Self> {
-        let name = table_name(by.number, kind);
-        let salt = crc32c::crc32c_append(crc32c::crc32c(&by.root), name.as_bytes());
-        let file = by.folder.disk().open(&by.folder.path().join(&name), Open::CreateNew)?;
+    pub(super) fn write(
+        context: WriteContext<'_>,
+        kind: &str,
+        rows: impl Iterator<Item = [u8; WIDTH]>,
+    ) -> io::Result<Self> {
+        let name = table_name(context.number, kind);
+        let salt = crc32c::crc32c_append(crc32c::crc32c(&context.root), name.as_bytes());
+        let file = context.folder.disk().open(&context.folder.path().join(&name), Open::CreateNew)?;
         let mut rows = rows.peekable();
         let mut bytes = Vec::new();
         let mut written = 0;
         let mut count = 0;
         while rows.peek().is_some() {
             let start = bytes.len();
-            for row in rows.by_ref().take(ROOM / WIDTH) {
+            for row in rows.by_ref().take(PAGE_PAYLOAD / WIDTH) {
                 bytes.extend_from_slice(&row);
                 count += 1;
             }
-            bytes.resize(start + ROOM, 0);
-            let sum = sum(salt, (count - 1) / Self::PAGE_ROWS, bytes.get(start..).unwrap_or_default());
+            bytes.resize(start + PAGE_PAYLOAD, 0);
+            let sum = page_checksum(salt, (count - 1) / Self::PAGE_ROWS, bytes.get(start..).unwrap_or_default());
             bytes.extend_from_slice(&sum);
             if bytes.len() >= WRITE_BYTES || rows.peek().is_none() {
                 file.write_all_at(&bytes, written)?;
@@ -89,11 +93,16 @@ impl<const WIDTH: usize> Table<WIDTH> {
             }
         }
         file.sync_data()?;
-        Ok(Self { file, folder: Arc::clone(by.folder), name, label: Label { number: by.number, rows: count, salt } })
+        Ok(Self {
+            file,
+            folder: Arc::clone(context.folder),
+            name,
+            label: TableLabel { number: context.number, rows: count, salt },
+        })
     }
 
     /// Opens a table that a saved state refers to. Pages are verified when they are read.
-    pub(super) fn open(folder: &Arc<Folder>, kind: &str, label: Label) -> Result<Self, String> {
+    pub(super) fn open(folder: &Arc<StateFolder>, kind: &str, label: TableLabel) -> Result<Self, String> {
         let name = table_name(label.number, kind);
         let unread = |error: io::Error| format!("{name} cannot be read: {error}");
         let file = folder.disk().open(&folder.path().join(&name), Open::Read).map_err(unread)?;
@@ -105,7 +114,7 @@ impl<const WIDTH: usize> Table<WIDTH> {
         Ok(Self { file, folder: Arc::clone(folder), name, label })
     }
 
-    pub(super) const fn label(&self) -> Label {
+    pub(super) const fn label(&self) -> TableLabel {
         self.label
     }
 
@@ -132,12 +141,12 @@ impl<const WIDTH: usize> Table<WIDTH> {
     }
 }
 
-fn sum(salt: u32, page: u64, bytes: &[u8]) -> [u8; 4] {
+fn page_checksum(salt: u32, page: u64, bytes: &[u8]) -> [u8; 4] {
     crc32c::crc32c_append(crc32c::crc32c_append(salt, &page.to_le_bytes()), bytes).to_le_bytes()
 }
 
 /// Maps a key to its position in the key space, using its first eight bytes.
-fn share(bytes: &[u8]) -> u64 {
+fn key_prefix(bytes: &[u8]) -> u64 {
     let mut first = [0; 8];
     first.iter_mut().zip(bytes).for_each(|(place, byte)| *place = *byte);
     u64::from_be_bytes(first)
@@ -146,7 +155,7 @@ fn share(bytes: &[u8]) -> u64 {
 /// An iterator over a table's rows. It ends early at an unreadable page, after recording the failure in the folder.
 #[derive(Debug)]
 pub(super) struct Rows<'a, const WIDTH: usize> {
-    table: &'a Table<WIDTH>,
+    table: &'a IndexTable<WIDTH>,
     places: Range<u64>,
     /// The number of the page that is in `bytes`.
     page: Option<u64>,
@@ -164,21 +173,21 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         if !self.places.contains(&place) {
             return None;
         }
-        self.around(place, place..place + 1)?.1.first().copied()
+        self.rows_on_page(place, place..place + 1)?.1.first().copied()
     }
 
     /// Loads the page that contains `place`. Returns its rows that are in `within`, and the position of the first of
     /// them.
-    fn around(&mut self, place: u64, within: Range<u64>) -> Option<(u64, &[[u8; WIDTH]])> {
-        let page = place / Table::<WIDTH>::PAGE_ROWS;
+    fn rows_on_page(&mut self, place: u64, within: Range<u64>) -> Option<(u64, &[[u8; WIDTH]])> {
+        let page = place / IndexTable::<WIDTH>::PAGE_ROWS;
         if self.page != Some(page) {
             self.page = None;
             self.load(page).inspect_err(|what| self.table.folder.fail(&self.table.name, what)).ok()?;
             self.page = Some(page);
         }
-        let start = page * Table::<WIDTH>::PAGE_ROWS;
+        let start = page * IndexTable::<WIDTH>::PAGE_ROWS;
         let first = within.start.max(start);
-        let end = within.end.min(start + Table::<WIDTH>::PAGE_ROWS);
+        let end = within.end.min(start + IndexTable::<WIDTH>::PAGE_ROWS);
         // Both offsets are within one page, so the casts cannot truncate.
         let rows = self.bytes.as_chunks().0.get((first - start) as usize..end.checked_sub(start)? as usize)?;
         Some((first, rows))
@@ -190,7 +199,7 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         let read = self.table.file.read_exact_at(&mut self.bytes, at);
         read.map_err(|error| format!("cannot be read at byte {at}: {error}"))?;
         match self.bytes.split_last_chunk() {
-            Some((rows, stated)) if *stated == sum(self.table.label.salt, page, rows) => Ok(()),
+            Some((rows, stated)) if *stated == page_checksum(self.table.label.salt, page, rows) => Ok(()),
             _ => Err(format!("is damaged in the page at byte {at}")),
         }
     }
@@ -205,18 +214,18 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         let mut above = u64::MAX;
         let mut guesses = 0..GUESSES;
         while low < high {
-            let part = u128::from(share(key).saturating_sub(below)) * u128::from(high - low);
+            let part = u128::from(key_prefix(key).saturating_sub(below)) * u128::from(high - low);
             let ahead = match guesses.next() {
                 Some(_) => u64::try_from(part / (u128::from(above.saturating_sub(below)) + 1)).unwrap_or(u64::MAX),
                 None => (high - low) / 2,
             };
-            let (first, rows) = self.around(low.saturating_add(ahead).min(high - 1), low..high)?;
+            let (first, rows) = self.rows_on_page(low.saturating_add(ahead).min(high - 1), low..high)?;
             let lower = rows.partition_point(|row| row.as_slice() < key);
             if lower > 0 {
-                (low, below) = (first + lower as u64, share(rows.get(lower - 1)?));
+                (low, below) = (first + lower as u64, key_prefix(rows.get(lower - 1)?));
             }
             if let Some(row) = rows.get(lower) {
-                (high, above) = (first + lower as u64, share(row));
+                (high, above) = (first + lower as u64, key_prefix(row));
             }
         }
         Some(low)
@@ -242,18 +251,18 @@ pub(super) mod tests {
     use tamga_platform::disk::Disk as _;
     use tamga_platform::sim_disk::SimDisk;
 
-    pub(in super::super) fn folder() -> Arc<Folder> {
+    pub(in super::super) fn folder() -> Arc<StateFolder> {
         let disk = SimDisk::new(0);
         disk.create_dir_all(Path::new("/state")).unwrap();
-        Folder::new(Arc::new(disk), "/state".into())
+        StateFolder::new(Arc::new(disk), "/state".into())
     }
 
     pub(in super::super) fn digest(number: u32) -> [u8; 16] {
         *blake3::hash(&number.to_le_bytes()).as_bytes().first_chunk().unwrap()
     }
 
-    fn table(folder: &Arc<Folder>, number: u32, rows: &[[u8; 16]]) -> Table<16> {
-        Table::write(Writing { folder, number, root: [1; 32] }, "rolls", rows.iter().copied()).unwrap()
+    fn table(folder: &Arc<StateFolder>, number: u32, rows: &[[u8; 16]]) -> IndexTable<16> {
+        IndexTable::write(WriteContext { folder, number, root: [1; 32] }, "rolls", rows.iter().copied()).unwrap()
     }
 
     #[test]
@@ -268,7 +277,7 @@ pub(super) mod tests {
                 let mut rows: Vec<_> = (0..count).map(|number| spread(2 * number)).collect();
                 rows.sort_unstable();
                 let folder = folder();
-                let table = Table::<16>::open(&folder, "rolls", table(&folder, 1, &rows).label()).unwrap();
+                let table = IndexTable::<16>::open(&folder, "rolls", table(&folder, 1, &rows).label()).unwrap();
                 assert!(table.read(0..u64::MAX).eq(rows.iter().copied()));
                 let count = count as usize;
                 for (from, to) in [(0, count), (count / 3, count / 2)] {
@@ -286,22 +295,23 @@ pub(super) mod tests {
     #[test]
     fn a_page_that_is_not_the_one_written_gives_no_row_and_is_told() {
         let rows: Vec<_> = (0..1_000_u128).map(u128::to_be_bytes).collect();
-        let page = |folder: &Folder, name: &str, number: usize| {
+        let page = |folder: &StateFolder, name: &str, number: usize| {
             folder.disk().read(&folder.path().join(name), u64::MAX).unwrap()[number * PAGE..][..PAGE].to_vec()
         };
-        let one_bit = |folder: &Folder| {
+        let one_bit = |folder: &StateFolder| {
             let mut bytes = page(folder, "shelf-1-rolls", 1);
             bytes[77] ^= 1;
             bytes
         };
-        type Page<'a> = &'a dyn Fn(&Folder) -> Vec<u8>;
+        type Page<'a> = &'a dyn Fn(&StateFolder) -> Vec<u8>;
         let wrong: [Page<'_>; 4] =
             [&one_bit, &|_| vec![0; PAGE], &|folder| page(folder, "shelf-1-rolls", 2), &|folder| {
                 page(folder, "shelf-2-rolls", 1)
             }];
         for wrong in wrong {
             let folder = folder();
-            let (table, _same_rows) = (table(&folder, 1, &rows), table(&folder, 2, &rows));
+            let _same_rows = table(&folder, 2, &rows);
+            let table = table(&folder, 1, &rows);
             folder.disk().replace(&folder.head(), b"a head").unwrap();
             table.file.write_all_at(&wrong(&folder), PAGE as u64).unwrap();
             assert_eq!((table.read(0..255).count(), folder.failure()), (255, None));

@@ -1,8 +1,8 @@
 //! Evidence against a proposer: two different batches for the same position, or a batch with an inauthentic item.
 
 use super::EvidenceError;
-use super::holder::Holders;
-use super::verified::{Consequence, EvidenceKind, Signer, Statement, VerifiedEvidence, What};
+use super::holder::KeyHolders;
+use super::verified::{Consequence, EvidenceKind, Statement, StatementContent, VerifiedEvidence, VerifiedSigner};
 use crate::batch::SignedBatch;
 use crate::ids::{ElectionId, PublicKey};
 use crate::record::RecordError;
@@ -10,22 +10,22 @@ use crate::sign::VerificationKey;
 use crate::submission::{KeyRing, Rejection, authenticate};
 use crate::trust::Trust;
 
-struct Proposed {
+struct ProposedBatch {
     batch: SignedBatch,
-    signer: Signer,
+    signer: VerifiedSigner,
 }
 
-impl Proposed {
-    fn read(trust: &Trust, holders: &Holders, bytes: &[u8]) -> Result<Self, EvidenceError> {
+impl ProposedBatch {
+    fn read(trust: &Trust, holders: &KeyHolders, bytes: &[u8]) -> Result<Self, EvidenceError> {
         let key_of = |id| trust.registry().batch_key(id);
         let batch = SignedBatch::verify(bytes, trust.election_id(), key_of)?;
         let key = key_of(batch.batch().proposer).ok_or(EvidenceError::UnknownKey)?;
-        Ok(Self { batch, signer: Signer { holder: holders.name(&key), time_s: None } })
+        Ok(Self { batch, signer: VerifiedSigner { holder: holders.name(&key), time_s: None } })
     }
 
     fn statement(&self) -> Statement {
         let batch = self.batch.batch();
-        let what = What::Batch {
+        let what = StatementContent::Batch {
             epoch: batch.epoch,
             term: batch.term,
             number: batch.number,
@@ -46,11 +46,11 @@ impl Proposed {
 
 pub(super) fn verify_two(
     trust: &Trust,
-    holders: &Holders,
+    holders: &KeyHolders,
     first: &[u8],
     second: &[u8],
 ) -> Result<VerifiedEvidence, EvidenceError> {
-    let [first, second] = [first, second].map(|bytes| Proposed::read(trust, holders, bytes));
+    let [first, second] = [first, second].map(|bytes| ProposedBatch::read(trust, holders, bytes));
     let first = first?;
     let second = second?;
     let one = first.batch.batch();
@@ -72,12 +72,12 @@ pub(super) fn verify_two(
 
 pub(super) fn verify_item(
     trust: &Trust,
-    holders: &Holders,
+    holders: &KeyHolders,
     batch: &[u8],
     item: u64,
     keys: &[PublicKey],
 ) -> Result<VerifiedEvidence, EvidenceError> {
-    let proposed = Proposed::read(trust, holders, batch)?;
+    let proposed = ProposedBatch::read(trust, holders, batch)?;
     let place = usize::try_from(item).ok();
     let bytes = place.and_then(|place| proposed.batch.batch().items.get(place)).ok_or(EvidenceError::NoItem(item))?;
     let mut ring = KeyRing::of_rules(trust.election().rules_version);
@@ -88,10 +88,11 @@ pub(super) fn verify_item(
     let Err(rejection) = authenticate(&bytes.0, trust.election_id(), &ring) else {
         return Err(EvidenceError::Authentic);
     };
-    if let Some(why) = undecided(&rejection) {
+    if let Some(why) = why_undecidable(&rejection) {
         return Err(EvidenceError::Undecided(why));
     }
-    let rejected = What::Item { number: item, code: rejection.slug().to_owned(), why: rejection.to_string() };
+    let rejected =
+        StatementContent::Item { number: item, code: rejection.slug().to_owned(), why: rejection.to_string() };
     let statements = vec![proposed.statement(), Statement { what: rejected, signers: Vec::new() }];
     let consequence = proposed.convicts();
     Ok(VerifiedEvidence::new(EvidenceKind::UnauthenticItem, statements, consequence, true))
@@ -99,7 +100,7 @@ pub(super) fn verify_item(
 
 /// Explains why a rejection proves nothing, if it depends on more than the item's bytes: on the registered keys, the
 /// position in the ledger or the software version.
-fn undecided(rejection: &Rejection) -> Option<String> {
+fn why_undecidable(rejection: &Rejection) -> Option<String> {
     match rejection {
         Rejection::Record(RecordError::UnknownKey(key)) => {
             Some(format!("the public key of {key} is not in it, so that its signature cannot be verified"))

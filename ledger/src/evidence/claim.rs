@@ -165,7 +165,7 @@ impl Evidence {
         let raw = |bytes: &Vec<u8>| Raw(bytes.clone());
         let content = match &self.claim {
             Claim::Notes { first, second, link } => {
-                let link: Vec<LinkBytes> = link.iter().map(LinkBytes::of).collect();
+                let link: Vec<LinkBytes> = link.iter().map(LinkBytes::from_link).collect();
                 codec::encode(&(first, second, link))
             }
             Claim::Batches { first, second } => codec::encode(&(raw(first), raw(second))),
@@ -298,7 +298,7 @@ impl Claim {
 }
 
 impl LinkBytes {
-    fn of(link: &Link) -> Self {
+    fn from_link(link: &Link) -> Self {
         let tree = match link.tree {
             WhichTree::Sha256 => 0,
             WhichTree::Blake3 => 1,

@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 pub enum KeyUse {
     /// Cosigning checkpoints.
     Cosigner,
-    /// Cosigning in place of a lost cosigner.
+    /// Cosigning checkpoints if a node's own cosigner key is lost.
     Standby,
     /// A node's signature as the log.
     Log,
@@ -48,7 +48,7 @@ pub enum KeyUse {
 
 /// A key and the party responsible for it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Holder {
+pub struct KeyHolder {
     /// The key's id.
     pub key: KeyId,
     /// The key's purpose.
@@ -63,9 +63,9 @@ pub struct Holder {
 }
 
 /// All known key holders, by public key.
-pub(super) struct Holders(BTreeMap<PublicKey, Holder>);
+pub(super) struct KeyHolders(BTreeMap<PublicKey, KeyHolder>);
 
-impl Holders {
+impl KeyHolders {
     /// Collects the holders from the trust state and from `receipts`, which are verified here.
     pub(super) fn new(trust: &Trust, receipts: &[Vec<u8>]) -> Result<Self, EvidenceError> {
         let mut known = Self(BTreeMap::new());
@@ -100,7 +100,7 @@ impl Holders {
     /// Adds a holder, replacing any earlier one for the key. Later sources are more specific: for example, a node
     /// rather than a name in the policy.
     fn add(&mut self, key: PublicKey, key_use: KeyUse, organisation: Option<String>, node: Option<u32>, place: String) {
-        self.0.insert(key, Holder { key: key.id(), key_use, organisation, node, place });
+        self.0.insert(key, KeyHolder { key: key.id(), key_use, organisation, node, place });
     }
 
     /// Verifies a receipt and, if it is for an accepted Key record, adds the keys that it registers.
@@ -124,7 +124,7 @@ impl Holders {
                 Some(HolderClass::Custodian) => KeyUse::Custodian,
                 Some(HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder) | None => continue,
             };
-            self.0.entry(grant.key).or_insert_with(|| Holder {
+            self.0.entry(grant.key).or_insert_with(|| KeyHolder {
                 key: grant.key.id(),
                 key_use,
                 organisation: None,
@@ -153,13 +153,13 @@ impl Holders {
     }
 
     /// Looks up a key's holder.
-    pub(super) fn find(&self, key: &PublicKey) -> Option<&Holder> {
+    pub(super) fn find(&self, key: &PublicKey) -> Option<&KeyHolder> {
         self.0.get(key)
     }
 
     /// Looks up a key's holder, falling back to an unknown holder with only the key id.
-    pub(super) fn name(&self, key: &PublicKey) -> Holder {
-        self.find(key).cloned().unwrap_or_else(|| Holder {
+    pub(super) fn name(&self, key: &PublicKey) -> KeyHolder {
+        self.find(key).cloned().unwrap_or_else(|| KeyHolder {
             key: key.id(),
             key_use: KeyUse::Unknown,
             organisation: None,

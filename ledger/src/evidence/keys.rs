@@ -1,8 +1,8 @@
 //! Evidence about keys: a sequence number used twice, or a key used for the wrong purpose.
 
 use super::EvidenceError;
-use super::holder::{Holders, KeyUse};
-use super::verified::{Consequence, EvidenceKind, Signer, Statement, VerifiedEvidence, What};
+use super::holder::{KeyHolders, KeyUse};
+use super::verified::{Consequence, EvidenceKind, Statement, StatementContent, VerifiedEvidence, VerifiedSigner};
 use crate::codec;
 use crate::ids::{PublicKey, Signature};
 use crate::note::{Checkpoint, KeyRole};
@@ -14,11 +14,11 @@ use ed25519_dalek::VerifyingKey;
 
 pub(super) fn verify_sequence(
     trust: &Trust,
-    holders: &Holders,
+    holders: &KeyHolders,
     author: &PublicKey,
     records: [&Vec<u8>; 2],
 ) -> Result<VerifiedEvidence, EvidenceError> {
-    let [first, second] = records.map(|bytes| Numbered::read(trust, author, bytes));
+    let [first, second] = records.map(|bytes| SequencedRecord::read(trust, author, bytes));
     let first = first?;
     let second = second?;
     if first.record.sequence != second.record.sequence {
@@ -27,7 +27,7 @@ pub(super) fn verify_sequence(
     if first.signed.record == second.signed.record {
         return Err(EvidenceError::NoContradiction("it is one record twice"));
     }
-    let signer = Signer { holder: holders.name(author), time_s: None };
+    let signer = VerifiedSigner { holder: holders.name(author), time_s: None };
     let statements = vec![first.statement(signer.clone()), second.statement(signer)];
     // This also happens when two people draft for one organisation at once, or when a device is restored. The ledger
     // refuses the second record, and nobody has signed anything false.
@@ -35,12 +35,12 @@ pub(super) fn verify_sequence(
     Ok(VerifiedEvidence::new(EvidenceKind::NumberTwice, statements, consequence, false))
 }
 
-struct Numbered {
+struct SequencedRecord {
     signed: SignedRecord,
     record: Record,
 }
 
-impl Numbered {
+impl SequencedRecord {
     /// Decodes a record, and checks that it belongs to this election and that `author` signed it.
     fn read(trust: &Trust, author: &PublicKey, bytes: &[u8]) -> Result<Self, EvidenceError> {
         let signed: SignedRecord = codec::decode(bytes, SIGNED_RECORD_BYTES_MAX).map_err(EvidenceError::Codec)?;
@@ -59,8 +59,12 @@ impl Numbered {
         Ok(Self { signed, record })
     }
 
-    fn statement(&self, signer: Signer) -> Statement {
-        let what = What::Record { record: self.signed.id(), kind: self.record.kind, sequence: self.record.sequence };
+    fn statement(&self, signer: VerifiedSigner) -> Statement {
+        let what = StatementContent::Record {
+            record: self.signed.id(),
+            kind: self.record.kind,
+            sequence: self.record.sequence,
+        };
         Statement { what, signers: vec![signer] }
     }
 }
@@ -85,7 +89,7 @@ const DOMAINS: [Domain; 8] = [
 ];
 
 impl Purpose {
-    fn of(message: &[u8]) -> Option<Self> {
+    fn from_message(message: &[u8]) -> Option<Self> {
         if let Some(domain) = DOMAINS.into_iter().find(|domain| message.starts_with(domain.line())) {
             return Some(Self::Domain(domain));
         }
@@ -130,21 +134,21 @@ impl Purpose {
 }
 
 pub(super) fn verify_misuse(
-    holders: &Holders,
+    holders: &KeyHolders,
     key: &PublicKey,
     message: &[u8],
     signature: &Signature,
 ) -> Result<VerifiedEvidence, EvidenceError> {
     let holder = holders.find(key).ok_or(EvidenceError::UnknownKey)?.clone();
-    let purpose = Purpose::of(message).ok_or(EvidenceError::UnknownPurpose)?;
+    let purpose = Purpose::from_message(message).ok_or(EvidenceError::UnknownPurpose)?;
     if purpose.is_rightful(holder.key_use) {
         return Err(EvidenceError::RightfulUse);
     }
     let point = VerifyingKey::from_bytes(&key.0).map_err(|_| EvidenceError::Signature)?;
     let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
     point.verify_strict(message, &signature).map_err(|_| EvidenceError::Signature)?;
-    let what = What::Message { purpose: purpose.name(), bytes: message.len() as u64 };
-    let statements = vec![Statement { what, signers: vec![Signer { holder: holder.clone(), time_s: None }] }];
+    let what = StatementContent::Message { purpose: purpose.name(), bytes: message.len() as u64 };
+    let statements = vec![Statement { what, signers: vec![VerifiedSigner { holder: holder.clone(), time_s: None }] }];
     let organisations = holder.organisation.clone().into_iter().collect();
     let consequence = Consequence::Convicts { keys: vec![holder], organisations };
     Ok(VerifiedEvidence::new(EvidenceKind::KeyMisuse, statements, consequence, false))

@@ -43,11 +43,15 @@ use crate::tree::{LeafIndex, ProofError};
 use crate::trust::{Trust, TrustError};
 
 pub use self::claim::{Claim, EVIDENCE_BYTES_MAX, Entries, INLINE_BYTES_MAX, Link, RECEIPTS_MAX, WhichTree};
-pub use self::holder::{Holder, KeyUse};
+pub use self::holder::{KeyHolder, KeyUse};
 pub use self::notes::signers_of;
-pub use self::verified::{Consequence, EvidenceKind, ReplacedKey, Signer, Statement, VerifiedEvidence, What};
+pub use self::verified::{
+    Consequence, EvidenceKind, ReplacedKey, Statement, StatementContent, VerifiedEvidence, VerifiedSigner,
+};
+#[doc(hidden)]
+pub use crate::compat::evidence::*;
 
-use self::holder::Holders;
+use self::holder::KeyHolders;
 
 /// An unverified claim, with the data needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -125,7 +129,7 @@ impl Evidence {
         if self.election != *trust.election_id() {
             return Err(EvidenceError::OtherElection(self.election));
         }
-        let holders = Holders::new(trust, &self.receipts)?;
+        let holders = KeyHolders::new(trust, &self.receipts)?;
         let mut verified = match &self.claim {
             Claim::Notes { first, second, link } => notes::verify(trust, &holders, first, second, link.as_ref()),
             Claim::Batches { first, second } => batches::verify_two(trust, &holders, first, second),
@@ -139,7 +143,7 @@ impl Evidence {
             }
             Claim::Misuse { key, message, signature } => keys::verify_misuse(&holders, key, message, signature),
         }?;
-        let replaced = |holder: &Holder| holders.replaced(&holder.key, trust, &self.receipts);
+        let replaced = |holder: &KeyHolder| holders.replaced(&holder.key, trust, &self.receipts);
         verified.replaced = verified.consequence.keys().filter_map(replaced).collect();
         Ok(verified)
     }
@@ -248,7 +252,7 @@ pub enum EvidenceError {
     /// The supplied key is not the record's author.
     #[error("the key in the file is not the one that the record names")]
     OtherKey,
-    /// A signature that does not verify.
+    /// A signature in the file is invalid.
     #[error("the signature does not verify: it binds nobody")]
     Signature,
     /// The holder of the key is not known.

@@ -1,7 +1,7 @@
 //! Two signed checkpoints that cannot both be true.
 
-use super::holder::{Holder, Holders};
-use super::verified::{Consequence, EvidenceKind, Signer, Statement, VerifiedEvidence, What};
+use super::holder::{KeyHolder, KeyHolders};
+use super::verified::{Consequence, EvidenceKind, Statement, StatementContent, VerifiedEvidence, VerifiedSigner};
 use super::{EvidenceError, Link, WhichTree};
 use crate::ids::PublicKey;
 use crate::note::{CheckpointVerifyError, SignedNote, UnverifiedCheckpoint, VerifierKey};
@@ -22,15 +22,15 @@ pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierK
 }
 
 /// One of the two conflicting checkpoints, with its verified signers.
-struct Side {
+struct SignedSide {
     size: TreeSize,
     roots: Roots,
     published: bool,
-    signers: Vec<Signer>,
+    signers: Vec<VerifiedSigner>,
 }
 
-impl Side {
-    fn read(trust: &Trust, holders: &Holders, note: &str, which: &'static str) -> Result<Self, EvidenceError> {
+impl SignedSide {
+    fn read(trust: &Trust, holders: &KeyHolders, note: &str, which: &'static str) -> Result<Self, EvidenceError> {
         let read = UnverifiedCheckpoint::from_bytes(note.as_bytes())?;
         let claimed = read.claimed();
         if claimed.origin != *trust.origin() {
@@ -43,7 +43,7 @@ impl Side {
             return Err(EvidenceError::Unsigned(which));
         }
         let published = trust.policy_at(claimed.size).evaluate(signed.iter().map(|(key, _)| *key)).satisfied;
-        let signer = |(key, time_s): &(&VerifierKey, Option<u64>)| Signer {
+        let signer = |(key, time_s): &(&VerifierKey, Option<u64>)| VerifiedSigner {
             holder: holders.name(&PublicKey(*key.key_bytes())),
             time_s: *time_s,
         };
@@ -52,7 +52,7 @@ impl Side {
     }
 
     fn statement(&self) -> Statement {
-        let what = What::Checkpoint {
+        let what = StatementContent::Checkpoint {
             size: self.size.get(),
             sha256: self.roots.sha256.to_base64(),
             blake3: self.roots.blake3.to_base64(),
@@ -61,20 +61,20 @@ impl Side {
         Statement { what, signers: self.signers.clone() }
     }
 
-    fn holders(&self) -> BTreeSet<&Holder> {
+    fn holders(&self) -> BTreeSet<&KeyHolder> {
         self.signers.iter().map(|signer| &signer.holder).collect()
     }
 }
 
 pub(super) fn verify(
     trust: &Trust,
-    holders: &Holders,
+    holders: &KeyHolders,
     first: &str,
     second: &str,
     link: Option<&Link>,
 ) -> Result<VerifiedEvidence, EvidenceError> {
-    let first = Side::read(trust, holders, first, "first")?;
-    let second = Side::read(trust, holders, second, "second")?;
+    let first = SignedSide::read(trust, holders, first, "first")?;
+    let second = SignedSide::read(trust, holders, second, "second")?;
     match link {
         None if first.size != second.size => return Err(EvidenceError::NoLink),
         None if first.roots == second.roots => {
@@ -102,9 +102,9 @@ pub(super) fn verify(
 /// because it is what ties the prefix root to the signed root.
 fn differs<H: TreeHash>(
     link: &Link,
-    first: &Side,
+    first: &SignedSide,
     old: &Hash,
-    second: &Side,
+    second: &SignedSide,
     new: &Hash,
 ) -> Result<bool, EvidenceError> {
     let proof = ConsistencyProof::<H>::new(link.path.clone()).map_err(EvidenceError::Proof)?;
@@ -112,18 +112,19 @@ fn differs<H: TreeHash>(
     Ok(link.root != *old)
 }
 
-fn consequence(first: &Side, second: &Side) -> Consequence {
+fn consequence(first: &SignedSide, second: &SignedSide) -> Consequence {
     let one = first.holders();
     let other = second.holders();
-    let both: Vec<Holder> = one.intersection(&other).map(|holder| (*holder).clone()).collect();
-    let organisations = |side: &BTreeSet<&Holder>| -> BTreeSet<String> {
+    let both: Vec<KeyHolder> = one.intersection(&other).map(|holder| (*holder).clone()).collect();
+    let organisations = |side: &BTreeSet<&KeyHolder>| -> BTreeSet<String> {
         side.iter().filter_map(|holder| holder.organisation.clone()).collect()
     };
     let in_both: Vec<String> = organisations(&one).intersection(&organisations(&other)).cloned().collect();
     if !both.is_empty() {
         return Consequence::Convicts { keys: both, organisations: in_both };
     }
-    let list = |side: &BTreeSet<&Holder>| -> Vec<Holder> { side.iter().map(|holder| (*holder).clone()).collect() };
+    let list =
+        |side: &BTreeSet<&KeyHolder>| -> Vec<KeyHolder> { side.iter().map(|holder| (*holder).clone()).collect() };
     match (first.published, second.published) {
         (false, true) => Consequence::AgainstPublished { keys: list(&one), organisations: in_both },
         (true, false) => Consequence::AgainstPublished { keys: list(&other), organisations: in_both },

@@ -7,8 +7,8 @@
 //! quorum is enough: it shares an honest organisation with the quorum of any larger checkpoint published earlier, and
 //! an honest cosigner never signs a smaller size than before.
 
-use super::holder::{Holder, Holders};
-use super::verified::{Consequence, EvidenceKind, Signer, Statement, VerifiedEvidence, What};
+use super::holder::{KeyHolder, KeyHolders};
+use super::verified::{Consequence, EvidenceKind, Statement, StatementContent, VerifiedEvidence, VerifiedSigner};
 use super::{Entries, EvidenceError, LedgerCopy};
 use crate::entry::Entry;
 use crate::ids::PublicKey;
@@ -18,14 +18,14 @@ use crate::receipt::Receipt;
 use crate::tree::{LeafIndex, TwinFrontier};
 use crate::trust::Trust;
 
-struct Promised {
+struct VerifiedPromise {
     promise: Promise,
-    holder: Holder,
+    holder: KeyHolder,
     organisation: String,
 }
 
-impl Promised {
-    fn read(trust: &Trust, holders: &Holders, bytes: &[u8]) -> Result<Self, EvidenceError> {
+impl VerifiedPromise {
+    fn read(trust: &Trust, holders: &KeyHolders, bytes: &[u8]) -> Result<Self, EvidenceError> {
         let promise = Promise::verify(bytes, |id| trust.registry().promise_keys(id))?;
         if promise.election != *trust.election_id() {
             return Err(EvidenceError::OtherElection(promise.election));
@@ -38,13 +38,13 @@ impl Promised {
 
     fn statement(&self) -> Statement {
         let Promise { record, deadline_ms, judged, .. } = &self.promise;
-        let what = What::Promise {
+        let what = StatementContent::Promise {
             record: *record,
             deadline_ms: *deadline_ms,
             leaf: judged.as_ref().map(|judged| judged.leaf.get()),
             verdict: judged.as_ref().map(|judged| judged.verdict.to_string()),
         };
-        Statement { what, signers: vec![Signer { holder: self.holder.clone(), time_s: None }] }
+        Statement { what, signers: vec![VerifiedSigner { holder: self.holder.clone(), time_s: None }] }
     }
 
     fn convicts(self) -> Consequence {
@@ -52,21 +52,23 @@ impl Promised {
     }
 }
 
-fn published(checkpoint: &VerifiedCheckpoint, holders: &Holders) -> Statement {
+fn checkpoint_statement(checkpoint: &VerifiedCheckpoint, holders: &KeyHolders) -> Statement {
     let head = checkpoint.checkpoint();
-    let what = What::Checkpoint {
+    let what = StatementContent::Checkpoint {
         size: head.size.get(),
         sha256: head.roots.sha256.to_base64(),
         blake3: head.roots.blake3.to_base64(),
         published: true,
     };
-    let signer =
-        |one: &Cosignature| Signer { holder: holders.name(&PublicKey(*one.key.key_bytes())), time_s: Some(one.time_s) };
+    let signer = |one: &Cosignature| VerifiedSigner {
+        holder: holders.name(&PublicKey(*one.key.key_bytes())),
+        time_s: Some(one.time_s),
+    };
     Statement { what, signers: checkpoint.cosignatures().iter().map(signer).collect() }
 }
 
 /// Returns whether a quorum that includes the promising organisation cosigned after the deadline.
-fn is_due(trust: &Trust, promised: &Promised, checkpoint: &VerifiedCheckpoint) -> bool {
+fn is_due(trust: &Trust, promised: &VerifiedPromise, checkpoint: &VerifiedCheckpoint) -> bool {
     let deadline_ms = promised.promise.deadline_ms;
     let late = checkpoint.cosignatures().iter().filter(|one| one.time_s.saturating_mul(1_000) > deadline_ms);
     let late = trust.policy_at(checkpoint.checkpoint().size).evaluate(late.map(|one| &one.key));
@@ -75,13 +77,13 @@ fn is_due(trust: &Trust, promised: &Promised, checkpoint: &VerifiedCheckpoint) -
 
 pub(super) fn verify_broken(
     trust: &Trust,
-    holders: &Holders,
+    holders: &KeyHolders,
     promise: &[u8],
     checkpoint: &str,
     entries: &Entries,
     copy: &mut dyn LedgerCopy,
 ) -> Result<VerifiedEvidence, EvidenceError> {
-    let promised = Promised::read(trust, holders, promise)?;
+    let promised = VerifiedPromise::read(trust, holders, promise)?;
     let checkpoint = trust.verify_checkpoint(checkpoint.as_bytes())?;
     if !is_due(trust, &promised, &checkpoint) {
         let organisation = promised.organisation;
@@ -112,8 +114,9 @@ pub(super) fn verify_broken(
     if scan.frontier.roots() != checkpoint.checkpoint().roots {
         return Err(EvidenceError::WrongEntries(size));
     }
-    let absent = Statement { what: What::Absent { record: promised.promise.record, size }, signers: Vec::new() };
-    let statements = vec![promised.statement(), published(&checkpoint, holders), absent];
+    let absent =
+        Statement { what: StatementContent::Absent { record: promised.promise.record, size }, signers: Vec::new() };
+    let statements = vec![promised.statement(), checkpoint_statement(&checkpoint, holders), absent];
     let kind = EvidenceKind::BrokenPromise;
     let consequence = promised.convicts();
     Ok(VerifiedEvidence::new(kind, statements, consequence, false))
@@ -140,11 +143,11 @@ impl Scan<'_> {
 
 pub(super) fn verify_leaf(
     trust: &Trust,
-    holders: &Holders,
+    holders: &KeyHolders,
     promise: &[u8],
     receipt: &[u8],
 ) -> Result<VerifiedEvidence, EvidenceError> {
-    let promised = Promised::read(trust, holders, promise)?;
+    let promised = VerifiedPromise::read(trust, holders, promise)?;
     let judged = promised.promise.judged.clone().ok_or(EvidenceError::NothingPromised)?;
     let receipt = Receipt::from_bytes(receipt)?.verify(trust)?;
     if receipt.leaf() != judged.leaf {
@@ -157,7 +160,7 @@ pub(super) fn verify_leaf(
     {
         return Err(EvidenceError::AsPromised(judged.leaf));
     }
-    let there = What::Entry {
+    let there = StatementContent::Entry {
         leaf: receipt.leaf().get(),
         record: entry.record_id(),
         verdict: entry.verdict.to_string(),
@@ -165,7 +168,7 @@ pub(super) fn verify_leaf(
     };
     let statements = vec![
         promised.statement(),
-        published(receipt.checkpoint(), holders),
+        checkpoint_statement(receipt.checkpoint(), holders),
         Statement { what: there, signers: Vec::new() },
     ];
     let kind = EvidenceKind::FalsePromise;

@@ -1,6 +1,6 @@
 //! The result of verifying evidence: who signed what, and the conclusion. Only the `evidence` module can construct it.
 
-use super::holder::Holder;
+use super::holder::KeyHolder;
 use crate::ids::{KeyId, RecordId};
 use crate::kinds::RotationReason;
 use serde::Serialize;
@@ -31,17 +31,17 @@ pub enum EvidenceKind {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Statement {
     /// The content of the statement.
-    pub what: What,
+    pub what: StatementContent,
     /// The verified signers. The list is empty for a computed fact.
-    pub signers: Vec<Signer>,
+    pub signers: Vec<VerifiedSigner>,
 }
 
-/// A signature that verified.
+/// The signer of a statement, whose signature has been verified.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Signer {
+pub struct VerifiedSigner {
     /// The holder of the signing key.
     #[serde(flatten)]
-    pub holder: Holder,
+    pub holder: KeyHolder,
     /// The stated time in Unix seconds. Only cosignatures have one.
     pub time_s: Option<u64>,
 }
@@ -50,7 +50,7 @@ pub struct Signer {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "is", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named as in FORMAT.md")]
-pub enum What {
+pub enum StatementContent {
     /// The first `size` entries have these roots.
     Checkpoint { size: u64, sha256: String, blake3: String, published: bool },
     /// A proposed batch. `blake3` is the hash of its signed bytes.
@@ -76,23 +76,23 @@ pub enum Consequence {
     /// Each of these keys has, on its own, signed something that no honest holder would sign.
     Convicts {
         /// The keys. The list is empty if an honest holder could have signed the same thing.
-        keys: Vec<Holder>,
+        keys: Vec<KeyHolder>,
         /// The organisations responsible for those keys, or that signed both sides with different keys.
         organisations: Vec<String>,
     },
     /// These keys signed something that contradicts the published ledger. Either they or a whole quorum are dishonest.
     AgainstPublished {
-        /// The keys.
-        keys: Vec<Holder>,
+        /// The keys that signed the contradicting statement.
+        keys: Vec<KeyHolder>,
         /// The organisations that also signed the published side, with other keys.
         organisations: Vec<String>,
     },
-    /// At least one side is false; the file does not say which.
+    /// At least one of the two statements is false, but the file does not show which.
     OneOfTwo {
-        /// Keys of the first side.
-        first: Vec<Holder>,
-        /// Keys of the second side.
-        second: Vec<Holder>,
+        /// The keys that signed the first statement.
+        first: Vec<KeyHolder>,
+        /// The keys that signed the second statement.
+        second: Vec<KeyHolder>,
         /// Organisations that signed both sides, with different keys.
         organisations: Vec<String>,
     },
@@ -100,8 +100,8 @@ pub enum Consequence {
 
 impl Consequence {
     /// Iterates over all the keys that the evidence implicates.
-    pub(super) fn keys(&self) -> impl Iterator<Item = &Holder> {
-        let (some, others): (&[Holder], &[Holder]) = match self {
+    pub(super) fn keys(&self) -> impl Iterator<Item = &KeyHolder> {
+        let (some, others): (&[KeyHolder], &[KeyHolder]) = match self {
             Self::Convicts { keys, .. } | Self::AgainstPublished { keys, .. } => (keys.as_slice(), &[]),
             Self::OneOfTwo { first, second, .. } => (first.as_slice(), second.as_slice()),
         };
@@ -162,7 +162,7 @@ impl VerifiedEvidence {
 
     /// Returns the keys that have each, on their own, signed something that no honest holder would sign.
     #[must_use]
-    pub fn convicted(&self) -> &[Holder] {
+    pub fn convicted(&self) -> &[KeyHolder] {
         match &self.consequence {
             Consequence::Convicts { keys, .. } => keys,
             _ => &[],

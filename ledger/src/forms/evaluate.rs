@@ -56,7 +56,7 @@ pub struct Sides {
 pub fn sides<'a>(relation: &'a Relation, mut value: impl FnMut(Operand<'a>) -> Option<u64>) -> Option<Sides> {
     let mut sum = |terms: &'a [Term]| {
         terms.iter().try_fold(0_u128, |sum, term| {
-            let value = value(Operand::of(&term.line)?)?;
+            let value = value(Operand::parse(&term.line)?)?;
             Some(sum.saturating_add(u128::from(term.coefficient) * u128::from(value)))
         })
     };
@@ -84,7 +84,7 @@ fn side(terms: &[Term]) -> String {
 }
 
 fn term(term: &Term) -> String {
-    let operand = match Operand::of(&term.line) {
+    let operand = match Operand::parse(&term.line) {
         Some(Operand::Line(code)) => format!("L{code}"),
         _ => term.line.clone(),
     };

@@ -51,7 +51,7 @@ impl ParsedRelation {
 
     /// Iterates over the codes of the form lines that the relation refers to.
     pub fn lines(&self) -> impl Iterator<Item = &str> {
-        self.left.iter().chain(&self.right).filter_map(|term| match Operand::of(&term.line) {
+        self.left.iter().chain(&self.right).filter_map(|term| match Operand::parse(&term.line) {
             Some(Operand::Line(code)) => Some(code),
             _ => None,
         })
@@ -72,7 +72,7 @@ pub fn parse_relation(text: &str) -> Result<ParsedRelation, ExpressionError> {
     let comparator = parser.comparator()?;
     let (mut right, moved_left) = parser.side()?;
     if parser.peek().is_some() {
-        return parser.fault("expected +, - or the end: a relation has one comparator");
+        return parser.error("expected +, - or the end: a relation has one comparator");
     }
     left.extend(moved_left);
     right.extend(moved_right);
@@ -91,7 +91,7 @@ struct Parser<'a> {
 type Parsed<T> = Result<T, ExpressionError>;
 
 impl Parser<'_> {
-    fn fault<T>(&self, what: impl Into<String>) -> Parsed<T> {
+    fn error<T>(&self, what: impl Into<String>) -> Parsed<T> {
         Err(ExpressionError { at: self.at, what: what.into() })
     }
 
@@ -159,7 +159,7 @@ impl Parser<'_> {
     fn term(&mut self) -> Parsed<Term> {
         self.terms += 1;
         if self.terms > RELATION_TERMS_MAX {
-            return self.fault(format!("more than {RELATION_TERMS_MAX} terms"));
+            return self.error(format!("more than {RELATION_TERMS_MAX} terms"));
         }
         let coefficient = match self.peek() {
             Some('0'..='9') => self.coefficient()?,
@@ -175,11 +175,11 @@ impl Parser<'_> {
         let number = digits.parse().ok().filter(|number| (1..=COEFFICIENT_MAX).contains(number));
         let Some(number) = number else {
             self.at = start;
-            return self.fault(format!("a coefficient is 1 to {COEFFICIENT_MAX}"));
+            return self.error(format!("a coefficient is 1 to {COEFFICIENT_MAX}"));
         };
         if !self.take('*') {
             self.at = start;
-            return self.fault(format!(
+            return self.error(format!(
                 "{digits} alone is no line: write L{digits} for the line, or {digits}*L… for a multiple"
             ));
         }
@@ -196,20 +196,20 @@ impl Parser<'_> {
                     return Ok(code);
                 }
                 self.at = start;
-                self.fault(format!("after L comes a line's code of 1 to {CODE_BYTES_MAX} bytes, for example L7"))
+                self.error(format!("after L comes a line's code of 1 to {CODE_BYTES_MAX} bytes, for example L7"))
             }
             Some('@') => {
                 let start = self.at;
                 self.at += 1;
                 let word = format!("@{}", self.take_while(|letter| letter.is_ascii_lowercase() || letter == '_'));
-                if Operand::of(&word).is_some() {
+                if Operand::parse(&word).is_some() {
                     return Ok(word);
                 }
                 self.at = start;
-                self.fault(format!("{word} is unknown: there are @valid, @invalid, @candidates, @against_all"))
+                self.error(format!("{word} is unknown: there are @valid, @invalid, @candidates, @against_all"))
             }
-            Some(other) => self.fault(format!("{other:?} where a line (L7) or a sum (@candidates) is due")),
-            None => self.fault("ends where a line (L7) or a sum (@candidates) is due"),
+            Some(other) => self.error(format!("{other:?} where a line (L7) or a sum (@candidates) is due")),
+            None => self.error("ends where a line (L7) or a sum (@candidates) is due"),
         }
     }
 
@@ -219,12 +219,12 @@ impl Parser<'_> {
             Some(sign @ ('<' | '>')) => {
                 self.at += 1;
                 if self.letters.get(self.at) != Some(&'=') {
-                    return self.fault(format!("{sign} alone is not possible: write {sign}="));
+                    return self.error(format!("{sign} alone is not possible: write {sign}="));
                 }
                 if sign == '<' { Comparator::AtMost } else { Comparator::AtLeast }
             }
-            Some(other) => return self.fault(format!("{other:?} where +, -, =, >= or <= is due")),
-            None => return self.fault("ends before =, >= or <="),
+            Some(other) => return self.error(format!("{other:?} where +, -, =, >= or <= is due")),
+            None => return self.error("ends before =, >= or <="),
         };
         self.at += 1;
         Ok(found)

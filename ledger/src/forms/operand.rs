@@ -22,7 +22,7 @@ pub enum Operand<'a> {
 impl<'a> Operand<'a> {
     /// Parses an operand. Returns `None` for an unknown `@` keyword.
     #[must_use]
-    pub fn of(text: &'a str) -> Option<Self> {
+    pub fn parse(text: &'a str) -> Option<Self> {
         match text {
             "@valid" => Some(Self::Valid),
             "@invalid" => Some(Self::Invalid),

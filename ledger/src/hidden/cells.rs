@@ -10,7 +10,7 @@ use super::HiddenError::{self, Malformed};
 use super::group::{ELEMENT_BYTES, b, decode_points};
 use super::holders::{HolderSet, check_threshold};
 use super::keys::EncryptionKey;
-use super::shares::Sharing;
+use super::shares::ShareCommitments;
 use super::{ensure, link, range};
 use crate::commitment::{Commitment, POSITIONS_MAX};
 use crate::ids::Digest;
@@ -77,8 +77,8 @@ impl ProvenCell {
 
     /// Returns the commitments that shares of this cell are checked against.
     #[must_use]
-    pub fn sharing(&self) -> Sharing {
-        Sharing([self.commitment.to_bytes().as_slice(), &self.share_commitments].concat())
+    pub fn sharing(&self) -> ShareCommitments {
+        ShareCommitments([self.commitment.to_bytes().as_slice(), &self.share_commitments].concat())
     }
 
     fn check_shape(&self, threshold: u8) -> Result<(), HiddenError> {

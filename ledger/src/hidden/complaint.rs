@@ -10,7 +10,7 @@ use super::encryption::{ShareCipher, ciphertext_len, digest_ciphertext};
 use super::group::b;
 use super::holders::HolderSet;
 use super::keys::{EncryptionKey, HolderSecret, KeyProof};
-use super::shares::Sharing;
+use super::shares::ShareCommitments;
 use super::{HiddenError, ensure};
 use crate::commitment::POSITIONS_MAX;
 use crate::ids::{Digest, RecordId};
@@ -89,7 +89,7 @@ impl Complaint {
     ) -> Result<(), HiddenError> {
         proof.check_shape(holders.threshold(), holders.count())?;
         let digest = proof.ciphertext_digest(holder)?;
-        let sharings: Vec<Sharing> = proof.cells.iter().map(ProvenCell::sharing).collect();
+        let sharings: Vec<ShareCommitments> = proof.cells.iter().map(ProvenCell::sharing).collect();
         let cells: Vec<_> = proof.cells.iter().map(ProvenCell::positions).zip(&sharings).collect();
         self.verify_against(holders, unit, record, holder, &proof.ephemeral_key, digest, &cells)
     }
@@ -98,7 +98,7 @@ impl Complaint {
     /// key, the digest of this holder's ciphertext, and each cell's number of positions and commitments.
     ///
     /// # Errors
-    /// The same as for [`verify`](Self::verify).
+    /// Returns the same errors as [`verify`](Self::verify).
     #[expect(clippy::too_many_arguments, reason = "the state stores these parts of a record separately")]
     pub fn verify_against(
         &self,
@@ -108,7 +108,7 @@ impl Complaint {
         holder: u8,
         ephemeral_key: &EncryptionKey,
         ciphertext_digest: &Digest,
-        cells: &[(usize, &Sharing)],
+        cells: &[(usize, &ShareCommitments)],
     ) -> Result<(), HiddenError> {
         let holder_key = holders.point(holder)?;
         let ephemeral_point = ephemeral_key.decode().ok_or(HiddenError::Malformed("ephemeral_key"))?;

@@ -35,13 +35,15 @@ mod prover;
 mod range;
 mod shares;
 
+#[doc(hidden)]
+pub use crate::compat::hidden::*;
 pub use cells::{CELL_BALLOTS_MAX, CELLS_MAX, PROOF_BYTES_MAX, ProvenCell, ProvenCells, RECORD_POSITIONS_MAX};
 pub use complaint::Complaint;
 pub use encryption::{CIPHERTEXTS_BYTES_MAX, digest_ciphertext};
 pub use holders::{HOLDERS_MAX, HolderSet, THRESHOLD_MAX};
 pub use keys::{EncryptionKey, HolderSecret, KeyProof};
 pub use prover::{CellOpening, ProvenRecord, prove};
-pub use shares::{Share, Sharing, SummedShare, interpolate};
+pub use shares::{Share, ShareCommitments, SummedShare, interpolate};
 
 /// The reason why a proof, share or complaint is invalid or cannot be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]

@@ -139,7 +139,7 @@ impl<'a> CellWitness<'a> {
         ProvenCell {
             constituency: self.opening.constituency,
             ballots: self.opening.ballots,
-            commitment: Commitment::of(self.polynomials.commit_secret()),
+            commitment: Commitment::from_point(self.polynomials.commit_secret()),
             value_commitments: encode_points(values),
             share_commitments: self.polynomials.commit_coefficients(),
         }

@@ -36,7 +36,7 @@ pub struct Share {
 /// to a sum of cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
-pub struct Sharing(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>);
+pub struct ShareCommitments(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>);
 
 /// A holder's published sum of shares: a scalar for each position, then one for the blinding factor.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
@@ -93,7 +93,7 @@ impl Share {
     }
 
     /// Checks this share of a single cell, or of a sum of cells.
-    pub(super) fn verify(&self, holder: u8, sharing: &Sharing) -> Result<(), HiddenError> {
+    pub(super) fn verify(&self, holder: u8, sharing: &ShareCommitments) -> Result<(), HiddenError> {
         ensure(self.commit() == combine(powers(holder.into()).zip(sharing.decode()?)), BadShare)
     }
 
@@ -174,7 +174,7 @@ pub(super) fn check_shares(
     ensure(folded.commit() == combine(terms), BadShare)
 }
 
-impl Sharing {
+impl ShareCommitments {
     /// Adds the commitments of several cells. The sum of none is valid, and opens to zeros.
     ///
     /// # Errors
@@ -209,7 +209,7 @@ impl SummedShare {
     /// # Errors
     /// [`HiddenError::BadShare`] if the sum has the wrong length, is not canonical or does not match.
     /// [`HiddenError::NotAHolder`] or [`HiddenError::Malformed`] if `holder` or `sharing` is invalid.
-    pub fn verify(&self, holder: u8, positions: usize, sharing: &Sharing) -> Result<(), HiddenError> {
+    pub fn verify(&self, holder: u8, positions: usize, sharing: &ShareCommitments) -> Result<(), HiddenError> {
         check_holder(holder)?;
         Share::decode(&self.0).filter(|share| share.counts.len() == positions).ok_or(BadShare)?.verify(holder, sharing)
     }
@@ -220,7 +220,7 @@ impl SummedShare {
 ///
 /// # Errors
 /// [`HiddenError::DoesNotOpen`] if a sum is wrong. Other errors mean that an argument is malformed.
-pub fn interpolate(sharing: &Sharing, sums: &[(u8, &SummedShare)]) -> Result<(Counts, [u8; 32]), HiddenError> {
+pub fn interpolate(sharing: &ShareCommitments, sums: &[(u8, &SummedShare)]) -> Result<(Counts, [u8; 32]), HiddenError> {
     let commitments = sharing.decode()?;
     ensure(sums.len() == commitments.len(), Malformed("sums"))?;
     let holders: Vec<u8> = sums.iter().map(|(holder, _)| *holder).collect();

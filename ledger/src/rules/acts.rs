@@ -207,13 +207,13 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedAct {
-    /// Its leaf.
+    /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
     /// The leaf's sequenced time, in milliseconds.
     #[n(1)]
     pub recorded_ms: u64,
-    /// Its record's id.
+    /// The id of the record.
     #[n(2)]
     pub id: RecordId,
     /// The act's scope.

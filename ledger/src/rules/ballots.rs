@@ -1,9 +1,9 @@
 //! Ballot batches, and the opening of summed commitments.
 //!
-//! To protect ballot secrecy (docs/design/how-it-works.md), a cell is opened individually only if it belongs to the unit's own
-//! constituency and has at least `cell_papers_min` ballots. All other cells of a constituency (remote ballots, and own
-//! cells that are too small to show) form one nationwide total. That total is opened once every unit's cell has been
-//! recorded.
+//! To protect ballot secrecy (docs/design/how-it-works.md), a cell is opened individually only if it belongs to the
+//! unit's own constituency and has at least `cell_papers_min` ballots. All other cells of a constituency (remote
+//! ballots, and own cells that are too small to show) form one nationwide total. That total is opened once every unit's
+//! cell has been recorded.
 
 use super::acts::Legal;
 use super::denial::{Denial, require};
@@ -130,7 +130,7 @@ impl CellSum {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RemoteOpening {
-    /// Its leaf.
+    /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
     /// Counts by position.
@@ -237,7 +237,7 @@ impl State {
 
     /// Returns whether all [`covered_cells`](Self::covered_cells) are recorded and empty. The tally calls this for
     /// every constituency at every checkpoint, so it stops at the first ballot.
-    pub(crate) fn covers_no_paper(&self, basis: Basis, constituency: u32, legal: &Legal) -> bool {
+    pub(crate) fn covers_no_ballot(&self, basis: Basis, constituency: u32, legal: &Legal) -> bool {
         let is_empty = |id| matches!(self.hidden_cell(basis, id, constituency), Some(None | Some((0, _))));
         self.units_covered(basis, legal).all(is_empty)
     }
@@ -268,7 +268,7 @@ impl State {
     }
 
     /// Returns how many ballots each of the constituency's own units contributes to the nationwide hand total.
-    fn own_papers_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
+    fn own_ballots_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
         };
@@ -371,7 +371,7 @@ fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, ba
     check_opens(body, &covered.commitments, covered.papers)?;
     let flags = earlier.last().map(|last| Flag::with(FlagCode::RemoteTotalReopened, last.leaf));
     let own = match basis {
-        Basis::Hand if state.has_rules_3() => state.own_papers_covered(body.constituency, &legal),
+        Basis::Hand if state.has_rules_3() => state.own_ballots_covered(body.constituency, &legal),
         _ => BTreeMap::new(),
     };
     let without = legal.annulled_units.into_keys().collect();
@@ -427,7 +427,7 @@ pub struct RemoteChanges {
 pub struct RemoteCells {
     /// The total number of ballots in the cells.
     pub papers: u64,
-    /// Their commitments.
+    /// The cells' commitments.
     pub commitments: Vec<Commitment>,
 }
 

@@ -18,15 +18,15 @@ use std::collections::BTreeMap;
 #[serde(rename_all = "kebab-case", tag = "reason")]
 #[non_exhaustive]
 pub enum BlockReason {
-    /// It breaks a hard relation of its form.
+    /// The protocol breaks a hard control relation of its form.
     HardRelation,
-    /// It has more ballots for a constituency than the unit's capacity.
+    /// The protocol has more ballots for a constituency than the unit's capacity allows.
     AboveCapacity {
-        /// The first such constituency.
+        /// The first constituency whose capacity is exceeded.
         constituency: u32,
-        /// The protocol's ballots for it.
+        /// The protocol's ballots for that constituency.
         ballots: u64,
-        /// The unit's capacity for it.
+        /// The unit's capacity for that constituency.
         capacity: u64,
     },
 }
@@ -41,9 +41,9 @@ pub struct Reconciliation {
     pub protocol: Option<u64>,
     /// The ballots in the scanner's batches, if the unit has a scanner.
     pub scanner: Option<u64>,
-    /// See [`State::admitted_voters`].
+    /// The constituency's voters whom the unit admitted ([`State::admitted_voters`]).
     pub admitted: Option<u64>,
-    /// See [`State::capacity`].
+    /// The most ballots that the unit's hand protocol may have ([`State::capacity`]).
     pub capacity: Option<u64>,
 }
 
@@ -180,7 +180,8 @@ impl State {
         self.update_blocked(unit);
     }
 
-    /// Returns the capacity without asking whether voting is sealed. It is only final once the admission table is.
+    /// Returns the unit's capacity, without checking that voting is sealed. It can change until the admission table is
+    /// complete.
     fn final_capacity(&self, unit: UnitId, constituency: u32) -> u64 {
         let raised = self.details(unit).and_then(|details| details.raised_capacity.get(&constituency).copied());
         let computed = self.published_voters(unit, constituency) + self.allowance(unit, constituency);

@@ -25,7 +25,7 @@ const COMPLAINT: u8 = 1;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Case {
-    /// 1 complaint, 2 incident, 3 disputed identification.
+    /// The category: 1 for a complaint, 2 for an incident and 3 for a disputed identification.
     #[n(0)]
     pub category: u8,
     /// A [`CaseState`], as a number.
@@ -91,7 +91,7 @@ pub struct RecordedCase {
     /// The case's scope.
     #[n(2)]
     pub scope: Scope,
-    /// 1 complaint, 2 incident, 3 disputed identification.
+    /// The category: 1 for a complaint, 2 for an incident and 3 for a disputed identification.
     #[n(3)]
     pub category: u8,
     /// A [`CaseState`], as a number.
@@ -195,7 +195,7 @@ fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, ti
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let own = state.cases.values().filter(|case| case.opened_by == author).count();
     let left = ACTS_MAX.saturating_sub(state.cases.len());
-    if left == 0 || !state.leaves_room(&author, own, left, CASES_OF_A_STATION_KEY_MAX) {
+    if left == 0 || !state.has_quota(&author, own, left, CASES_OF_A_STATION_KEY_MAX) {
         return Err(Refusal::TooManyActs.into());
     }
     let opened = RecordedCase {

@@ -30,7 +30,7 @@ pub struct Countersign {
     /// The protocol's record. Empty if the protocol is not in the ledger.
     #[n(0)]
     pub target: Maybe<RecordId>,
-    /// A [`Finding`], as a number.
+    /// A [`CountersignFinding`], as a number.
     #[n(1)]
     pub finding: u8,
     /// The legible lines of the paper copy.
@@ -50,7 +50,7 @@ tamga_proof::numbered! {
     /// The observation that a countersignature reports.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
-    pub enum Finding: u8 {
+    pub enum CountersignFinding: u8 {
         /// The paper protocol matches the record.
         Assent = 1,
         /// The author holds a copy with the given figures.
@@ -65,8 +65,8 @@ tamga_proof::numbered! {
 /// A recorded countersignature.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub struct Countersigned {
-    /// Its leaf.
+pub struct RecordedCountersign {
+    /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
     /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
@@ -77,7 +77,7 @@ pub struct Countersigned {
     pub class: HolderClass,
     /// The author's finding.
     #[n(3)]
-    pub finding: Finding,
+    pub finding: CountersignFinding,
     /// Whether the copy was compared with a protocol.
     #[n(4)]
     pub compared: bool,
@@ -97,20 +97,20 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
         return Err(Refusal::KeyNotAuthorised.into());
     }
     let id = unit_of(record)?;
-    let finding = Finding::from_number(copy.finding).ok_or(Denial::field("finding"))?;
+    let finding = CountersignFinding::from_number(copy.finding).ok_or(Denial::field("finding"))?;
     let figures = !copy.lines.is_empty() || !copy.counts.is_empty();
     let unknown = copy.target.0.is_some_and(|target| state.leaf_of(&target).is_none());
-    let target_due = finding == Finding::Assent && copy.target.0.is_none();
+    let target_due = finding == CountersignFinding::Assent && copy.target.0.is_none();
     let codes: BTreeSet<&str> = copy.lines.iter().map(|line| line.code.as_str()).collect();
     let twice = codes.len() != copy.lines.len();
     require(!unknown && !target_due, "target")?;
     require(!twice, "lines")?;
-    require(figures == (finding == Finding::Copy), "finding")?;
+    require(figures == (finding == CountersignFinding::Copy), "finding")?;
     let default = UnitState::default();
     let unit = state.units.get(&id).unwrap_or(&default);
     let own = unit.countersigned.iter().filter(|one| one.by == author).count();
     let left = COUNTERSIGNS_MAX.saturating_sub(unit.countersigned.len());
-    if left == 0 || !state.leaves_room(&author, own, left, COUNTERSIGNS_OF_A_STATION_KEY_MAX) {
+    if left == 0 || !state.has_quota(&author, own, left, COUNTERSIGNS_OF_A_STATION_KEY_MAX) {
         return Err(Refusal::TooManyActs.into());
     }
     check_copy(state, copy, id.station, time_ms)?;
@@ -121,12 +121,12 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     if copy.target.0.is_some() && named.is_none() {
         flags.push(Flag::new(FlagCode::CopyOfOtherVersion));
     }
-    let compared = named.or_else(|| unit.protocol(Basis::Hand)).filter(|_| finding == Finding::Copy);
+    let compared = named.or_else(|| unit.protocol(Basis::Hand)).filter(|_| finding == CountersignFinding::Copy);
     let differing = compared.map_or(0, |protocol| differing(copy, protocol));
     if differing > 0 {
         flags.push(Flag::with(FlagCode::CopyDiffers, differing));
     }
-    let countersigned = Countersigned {
+    let countersigned = RecordedCountersign {
         leaf: 0,
         protocol: named.or(compared).map(|protocol| protocol.leaf),
         class,
@@ -136,7 +136,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
         by: author,
     };
     accept(flags, move |state, leaf| {
-        state.unit_entry(id).countersigned.push(Countersigned { leaf, ..countersigned });
+        state.unit_entry(id).countersigned.push(RecordedCountersign { leaf, ..countersigned });
     })
 }
 

@@ -31,7 +31,7 @@ pub const CHECKS: [&str; 8] =
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Custody {
-    /// An [`Item`], as a number.
+    /// An [`EquipmentKind`], as a number.
     #[n(0)]
     pub item: u8,
     /// The piece's serial number.
@@ -66,7 +66,7 @@ tamga_proof::numbered! {
     /// A type of equipment.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
-    pub enum Item: u8 {
+    pub enum EquipmentKind: u8 {
         /// An identification device.
         Device = 1,
         /// A printer of ballots and slips.
@@ -91,29 +91,29 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CustodyEvent: u8 {
-        /// It was added to the inventory. The record's author becomes its holder.
+        /// The piece was added to the inventory. The record's author becomes its holder.
         Enter = 1,
         /// Seals were put on.
         Seal = 2,
         /// Seals were found intact and taken off.
         Unseal = 3,
-        /// It was put into a store.
+        /// The piece was put into storage.
         Store = 4,
-        /// It is in transit.
+        /// The piece is in transit.
         Move = 5,
-        /// It was handed over to a new holder.
+        /// The piece was handed over to a new holder.
         HandOver = 6,
-        /// It was tested against the readiness checklist.
+        /// The piece was tested against the readiness checklist.
         Check = 7,
-        /// It is in use in a unit.
+        /// The piece was put into use in a unit.
         Deploy = 8,
-        /// It came back from a unit.
+        /// The piece came back from a unit.
         TakeBack = 9,
-        /// It was lost. If the commission also signs the event, the piece's key is revoked.
+        /// The piece was lost. If the commission also signs the event, the piece's key is revoked.
         Lose = 10,
         /// A lost piece was found. Its key stays revoked.
         Find = 11,
-        /// It was taken out of service.
+        /// The piece was taken out of service.
         Retire = 12,
     }
 }
@@ -122,13 +122,13 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Piece {
-    /// Its serial number.
+    /// The piece's serial number.
     #[n(0)]
     pub serial: String,
-    /// An [`Item`], as a number.
+    /// An [`EquipmentKind`], as a number.
     #[n(1)]
     pub(crate) item: u8,
-    /// Where it is.
+    /// The current location of the piece.
     #[n(2)]
     pub scope: Scope,
     /// The name of the store.
@@ -137,10 +137,10 @@ pub struct Piece {
     /// The key of the person responsible for it.
     #[n(4)]
     pub holder: KeyId,
-    /// A [`Stand`], as a number.
+    /// A [`CustodyStatus`], as a number.
     #[n(5)]
     pub(crate) stand: u8,
-    /// Digest of the seals on it.
+    /// The digest of the numbers of the seals on the piece.
     #[n(6)]
     pub seals: Option<Digest>,
     /// The device or scanner key that it holds.
@@ -152,7 +152,7 @@ pub struct Piece {
     /// Leaf of the event that added it to the inventory.
     #[n(9)]
     pub entered: u64,
-    /// Leaf of its last event.
+    /// The leaf index of the piece's latest custody event.
     #[n(10)]
     pub leaf: u64,
 }
@@ -161,10 +161,10 @@ pub struct Piece {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
-pub enum Stand {
-    /// With its holder.
+pub enum CustodyStatus {
+    /// The piece is with the person responsible for it.
     Held = 1,
-    /// In a store.
+    /// The piece is in storage.
     Stored = 2,
     /// In transit.
     Moving = 3,
@@ -176,7 +176,7 @@ pub enum Stand {
     Retired = 6,
 }
 
-impl Stand {
+impl CustodyStatus {
     /// Returns whether `event` is valid in this status. Invalid events are still recorded, but flagged.
     #[must_use]
     pub const fn allows(self, event: CustodyEvent) -> bool {
@@ -211,20 +211,20 @@ impl Stand {
 impl Piece {
     /// Returns the type of equipment.
     #[must_use]
-    pub fn item(&self) -> Item {
-        Item::from_number(self.item).unwrap_or(Item::Other)
+    pub fn item(&self) -> EquipmentKind {
+        EquipmentKind::from_number(self.item).unwrap_or(EquipmentKind::Other)
     }
 
     /// Returns the custody status.
     #[must_use]
-    pub const fn stand(&self) -> Stand {
+    pub const fn stand(&self) -> CustodyStatus {
         match self.stand {
-            2 => Stand::Stored,
-            3 => Stand::Moving,
-            4 => Stand::Deployed,
-            5 => Stand::Lost,
-            6 => Stand::Retired,
-            _ => Stand::Held,
+            2 => CustodyStatus::Stored,
+            3 => CustodyStatus::Moving,
+            4 => CustodyStatus::Deployed,
+            5 => CustodyStatus::Lost,
+            6 => CustodyStatus::Retired,
+            _ => CustodyStatus::Held,
         }
     }
 }
@@ -247,7 +247,7 @@ impl State {
         }
         let there = |serial: &&String| {
             let piece = self.pieces.get(&serial_digest(serial));
-            piece.is_some_and(|piece| piece.stand() == Stand::Deployed && piece.scope == Scope::Unit(unit))
+            piece.is_some_and(|piece| piece.stand() == CustodyStatus::Deployed && piece.scope == Scope::Unit(unit))
         };
         serials.filter(|serial| !there(serial)).count() as u64
     }
@@ -274,7 +274,7 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
             scope: record.scope,
             place: body.place.clone(),
             holder: author,
-            stand: Stand::Held as u8,
+            stand: CustodyStatus::Held as u8,
             seals,
             key: body.key.0,
             checks: None,
@@ -323,7 +323,7 @@ fn check_custody_body(state: &State, body: &Custody, event: CustodyEvent, record
         event == CustodyEvent::Enter
             && state.keys.get(&id).is_some_and(|key| matches!(key.class, HolderClass::Device | HolderClass::Scanner))
     });
-    require(Item::from_number(body.item).is_some(), "item")?;
+    require(EquipmentKind::from_number(body.item).is_some(), "item")?;
     require(is_name(&body.serial, CUSTODY_NAME_BYTES_MAX), "serial")?;
     require(body.place.is_empty() || is_name(&body.place, CUSTODY_NAME_BYTES_MAX), "place")?;
     require(body.seals.len() <= SEALS_MAX && (event != CustodyEvent::Seal || !body.seals.is_empty()), "seals")?;

@@ -56,13 +56,13 @@ body!(DefinitionPart, DefinitionPart);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Constituency {
-    /// Its number, from 1.
+    /// The constituency's number, starting at 1.
     #[n(0)]
     pub number: u32,
-    /// Its name.
+    /// The constituency's name.
     #[n(1)]
     pub title: Title,
-    /// How many seats it fills.
+    /// The number of seats that the constituency fills.
     #[n(2)]
     pub seats: u32,
     /// The candidates, in ballot order.
@@ -100,10 +100,10 @@ pub struct Candidate {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Station {
-    /// Its number.
+    /// The station's number.
     #[n(0)]
     pub number: u32,
-    /// 0 ordinary, 1 remote voting only, 2 abroad.
+    /// The kind of station: 0 for ordinary, 1 for remote voting only and 2 for abroad.
     #[n(1)]
     pub station_kind: u8,
     /// The station's own constituency, or 0 if it has none.
@@ -119,7 +119,7 @@ pub struct Station {
     /// The closing time, in milliseconds (UTC).
     #[n(5)]
     pub closes_ms: u64,
-    /// Numbers of its units.
+    /// The numbers of the station's units: its voting hall and any mobile boxes.
     #[n(6)]
     pub units: Vec<u32>,
 }
@@ -128,7 +128,7 @@ pub struct Station {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Form {
-    /// Its code, for example `kg-2025`.
+    /// The form's code, for example `kg-2025`.
     #[n(0)]
     pub code: String,
     /// Version of the form.
@@ -146,7 +146,7 @@ pub struct Form {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct FormLine {
-    /// Its code, for example `1` or `1a`.
+    /// The line's code, for example `1` or `1a`.
     #[n(0)]
     pub code: String,
     /// The line's label on the form.
@@ -165,7 +165,7 @@ pub struct Relation {
     /// Left side.
     #[n(0)]
     pub left: Vec<Term>,
-    /// 0 `=`, 1 `>=`, 2 `<=`.
+    /// The comparison operator: 0 for `=`, 1 for `>=` and 2 for `<=`.
     #[n(1)]
     pub comparator: u8,
     /// Right side.
@@ -233,7 +233,7 @@ pub const MAJORITY_PART_KIND: u8 = 5;
 
 /// The assembled definition: constituencies, stations, forms and seat allocation rules.
 ///
-/// Its encoding is only used for a node's own cache ([`crate::saved`]). Signatures cover the individual parts.
+/// Its encoding is only used for a node's own cache ([`crate::state_cache`]). Signatures cover the individual parts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Definition {
@@ -402,11 +402,12 @@ impl Definition {
                 return Err(format!("{name}: more than {RELATIONS_MAX} relations"));
             }
             for (number, relation) in form.relations.iter().enumerate() {
-                let unknown = relation.left.iter().chain(&relation.right).find(|term| match Operand::of(&term.line) {
-                    Some(Operand::Line(code)) => !codes.contains(code),
-                    Some(_) => false,
-                    None => true,
-                });
+                let unknown =
+                    relation.left.iter().chain(&relation.right).find(|term| match Operand::parse(&term.line) {
+                        Some(Operand::Line(code)) => !codes.contains(code),
+                        Some(_) => false,
+                        None => true,
+                    });
                 if let Some(term) = unknown {
                     return Err(format!("{name}: relation {number} names line {:?}, which does not exist", term.line));
                 }
@@ -445,7 +446,7 @@ impl Definition {
         self.stations.get(&number)
     }
 
-    /// Whether this unit exists.
+    /// Returns whether the definition has this unit.
     #[must_use]
     pub fn has_unit(&self, unit: UnitId) -> bool {
         self.station(unit.station).is_some_and(|station| station.units.contains(&unit.unit))

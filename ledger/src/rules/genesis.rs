@@ -1,11 +1,11 @@
 //! The genesis record, which is leaf 0 and whose bytes determine the election id. Its body is [`Election`].
 
-use super::keys::{HolderClass, KeyEntry, SequenceWindow};
+use super::keys::{HolderClass, KeyEntry};
 use super::{Content, Context, Decision, accept, kinds_of, kinds_of_organisations};
-use crate::codec::{CodecError, INTEGER_MAX};
+use crate::codec::CodecError;
 use crate::ids::{ElectionId, KeyId, PublicKey};
 use crate::nodes::Nodes;
-use crate::record::{Body as _, Record, Scope};
+use crate::record::{Body as _, Record};
 use crate::state::State;
 use crate::verdict::Refusal;
 use std::sync::Arc;
@@ -43,16 +43,6 @@ pub(super) fn decide(state: &State, genesis: &Election, &Context { record, .. }:
 }
 
 fn organisation_key(key: PublicKey, commission: bool, rules: u32) -> KeyEntry {
-    KeyEntry {
-        key,
-        class: HolderClass::Organisation,
-        scope: Scope::Election,
-        kinds: if commission { kinds_of(HolderClass::Organisation, rules) } else { kinds_of_organisations(rules) },
-        valid_from_ms: 0,
-        valid_until_ms: INTEGER_MAX,
-        leaf: 0,
-        revoked: None,
-        sequences: SequenceWindow::default(),
-        device_counter: 0,
-    }
+    let kinds = if commission { kinds_of(HolderClass::Organisation, rules) } else { kinds_of_organisations(rules) };
+    KeyEntry::for_whole_election(key, HolderClass::Organisation, kinds, 0)
 }

@@ -12,7 +12,7 @@ use super::keys::{HolderClass, KeyEntry, KeyGrant, SequenceWindow};
 use super::policies::decide_epoch;
 use super::statements::decide_release;
 use super::{Content, Context, Decision, accept, kinds_of};
-use crate::codec::{CodecError, INTEGER_MAX};
+use crate::codec::CodecError;
 use crate::ids::{PublicKey, RecordId, Signature};
 use crate::nodes::{NODES_MAX, ROTATIONS_MAX, signing_keys};
 use crate::note::KeyName;
@@ -86,7 +86,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
             if *size != head.size.get() || !roots {
                 return Err(Refusal::ClusterEpochPlace.into());
             }
-            check_who_goes_on(state, voters, learners)?;
+            check_remaining_members(state, voters, learners)?;
         }
         Governance::Release { version, digests } => return decide_release(state, version, digests),
         Governance::ClockCorrection { leaf } => return decide_correction(state, *leaf),
@@ -205,7 +205,7 @@ fn check_removal(state: &State, id: u32, reason: u8) -> Result<(), Denial> {
 
 /// Checks the members of a new cluster epoch: the lists are sorted and disjoint, all ids are current members, and there
 /// is at least one voter.
-fn check_who_goes_on(state: &State, voters: &[u32], learners: &[u32]) -> Result<(), Denial> {
+fn check_remaining_members(state: &State, voters: &[u32], learners: &[u32]) -> Result<(), Denial> {
     let ascending = |ids: &[u32]| ids.windows(2).all(|pair| matches!(pair, [one, two] if one < two));
     require(ascending(voters), "voters")?;
     require(ascending(learners) && !learners.iter().any(|id| voters.contains(id)), "learners")?;
@@ -252,7 +252,7 @@ fn preview(trust: &Trust, record: &Record) -> Result<(), Denial> {
     state.election_id = Some(*trust.election_id());
     state.election = Some(Arc::new(trust.election().clone()));
     state.nodes = Arc::new(trust.registry().clone());
-    match decide(&state, &body, &Context { record, id: RecordId::of(&record.to_bytes()), time_ms: 0 }) {
+    match decide(&state, &body, &Context { record, id: RecordId::from_record_bytes(&record.to_bytes()), time_ms: 0 }) {
         // This state has an empty tree, so a cluster epoch's tree head and a step back cannot be checked.
         Ok(_) | Err(Denial { refusal: Refusal::ClusterEpochPlace | Refusal::StepBackUnknown, .. }) => Ok(()),
         Err(denial) => Err(denial),
@@ -295,18 +295,7 @@ impl State {
 }
 
 fn node_key(key: PublicKey, leaf: u64, rules: u32) -> KeyEntry {
-    KeyEntry {
-        key,
-        class: HolderClass::Node,
-        scope: Scope::Election,
-        kinds: kinds_of(HolderClass::Node, rules),
-        valid_from_ms: 0,
-        valid_until_ms: INTEGER_MAX,
-        leaf,
-        revoked: None,
-        sequences: SequenceWindow::default(),
-        device_counter: 0,
-    }
+    KeyEntry::for_whole_election(key, HolderClass::Node, kinds_of(HolderClass::Node, rules), leaf)
 }
 
 /// Revokes an organisation's record key and gives the new key the same permissions, with fresh sequence numbers. Call

@@ -327,7 +327,7 @@ fn decide_online(
     if remote != (public.mode == 1) {
         return Err(Refusal::ModeMismatch.into());
     }
-    let identify = Identify {
+    let identify = IdentificationEffect {
         unit,
         remote,
         online: true,
@@ -353,7 +353,7 @@ fn decide_offline(
     if secret.home_station != unit_id.station {
         flags.push(Flag::new(FlagCode::OfflineForeignVoter));
     }
-    let identify = Identify {
+    let identify = IdentificationEffect {
         unit: unit_id,
         remote: secret.home_station != unit_id.station,
         online: false,
@@ -447,7 +447,7 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     let unit = unit_of(authentic.record()).ok()?;
     let online = public.online == 1;
     let detail = |code: FlagCode| stated.iter().find(|flag| flag.code == code as u16).map(|flag| flag.detail);
-    let identify = Identify {
+    let identify = IdentificationEffect {
         unit,
         // Online, the rules check `mode` against the roll. Offline they do not, and the station numbers decide.
         remote: if online { public.mode == 1 } else { detail(FlagCode::OfflineForeignVoter).is_some() },
@@ -480,7 +480,7 @@ pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: 
 
 /// The effect of an accepted identification: either an admission or a collision with an earlier one.
 #[derive(Debug)]
-pub(crate) struct Identify {
+pub(crate) struct IdentificationEffect {
     pub(crate) unit: UnitId,
     pub(crate) remote: bool,
     pub(crate) online: bool,
@@ -492,7 +492,7 @@ pub(crate) struct Identify {
     pub(crate) attestation: Option<(Nonce, u64)>,
 }
 
-impl Identify {
+impl IdentificationEffect {
     fn apply(self, state: &mut State, leaf: u64, time_ms: u64) {
         if let Some((nonce, until_ms)) = self.attestation {
             state.attestations.insert(nonce, time_ms, until_ms);

@@ -28,7 +28,7 @@ use super::{Level, Special, row};
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRegistration {
-    /// 1 to 64 keys.
+    /// The keys to register. There must be between 1 and 64.
     #[n(0)]
     pub grants: Vec<KeyGrant>,
 }
@@ -184,6 +184,22 @@ pub struct KeyEntry {
 }
 
 impl KeyEntry {
+    /// Creates the entry for a key that covers the whole election and never expires, registered at `leaf`.
+    pub(super) fn for_whole_election(key: PublicKey, class: HolderClass, kinds: Vec<u16>, leaf: u64) -> Self {
+        Self {
+            key,
+            class,
+            scope: Scope::Election,
+            kinds,
+            valid_from_ms: 0,
+            valid_until_ms: codec::INTEGER_MAX,
+            leaf,
+            revoked: None,
+            sequences: SequenceWindow::default(),
+            device_counter: 0,
+        }
+    }
+
     /// Returns the territory, if this is a territorial commission's key.
     #[must_use]
     pub const fn territory(&self) -> Option<u32> {
@@ -284,7 +300,7 @@ impl State {
         if self.exists(record.scope, row.about) { Ok(()) } else { Err(Refusal::ScopeInvalid) }
     }
 
-    /// The part of [`check_authority`](Self::check_authority) for which a stub has the fields.
+    /// Runs those checks of [`check_authority`](Self::check_authority) that need only the fields of a stub.
     pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: Kind) -> Result<(), Refusal> {
         self.check_keys(time_ms, &stub.signers, None, kind)?;
         self.check_sequence(stub.signers.get(stub.author as usize).copied(), stub.sequence)?;
@@ -360,7 +376,7 @@ impl State {
     ///
     /// From version 3 of the rules, this keeps one author from crowding out the others. An election-wide key represents
     /// many people, so it may use half of the capacity. A key for a station or a unit is limited to `few` items.
-    pub(super) fn leaves_room(&self, author: &KeyId, own: usize, left: usize, few: usize) -> bool {
+    pub(super) fn has_quota(&self, author: &KeyId, own: usize, left: usize, few: usize) -> bool {
         let for_all = self.keys.get(author).is_some_and(|key| key.scope == Scope::Election);
         let most = if for_all { left } else { few };
         !self.has_rules_3() || own < most

@@ -11,8 +11,9 @@
 //! Every body is an array of fixed length. Adding a field requires a new version of the body (FORMAT.md §5).
 //!
 //! The genesis record permanently fixes the version of the rules for a ledger. Wherever a later version differs, the
-//! code checks [`State::rules`], and the behaviour of earlier versions never changes (docs/reference/RULES.md §16, §17). A
-//! comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it too.
+//! code checks [`State::rules`], and the behaviour of earlier versions never changes (docs/reference/RULES.md §16,
+//! §17). A comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it
+//! too.
 
 /// Declares a type to be the body of a record kind.
 macro_rules! body {
@@ -112,7 +113,7 @@ enum Level {
 
 /// A party that may sign records of a kind. The kind's own rules decide whether one signature is enough.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum By {
+enum SignerRole {
     /// The first organisation of the genesis record.
     Commission,
     /// Any organisation.
@@ -125,9 +126,9 @@ enum By {
 /// An additional property of a kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Special {
-    /// May come before the definition is complete.
+    /// The record may be submitted before the definition is complete.
     Early,
-    /// May correct an earlier record of its kind.
+    /// The record may correct an earlier one of its kind.
     Corrects,
     /// Other records depend on it, so it may appear in a court bundle about another subject.
     Background,
@@ -138,10 +139,10 @@ use Special::{Background, Corrects, Early, ReachesStations};
 
 /// The properties shared by all records of a kind, regardless of their bodies.
 #[derive(Debug, Clone, Copy)]
-struct Row {
+struct KindProperties {
     about: &'static [Level],
-    by: &'static [By],
-    /// The seal that closes the kind, under version 1 of the rules and under later ones.
+    by: &'static [SignerRole],
+    /// The stage seal after which records of this kind are refused: first for rules version 1, then for later versions.
     until: [Option<Stage>; 2],
     special: &'static [Special],
 }
@@ -154,19 +155,19 @@ const TABLES: &[Level] = &[Level::Election, Level::Constituency];
 const PLACES: &[Level] = &[Level::Election, Level::Station, Level::Unit];
 const ANY: &[Level] = &[Level::Election, Level::Constituency, Level::Station, Level::Unit];
 
-const COMMISSION: By = By::Commission;
-const ORGANISATION: By = By::Organisation;
-const SECOND: By = By::Second;
-const REGISTRY: By = By::Holder(HolderClass::Registry);
-const DEVICE: By = By::Holder(HolderClass::Device);
-const SCANNER: By = By::Holder(HolderClass::Scanner);
-const NODE: By = By::Holder(HolderClass::Node);
-const MEMBER: By = By::Holder(HolderClass::Member);
-const OBSERVER: By = By::Holder(HolderClass::Observer);
-const CUSTODIAN: By = By::Holder(HolderClass::Custodian);
-const SHARE_HOLDER: By = By::Holder(HolderClass::ShareHolder);
-const TERRITORIAL: By = By::Holder(HolderClass::Territorial);
-const ANY_HOLDER: [By; 10] =
+const COMMISSION: SignerRole = SignerRole::Commission;
+const ORGANISATION: SignerRole = SignerRole::Organisation;
+const SECOND: SignerRole = SignerRole::Second;
+const REGISTRY: SignerRole = SignerRole::Holder(HolderClass::Registry);
+const DEVICE: SignerRole = SignerRole::Holder(HolderClass::Device);
+const SCANNER: SignerRole = SignerRole::Holder(HolderClass::Scanner);
+const NODE: SignerRole = SignerRole::Holder(HolderClass::Node);
+const MEMBER: SignerRole = SignerRole::Holder(HolderClass::Member);
+const OBSERVER: SignerRole = SignerRole::Holder(HolderClass::Observer);
+const CUSTODIAN: SignerRole = SignerRole::Holder(HolderClass::Custodian);
+const SHARE_HOLDER: SignerRole = SignerRole::Holder(HolderClass::ShareHolder);
+const TERRITORIAL: SignerRole = SignerRole::Holder(HolderClass::Territorial);
+const ANY_HOLDER: [SignerRole; 10] =
     [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN, SHARE_HOLDER, TERRITORIAL];
 
 const ROLL: [Option<Stage>; 2] = [Some(Stage::Roll); 2];
@@ -215,9 +216,9 @@ macro_rules! kinds {
         }
 
         #[expect(unreachable_patterns, reason = "a kind has a row for each version of its body")]
-        const fn row(kind: Kind) -> Row {
+        const fn row(kind: Kind) -> KindProperties {
             match kind {
-                $(Kind::$kind => Row { about: $about, by: &$by, until: $until, special: &$special },)+
+                $(Kind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
             }
         }
 
@@ -307,7 +308,7 @@ kinds! {
         ELECTION, [ORGANISATION, NODE], VOTING, [Background];
 }
 
-impl Row {
+impl KindProperties {
     fn has(&self, special: Special) -> bool {
         self.special.contains(&special)
     }
@@ -326,20 +327,20 @@ pub(crate) fn reaches_stations(kind: Kind) -> bool {
 
 /// Returns the numbers of the kinds that `class` may sign under this version of the rules, in ascending order.
 fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
-    let may = |by: &By| match by {
-        By::Commission | By::Organisation => class == HolderClass::Organisation,
-        By::Second => class == HolderClass::Organisation && rules >= 4,
-        By::Holder(holder) => *holder == class,
+    let may = |by: &SignerRole| match by {
+        SignerRole::Commission | SignerRole::Organisation => class == HolderClass::Organisation,
+        SignerRole::Second => class == HolderClass::Organisation && rules >= 4,
+        SignerRole::Holder(holder) => *holder == class,
     };
     signed_by(may, rules)
 }
 
 /// Returns the numbers of the kinds that organisations other than the commission may sign.
 fn kinds_of_organisations(rules: u32) -> Vec<u16> {
-    signed_by(|by| *by == By::Organisation || (*by == By::Second && rules >= 4), rules)
+    signed_by(|by| *by == SignerRole::Organisation || (*by == SignerRole::Second && rules >= 4), rules)
 }
 
-fn signed_by(may: impl Fn(&By) -> bool, rules: u32) -> Vec<u16> {
+fn signed_by(may: impl Fn(&SignerRole) -> bool, rules: u32) -> Vec<u16> {
     let known = |kind: &Kind| kind.rules_of(1).is_some_and(|since| since <= rules);
     let kinds = Kind::ALL.into_iter().filter(known).filter(|kind| row(*kind).by.iter().any(&may));
     kinds.map(|kind| kind as u16).collect()

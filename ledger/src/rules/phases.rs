@@ -6,7 +6,7 @@ use super::keys::unit_of;
 use super::seals::Stage;
 use super::{Context, Decision, accept};
 use crate::balance;
-use crate::balance::{Moment, Term};
+use crate::balance::{BalanceCheck, Moment};
 use crate::ids::{Digest, KeyId, Maybe};
 use crate::record::UnitId;
 use crate::state::{State, UnitState, UnitStatus};
@@ -84,7 +84,7 @@ pub struct Counters {
     /// Voters identified for another constituency.
     #[n(1)]
     pub identified_remote: u32,
-    /// Slips kept.
+    /// The number of identification slips that the station kept.
     #[n(2)]
     pub slips: u32,
     /// Signatures on the paper voter list.
@@ -114,7 +114,7 @@ pub struct MemberRole {
     /// The member's key.
     #[n(0)]
     pub key: KeyId,
-    /// 1 chair, 2 secretary, 3 member.
+    /// The member's role: 1 for chair, 2 for secretary and 3 for an ordinary member.
     #[n(1)]
     pub role: u8,
 }
@@ -140,11 +140,11 @@ tamga_proof::numbered! {
     pub enum ClosureReason: u8 {
         /// The unit has no connection.
         Connection = 1,
-        /// Its equipment failed or is lost.
+        /// The unit's equipment failed or is lost.
         Equipment = 2,
-        /// Its members cannot sign because too few are present or their keys are lost.
+        /// The unit's members cannot sign, because too few are present or their keys are lost.
         Members = 3,
-        /// People were in danger there.
+        /// People at the station were in danger.
         Danger = 4,
         /// A commission or a court ordered voting there to end.
         Decision = 5,
@@ -176,7 +176,7 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     require(known_roles, "roles")?;
     require(body.seals.len() <= NAMED_MAX, "seals")?;
     require(body.equipment.len() <= NAMED_MAX, "equipment")?;
-    require(phase != Phase::Replace || replaced(body).is_some(), "equipment")?;
+    require(phase != Phase::Replace || replaced_serials(body).is_some(), "equipment")?;
     let default = UnitState::default();
     let unit = state.units.get(&unit_id).unwrap_or(&default);
     let reopens = phase == Phase::Resume && may_reopen(state, unit_id, unit, time_ms);
@@ -255,7 +255,7 @@ fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState, has_working_
             let moment = if phase == Phase::Close { Moment::Close } else { Moment::Running };
             let mut terms = balance::discrepancies(&body.counters, unit, moment);
             // Without a working scanner, the batches are only a lower bound on the ballots.
-            terms.retain(|one| has_working_scanner || one.term != Term::Scanned || one.reported < one.due);
+            terms.retain(|one| has_working_scanner || one.term != BalanceCheck::Scanned || one.reported < one.due);
             for code in terms.iter().map(|one| one.term.flag()).collect::<std::collections::BTreeSet<_>>() {
                 let detail = if code == FlagCode::CountersDiffer { unit.identified() } else { 0 };
                 flags.push(Flag::with(code, detail));
@@ -271,7 +271,7 @@ fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState, has_working_
             flags.push(Flag::new(FlagCode::SealsDiffer));
         }
         Phase::Replace => {
-            let known = replaced(body).is_some_and(|(old, _)| unit.equipment.contains(&serial_digest(old)));
+            let known = replaced_serials(body).is_some_and(|(old, _)| unit.equipment.contains(&serial_digest(old)));
             if !known {
                 flags.push(Flag::new(FlagCode::EquipmentUnknown));
             }
@@ -282,7 +282,7 @@ fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState, has_working_
 }
 
 /// Returns the serial numbers of the old and the new piece in a replacement.
-fn replaced(body: &StationPhase) -> Option<(&str, &str)> {
+fn replaced_serials(body: &StationPhase) -> Option<(&str, &str)> {
     match body.equipment.as_slice() {
         [old, new] if old != new => Some((old, new)),
         _ => None,

@@ -236,12 +236,12 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
         check_limits(state, body, stated, unit_id)?;
     } else if basis == Basis::Hand {
         let late = replaced.is_none() && comes_after_total(state, unit_id, body);
-        if late || moves_own_papers(state, unit_id, state.definition.shown_constituency(unit_id.station), body) {
+        if late || moves_own_ballots(state, unit_id, state.definition.shown_constituency(unit_id.station), body) {
             return Err(Refusal::OpeningExists.into());
         }
     }
 
-    let broken = broken_relations(form, &body.lines, &Disclosure::of(&body.counts));
+    let broken = broken_relations(form, &body.lines, &Disclosure::from_counts(&body.counts));
     let members = state.members_of(unit_id);
     let there = |member: &KeyId| record.signers.contains(member) || body.present.contains(member);
     let protocol = ProtocolInForce {
@@ -265,7 +265,7 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
         machine_flags(body, unit, &mut flags);
     } else if state.has_rules_4() {
         flags.extend(state.reconciliation_flags(unit_id, &protocol));
-    } else if papers_of(body) != unit.papers() {
+    } else if ballot_count(body) != unit.papers() {
         flags.push(Flag::with(FlagCode::PapersDiffer, unit.papers()));
     }
     accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
@@ -385,7 +385,7 @@ fn comes_after_total(state: &State, unit: UnitId, body: &Protocol) -> bool {
 ///
 /// This only applies if there are enough ballots to publish. An honest recount may cross that threshold in either
 /// direction, and is recorded.
-pub(super) fn moves_own_papers(state: &State, unit: UnitId, home: u32, body: &Protocol) -> bool {
+pub(super) fn moves_own_ballots(state: &State, unit: UnitId, home: u32, body: &Protocol) -> bool {
     let total = state.remote_openings(Basis::Hand, home).last().filter(|_| state.has_rules_3());
     let Some(total) = total else { return false };
     let counted = total.own.get(&unit).copied().unwrap_or(0);
@@ -461,7 +461,7 @@ fn machine_flags(body: &Protocol, unit: &UnitState, flags: &mut Vec<Flag>) {
     }
 }
 
-fn papers_of(body: &Protocol) -> u64 {
+fn ballot_count(body: &Protocol) -> u64 {
     body.counts.iter().sum::<u64>() + body.cells.iter().map(|cell| u64::from(cell.papers)).sum::<u64>()
 }
 
@@ -484,7 +484,7 @@ pub enum Disclosure {
 impl Disclosure {
     /// Computes the totals from counts by ballot position. The last two counts are "against all" and invalid ballots.
     #[must_use]
-    pub fn of(counts: &[u64]) -> Self {
+    pub fn from_counts(counts: &[u64]) -> Self {
         match counts.split_last() {
             Some((invalid, valid)) => Self::Shown {
                 valid: valid.iter().fold(0, |sum, count| sum.saturating_add(*count)),

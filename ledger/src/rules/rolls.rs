@@ -41,11 +41,11 @@ impl RollChunk {
     /// Returns the leaves, or `None` if the byte length is not a multiple of the leaf size.
     #[must_use]
     pub fn roll_leaves(&self) -> Option<Vec<RollLeaf>> {
-        whole(&self.leaves)
+        split_leaves(&self.leaves)
     }
 }
 
-fn whole(bytes: &[u8]) -> Option<Vec<RollLeaf>> {
+fn split_leaves(bytes: &[u8]) -> Option<Vec<RollLeaf>> {
     let chunks = bytes.chunks_exact(RollLeaf::LEN);
     if !chunks.remainder().is_empty() {
         return None;
@@ -118,7 +118,7 @@ impl RollAmendment {
     /// Returns the removed and the added leaves, or `None` if either byte length is not a multiple of the leaf size.
     #[must_use]
     pub fn roll_leaves(&self) -> Option<(Vec<RollLeaf>, Vec<RollLeaf>)> {
-        Some((whole(&self.removed)?, whole(&self.added)?))
+        Some((split_leaves(&self.removed)?, split_leaves(&self.added)?))
     }
 }
 

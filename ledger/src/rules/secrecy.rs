@@ -6,7 +6,7 @@
 //! admission and turn such records away.
 
 use super::Content;
-use super::protocols::{LineValue, moves_own_papers};
+use super::protocols::{LineValue, moves_own_ballots};
 use super::summary::{SummaryTable, check_table};
 use crate::entry::Stub;
 use crate::record::{Kind, Scope};
@@ -105,7 +105,7 @@ impl State {
         let home = scope.station().map_or(0, |station| self.definition.shown_constituency(station));
         let is_publishable = match authentic.content() {
             Content::Protocol(body) => {
-                let is_in_total = matches!(scope, Scope::Unit(unit) if moves_own_papers(self, unit, home, body));
+                let is_in_total = matches!(scope, Scope::Unit(unit) if moves_own_ballots(self, unit, home, body));
                 self.is_large_cell(home, &body.counts) && !is_in_total
             }
             Content::Countersign(copy) => self.is_large_cell(home, &copy.counts),

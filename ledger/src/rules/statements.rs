@@ -55,10 +55,10 @@ pub(crate) const RELEASES_MAX: usize = 256;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedRelease {
-    /// Its leaf.
+    /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// Its version.
+    /// The release's version string.
     #[n(1)]
     pub version: String,
     /// SHA-256 of its executables, ascending.
@@ -70,7 +70,7 @@ pub struct RecordedRelease {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedStatement {
-    /// Its leaf.
+    /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
     /// The leaf's sequenced time, in milliseconds.

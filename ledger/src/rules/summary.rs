@@ -66,10 +66,10 @@ body!(SummaryTable, SummaryTable);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TableInForce {
-    /// Its leaf.
+    /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// A constituency or the election.
+    /// The table's scope, which is a constituency or the whole election.
     #[n(1)]
     pub scope: Scope,
     /// The table's body.

@@ -10,7 +10,7 @@
 //! - `time_ms` never decreases under version 1 of the rules. Version 2 sets it back after a clock that was far ahead.
 
 use crate::definition::Definition;
-use crate::disk_index::Shelf;
+use crate::disk_index::DiskIndex;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey, RecordId, RollLeaf};
 use crate::nodes::Nodes;
 use crate::record::{Kind, Scope, UnitId};
@@ -36,12 +36,14 @@ mod units;
 mod voters;
 
 pub use crate::balance::Collision;
+#[doc(hidden)]
+pub use crate::compat::state::*;
 pub use crate::rules::acts::{Legal, RecordedAct, in_force};
 pub use crate::rules::ballots::{CellSum, RemoteOpening};
 pub use crate::rules::capacity::{BlockReason, Reconciliation};
 pub use crate::rules::cases::RecordedCase;
-pub use crate::rules::countersigns::Countersigned;
-pub use crate::rules::custody::{Piece, Stand};
+pub use crate::rules::countersigns::RecordedCountersign;
+pub use crate::rules::custody::{CustodyStatus, Piece};
 pub use crate::rules::keys::KeyEntry;
 pub use crate::rules::phases::ClosedByCommission;
 pub use crate::rules::protocols::ProtocolInForce;
@@ -77,7 +79,7 @@ pub struct State {
     /// The on-disk index. For the oldest leaves, it holds the ids, marks and admissions in place of `ids`, `rolls` and
     /// `units`.
     #[cbor(skip)]
-    pub(crate) shelf: Option<Arc<Shelf>>,
+    pub(crate) disk_index: Option<Arc<DiskIndex>>,
     #[n(6)]
     pub(crate) rolls: BTreeMap<u32, StationRoll>,
     #[n(7)]
@@ -154,7 +156,7 @@ pub struct State {
 const CLOCKS_DIFFER_MAX_MS: u64 = 600_000;
 
 /// How many recent pending checkpoints a seal may refer to.
-pub(crate) const CUTS_KEPT: usize = 4_096;
+pub(crate) const PENDING_HEADS_MAX: usize = 4_096;
 
 /// The number of identifications in one interval between official reporting hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
@@ -247,7 +249,7 @@ impl State {
         self.last_cut_size
     }
 
-    /// Sequenced time of the last leaf, ms.
+    /// Returns the sequenced time of the last leaf, in milliseconds.
     #[must_use]
     pub const fn time_ms(&self) -> u64 {
         self.time_ms
@@ -278,14 +280,14 @@ impl State {
     }
 
     pub(crate) fn leaf_with(&self, id: &records::ShortId) -> Option<u32> {
-        self.ids.leaf_of(id).or_else(|| self.shelf.as_ref()?.leaf_of(id))
+        self.ids.leaf_of(id).or_else(|| self.disk_index.as_ref()?.leaf_of(id))
     }
 
     /// Returns the first leaf below `size` at which the two states have different records. Leaves that either state
     /// lacks, or has moved to its on-disk index, are not compared.
     #[must_use]
     pub fn first_other_record(&self, other: &Self, size: u64) -> Option<u64> {
-        /// Leaves compared at a time.
+        /// The number of leaves that are compared at a time.
         const STEP: u32 = 1 << 16;
         let size = u32::try_from(size.min(self.size().get()).min(other.size().get())).unwrap_or(u32::MAX);
         (self.ids.first().max(other.ids.first())..size).step_by(STEP as usize).find_map(|from| {
@@ -342,7 +344,7 @@ impl State {
         &self.nodes
     }
 
-    /// A station's roll.
+    /// Returns a station's roll, if any part of it has been recorded.
     #[must_use]
     pub fn roll(&self, station: u32) -> Option<&StationRoll> {
         self.rolls.get(&station)
@@ -387,7 +389,7 @@ impl State {
         &self.units
     }
 
-    /// The leaf of a stage's seal.
+    /// Returns the leaf index of a stage's seal, or `None` if the stage is not sealed yet.
     #[must_use]
     pub fn seal(&self, stage: Stage) -> Option<u64> {
         self.seals.get(&stage).copied()
@@ -422,8 +424,8 @@ impl State {
     #[must_use]
     pub fn admitted(&self) -> Vec<(RollLeaf, u64)> {
         let here: usize = self.rolls.values().map(|roll| roll.voters.marks().count()).sum();
-        let shelved = self.shelf.as_ref().map_or(0, |shelf| shelf.admission_count() as usize);
-        let mut admitted = Vec::with_capacity(here + shelved);
+        let on_disk = self.disk_index.as_ref().map_or(0, |disk_index| disk_index.admission_count() as usize);
+        let mut admitted = Vec::with_capacity(here + on_disk);
         admitted.extend(self.sorted_admissions());
         admitted
     }
@@ -435,11 +437,11 @@ impl State {
     pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
         let rolls = || self.rolls.values().map(|roll| &roll.voters);
         let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_memory(part)).sorted_unstable();
-        let recent = rolls().filter(|voters| voters.shelved().is_some()).flat_map(Voters::marked).sorted_unstable();
+        let recent = rolls().filter(|voters| voters.on_disk().is_some()).flat_map(Voters::marked).sorted_unstable();
         let here =
             (0..16).flat_map(of_part).merge(recent).map(|(leaf, mark)| (leaf, u64::from(mark.saturating_sub(1))));
         // A voter on several rolls appears once for each, with the same leaf.
-        here.merge(self.shelf.iter().flat_map(|shelf| shelf.admissions())).dedup()
+        here.merge(self.disk_index.iter().flat_map(|disk_index| disk_index.admissions())).dedup()
     }
 
     /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. It allows proving to anyone
@@ -463,17 +465,17 @@ impl State {
         self.election.as_ref().map_or(1, |election| election.rules_version)
     }
 
-    /// Whether version 2 of the rules, or a later one, judges this ledger.
+    /// Returns whether this ledger uses rules version 2 or later.
     pub(crate) fn has_rules_2(&self) -> bool {
         self.rules() >= 2
     }
 
-    /// Whether version 3 of the rules, or a later one, judges this ledger.
+    /// Returns whether this ledger uses rules version 3 or later.
     pub(crate) fn has_rules_3(&self) -> bool {
         self.rules() >= 3
     }
 
-    /// Whether version 4 of the rules, or a later one, judges this ledger.
+    /// Returns whether this ledger uses rules version 4 or later.
     pub(crate) fn has_rules_4(&self) -> bool {
         self.rules() >= 4
     }

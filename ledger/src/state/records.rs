@@ -35,7 +35,7 @@ pub(crate) struct RecordIndex {
     blocks: Blocks,
     len: u32,
     /// Empty until the first record is added. Then there are 256 tables, selected by the id's first byte.
-    tables: Vec<Table>,
+    tables: Vec<IdTable>,
 }
 
 impl RecordIndex {
@@ -78,7 +78,7 @@ impl RecordIndex {
         self.len += 1;
         let Some(id) = id.filter(|id| *id != NONE) else { return };
         if self.tables.is_empty() {
-            self.tables.resize_with(TABLES, Table::default);
+            self.tables.resize_with(TABLES, IdTable::default);
         }
         if let Some(table) = self.tables.get_mut(usize::from(id[0])) {
             table.insert(&self.blocks, &id, leaf);
@@ -87,7 +87,7 @@ impl RecordIndex {
 
     /// Reserves capacity for `leaves` leaves in total. Incremental growth moves each leaf about nine times, which would
     /// slow down startup.
-    pub(crate) fn make_room(&mut self, leaves: u32) {
+    pub(crate) fn reserve(&mut self, leaves: u32) {
         // Aim for the average load between two growth steps.
         let slots = leaves.saturating_sub(self.first) as usize / TABLES * 16 / 13;
         self.tables.iter_mut().filter(|table| table.slots.len() < slots).for_each(|table| table.grow_to(slots));
@@ -183,12 +183,12 @@ impl Blocks {
 
 /// A leaf, and four bytes of its record's id.
 #[derive(Debug, Clone, Copy)]
-struct Slot {
+struct IdSlot {
     leaf: u32,
     hash: u32,
 }
 
-impl Slot {
+impl IdSlot {
     /// Marks an empty slot. [`RecordIndex::push`] never assigns this leaf index.
     const EMPTY: Self = Self { leaf: u32::MAX, hash: 0 };
 
@@ -201,13 +201,13 @@ impl Slot {
 ///
 /// Invariant: at most seven eighths of the slots are occupied, so every probe terminates.
 #[derive(Clone, Default)]
-struct Table {
-    slots: Vec<Slot>,
+struct IdTable {
+    slots: Vec<IdSlot>,
     taken: usize,
 }
 
 /// Prints the contents regardless of capacity, so that a state prints identically after saving and loading.
-impl std::fmt::Debug for Table {
+impl std::fmt::Debug for IdTable {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let mut taken: Vec<_> = self.slots.iter().filter(|slot| !slot.is_empty()).collect();
         taken.sort_unstable_by_key(|slot| slot.leaf);
@@ -215,7 +215,7 @@ impl std::fmt::Debug for Table {
     }
 }
 
-impl Table {
+impl IdTable {
     fn find(&self, blocks: &Blocks, id: &ShortId) -> Option<u32> {
         let hash = hash(id);
         let at = self.probe(hash, |leaf| blocks.get(leaf) == *id)?;
@@ -227,17 +227,17 @@ impl Table {
         if (self.taken + 1) * 8 > self.slots.len() * 7 {
             self.grow_to(self.slots.len() + self.slots.len() / 8 + 8);
         }
-        self.put(Slot { leaf, hash: hash(id) }, |leaf| blocks.get(leaf) == *id);
+        self.put(IdSlot { leaf, hash: hash(id) }, |leaf| blocks.get(leaf) == *id);
     }
 
     fn grow_to(&mut self, slots: usize) {
-        let old = std::mem::replace(&mut self.slots, vec![Slot::EMPTY; slots]);
+        let old = std::mem::replace(&mut self.slots, vec![IdSlot::EMPTY; slots]);
         self.taken = 0;
         // The old entries are distinct, so there is no need to compare ids.
         old.into_iter().filter(|slot| !slot.is_empty()).for_each(|slot| self.put(slot, |_| false));
     }
 
-    fn put(&mut self, slot: Slot, same: impl Fn(u32) -> bool) {
+    fn put(&mut self, slot: IdSlot, same: impl Fn(u32) -> bool) {
         let Some(place) = self.probe(slot.hash, same).and_then(|at| self.slots.get_mut(at)) else { return };
         self.taken += usize::from(place.is_empty());
         *place = slot;
@@ -247,7 +247,7 @@ impl Table {
     /// inserted. Returns `None` if the table has no slots.
     fn probe(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<usize> {
         let (before, from) = self.slots.split_at_checked(place(hash, self.slots.len()))?;
-        let ends = |slot: &Slot| slot.is_empty() || slot.hash == hash && same(slot.leaf);
+        let ends = |slot: &IdSlot| slot.is_empty() || slot.hash == hash && same(slot.leaf);
         let found = from.iter().chain(before).position(ends)?;
         Some((before.len() + found) % self.slots.len())
     }
@@ -351,7 +351,7 @@ mod tests {
                 }
                 // Reserve more than the current capacity, and later less.
                 if aside == Some(0) && [5_000, 90_000].contains(&leaf) {
-                    index.make_room(LEAVES - leaf);
+                    index.reserve(LEAVES - leaf);
                     assert!(index.tables.iter().all(|table| table.slots.len() * TABLES > (LEAVES - leaf) as usize));
                 }
                 if leaf == LEAVES - 100 {
@@ -378,8 +378,12 @@ mod tests {
             }
             assert_eq!(index.failure(), None);
             for table in &index.tables {
-                let room = table.slots.len();
-                assert!(table.taken * 8 <= room * 7 && table.taken * 2 >= room, "{} of {room}", table.taken);
+                let capacity = table.slots.len();
+                assert!(
+                    table.taken * 8 <= capacity * 7 && table.taken * 2 >= capacity,
+                    "{} of {capacity}",
+                    table.taken
+                );
                 assert_eq!(table.taken, table.slots.iter().filter(|slot| !slot.is_empty()).count());
             }
         }

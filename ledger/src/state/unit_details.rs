@@ -6,12 +6,12 @@ use crate::record::UnitId;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// The part of the state that the version 4 rules of units add. Earlier versions never create it.
+/// The per-unit state that rules version 4 adds. Earlier versions never create it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct UnitRegister {
     #[n(0)]
-    pub(crate) units: BTreeMap<UnitId, UnitDetails>,
+    pub(crate) units: BTreeMap<UnitId, UnitRegisterEntry>,
     /// The highest time from which the ledger stepped back since the last confirmed clock correction, or 0.
     #[n(1)]
     pub(crate) unconfirmed_time_ms: u64,
@@ -20,7 +20,7 @@ pub(crate) struct UnitRegister {
 /// A unit's setup, its visitors and the history of its protocols.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
-pub(crate) struct UnitDetails {
+pub(crate) struct UnitRegisterEntry {
     /// Whether the unit has a scanner, if a UnitSetup record overrides the definition.
     #[n(0)]
     pub(crate) scanner: Option<bool>,
@@ -32,7 +32,7 @@ pub(crate) struct UnitDetails {
     /// have only part of it. It is only used to check and to draft admission tables.
     #[n(3)]
     pub(crate) visitors: Vec<u32>,
-    /// The same figures from the latest admission table. Everyone has these.
+    /// The visitors by constituency according to the latest admission table, which is public.
     #[n(4)]
     pub(crate) published_visitors: Vec<u32>,
     /// The capacities that acts in force grant, by constituency.
@@ -54,12 +54,12 @@ pub(crate) struct UnitDetails {
 }
 
 impl State {
-    pub(crate) fn details(&self, unit: UnitId) -> Option<&UnitDetails> {
+    pub(crate) fn details(&self, unit: UnitId) -> Option<&UnitRegisterEntry> {
         self.unit_register.as_ref()?.units.get(&unit)
     }
 
     /// Returns a unit's details, creating them on first use. Only call this under version 4 of the rules.
-    pub(crate) fn details_mut(&mut self, unit: UnitId) -> &mut UnitDetails {
+    pub(crate) fn details_mut(&mut self, unit: UnitId) -> &mut UnitRegisterEntry {
         self.unit_register.get_or_insert_default().units.entry(unit).or_default()
     }
 

@@ -4,7 +4,7 @@ use super::{Legal, State};
 use crate::ids::Digest;
 use crate::record::UnitId;
 use crate::rules::ballots::{Basis, CellSum};
-use crate::rules::countersigns::Countersigned;
+use crate::rules::countersigns::RecordedCountersign;
 use crate::rules::identification::VoidedBallot;
 use crate::rules::phases::Counters;
 use crate::rules::protocols::ProtocolInForce;
@@ -105,7 +105,7 @@ pub struct UnitState {
     pub own_opening: Option<Vec<u64>>,
     /// Countersignatures on the unit's protocols, in the order they were recorded.
     #[n(20)]
-    pub countersigned: Vec<Countersigned>,
+    pub countersigned: Vec<RecordedCountersign>,
 }
 
 impl UnitState {
@@ -143,8 +143,8 @@ impl UnitState {
 impl State {
     /// Returns the unit where the identification at this leaf admitted a voter.
     pub(crate) fn admitted_at(&self, leaf: u32) -> Option<UnitId> {
-        match self.shelf.as_ref().filter(|shelf| leaf < shelf.size) {
-            Some(shelf) => shelf.unit_of(leaf),
+        match self.disk_index.as_ref().filter(|disk_index| leaf < disk_index.size) {
+            Some(disk_index) => disk_index.unit_of(leaf),
             None => self.units.iter().find(|(_, unit)| unit.has_admitted(leaf)).map(|(id, _)| *id),
         }
     }

@@ -4,7 +4,7 @@
 //! index covers are stored only there, even if the roll itself is in memory. Newer marks are stored here, keyed by the
 //! voter's position on the roll.
 
-use crate::disk_index::{Shelf, ShelvedRoll};
+use crate::disk_index::{DiskIndex, DiskRoll};
 use crate::ids::RollLeaf;
 use itertools::Either;
 use std::borrow::Cow;
@@ -14,30 +14,30 @@ use std::sync::Arc;
 /// The second guess in [`find_in`] is usually within this many positions on a roll of a few thousand voters.
 const GUESS_OFF_BY: usize = 12;
 /// One lookup in an on-disk roll costs as much as reading this many of its leaves sequentially.
-const LEAVES_A_LOOK: usize = 256;
+const LEAVES_PER_LOOKUP: usize = 256;
 
 /// One station's roll leaves and their marks.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Voters {
-    lines: Lines,
+    storage: RollStorage,
     /// The on-disk index that holds the older marks, and this roll's station number.
-    earlier: Option<(Arc<Shelf>, u32)>,
+    earlier: Option<(Arc<DiskIndex>, u32)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Lines {
+enum RollStorage {
     /// Sorted leaves, with one mark per leaf. A mark of 0 means that there is none in memory.
     InMemory {
         leaves: Vec<RollLeaf>,
         marks: Vec<u32>,
     },
-    Shelved {
-        leaves: ShelvedRoll,
+    OnDisk {
+        leaves: DiskRoll,
         marks: BTreeMap<u32, u32>,
     },
 }
 
-impl Default for Lines {
+impl Default for RollStorage {
     fn default() -> Self {
         Self::InMemory { leaves: Vec::new(), marks: Vec::new() }
     }
@@ -45,33 +45,33 @@ impl Default for Lines {
 
 impl Voters {
     pub(crate) fn len(&self) -> usize {
-        match &self.lines {
-            Lines::InMemory { leaves, .. } => leaves.len(),
-            Lines::Shelved { leaves, .. } => leaves.len(),
+        match &self.storage {
+            RollStorage::InMemory { leaves, .. } => leaves.len(),
+            RollStorage::OnDisk { leaves, .. } => leaves.len(),
         }
     }
 
     /// Returns the leaves if they are in memory.
     pub(crate) fn in_memory(&self) -> Option<&[RollLeaf]> {
-        match &self.lines {
-            Lines::InMemory { leaves, .. } => Some(leaves),
-            Lines::Shelved { .. } => None,
+        match &self.storage {
+            RollStorage::InMemory { leaves, .. } => Some(leaves),
+            RollStorage::OnDisk { .. } => None,
         }
     }
 
     /// Returns the leaves if they are on disk.
-    pub(crate) const fn shelved(&self) -> Option<&ShelvedRoll> {
-        match &self.lines {
-            Lines::InMemory { .. } => None,
-            Lines::Shelved { leaves, .. } => Some(leaves),
+    pub(crate) const fn on_disk(&self) -> Option<&DiskRoll> {
+        match &self.storage {
+            RollStorage::InMemory { .. } => None,
+            RollStorage::OnDisk { leaves, .. } => Some(leaves),
         }
     }
 
     /// Returns a leaf's position on the roll.
     pub(crate) fn find(&self, leaf: &RollLeaf) -> Option<usize> {
-        match &self.lines {
-            Lines::InMemory { leaves, .. } => find_in(leaves, leaf),
-            Lines::Shelved { leaves, .. } => {
+        match &self.storage {
+            RollStorage::InMemory { leaves, .. } => find_in(leaves, leaf),
+            RollStorage::OnDisk { leaves, .. } => {
                 let (place, mut from_there) = leaves.leaves_from(&leaf.0);
                 (from_there.next()? == *leaf).then_some(place)
             }
@@ -80,7 +80,7 @@ impl Voters {
 
     /// Returns whether any leaf in `wanted` is on the roll. `wanted` must be sorted.
     pub(crate) fn has_any(&self, wanted: &[RollLeaf]) -> bool {
-        match self.shelved().filter(|leaves| leaves.len() < wanted.len() * LEAVES_A_LOOK) {
+        match self.on_disk().filter(|leaves| leaves.len() < wanted.len() * LEAVES_PER_LOOKUP) {
             Some(leaves) => leaves.leaves_from(&[]).1.any(|leaf| wanted.binary_search(&leaf).is_ok()),
             None => wanted.iter().any(|leaf| self.find(leaf).is_some()),
         }
@@ -88,9 +88,9 @@ impl Voters {
 
     /// Returns the roll leaf at a position.
     pub(crate) fn leaf(&self, place: usize) -> Option<RollLeaf> {
-        match &self.lines {
-            Lines::InMemory { leaves, .. } => leaves.get(place).copied(),
-            Lines::Shelved { leaves, .. } => {
+        match &self.storage {
+            RollStorage::InMemory { leaves, .. } => leaves.get(place).copied(),
+            RollStorage::OnDisk { leaves, .. } => {
                 leaves.leaves_at(std::iter::once((u32::try_from(place).ok()?, ()))).next().map(|(leaf, ())| leaf)
             }
         }
@@ -99,9 +99,11 @@ impl Voters {
     /// Returns the leaves whose first four bits equal `part`. Leaves are digests, so the sixteen parts are of similar
     /// size.
     pub(crate) fn part(&self, part: u8) -> Cow<'_, [RollLeaf]> {
-        match &self.lines {
-            Lines::InMemory { leaves, .. } => Cow::Borrowed(leaves.get(places_of(leaves, part)).unwrap_or_default()),
-            Lines::Shelved { leaves, .. } => {
+        match &self.storage {
+            RollStorage::InMemory { leaves, .. } => {
+                Cow::Borrowed(leaves.get(places_of(leaves, part)).unwrap_or_default())
+            }
+            RollStorage::OnDisk { leaves, .. } => {
                 leaves.leaves_from(&[part << 4]).1.take_while(|leaf| leaf.0[0] >> 4 == part).collect()
             }
         }
@@ -109,75 +111,77 @@ impl Voters {
 
     /// Returns the leaf index of a voter's admission, given their roll position and roll leaf.
     pub(crate) fn admission(&self, place: usize, leaf: &RollLeaf) -> Option<u64> {
-        let earlier = || self.earlier.as_ref().and_then(|(shelf, station)| shelf.mark_of(*station, leaf));
+        let earlier = || self.earlier.as_ref().and_then(|(disk_index, station)| disk_index.mark_of(*station, leaf));
         u64::from(self.mark(place).or_else(earlier)?).checked_sub(1)
     }
 
     /// Returns the mark at a position, if it is in memory.
     pub(crate) fn mark(&self, place: usize) -> Option<u32> {
-        match &self.lines {
-            Lines::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
-            Lines::Shelved { marks, .. } => marks.get(&u32::try_from(place).ok()?).copied(),
+        match &self.storage {
+            RollStorage::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
+            RollStorage::OnDisk { marks, .. } => marks.get(&u32::try_from(place).ok()?).copied(),
         }
     }
 
     /// Marks the voter at a position. Does nothing if the position is out of range.
     pub(crate) fn set_mark(&mut self, place: usize, mark: u32) {
-        match &mut self.lines {
-            Lines::InMemory { marks, .. } => marks.get_mut(place).into_iter().for_each(|slot| *slot = mark),
+        match &mut self.storage {
+            RollStorage::InMemory { marks, .. } => marks.get_mut(place).into_iter().for_each(|slot| *slot = mark),
             // The cast is lossless because the roll's total is below 2^32.
-            Lines::Shelved { leaves, marks } => marks.extend((place < leaves.len()).then_some((place as u32, mark))),
+            RollStorage::OnDisk { leaves, marks } => {
+                marks.extend((place < leaves.len()).then_some((place as u32, mark)))
+            }
         }
     }
 
     /// Returns the in-memory marks as (position, mark), sorted by position.
     pub(crate) fn marks(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
-        match &self.lines {
-            Lines::InMemory { marks, .. } => {
+        match &self.storage {
+            RollStorage::InMemory { marks, .. } => {
                 Either::Left((0..).zip(marks.iter().copied()).filter(|(_, mark)| *mark != 0))
             }
-            Lines::Shelved { marks, .. } => Either::Right(marks.iter().map(|(place, mark)| (*place, *mark))),
+            RollStorage::OnDisk { marks, .. } => Either::Right(marks.iter().map(|(place, mark)| (*place, *mark))),
         }
     }
 
     /// Returns the in-memory marks as (roll leaf, mark).
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
-        match &self.lines {
-            Lines::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
-            Lines::Shelved { leaves, .. } => Either::Right(leaves.leaves_at(self.marks())),
+        match &self.storage {
+            RollStorage::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
+            RollStorage::OnDisk { leaves, .. } => Either::Right(leaves.leaves_at(self.marks())),
         }
     }
 
     /// Like `marked`, but restricted to one [`part`](Self::part). Returns nothing if the roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
-        let Lines::InMemory { leaves, marks } = &self.lines else { return marked(&[], &[]) };
+        let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
         let places = places_of(leaves, part);
         marked(leaves.get(places.clone()).unwrap_or_default(), marks.get(places).unwrap_or_default())
     }
 
     /// Appends leaves, which must sort after all existing ones.
     pub(crate) fn extend(&mut self, more: impl IntoIterator<Item = RollLeaf>) {
-        let (mut leaves, mut marks) = self.take_lines();
+        let (mut leaves, mut marks) = self.take_storage();
         leaves.extend(more);
         marks.resize(leaves.len(), 0);
-        self.lines = Lines::InMemory { leaves, marks };
+        self.storage = RollStorage::InMemory { leaves, marks };
     }
 
     /// Removes and adds voters, leaving the roll in memory. Both lists must be sorted. Removed voters must be on the
     /// roll and not admitted; added voters must not be on it.
     pub(crate) fn amend(&mut self, removed: &[RollLeaf], added: &[RollLeaf]) {
-        let (leaves, marks) = self.take_lines();
+        let (leaves, marks) = self.take_storage();
         let old = leaves.into_iter().zip(marks).filter(|(leaf, _)| removed.binary_search(leaf).is_err());
         let mut all: Vec<(RollLeaf, u32)> = old.chain(added.iter().map(|leaf| (*leaf, 0))).collect();
         all.sort_unstable_by_key(|(leaf, _)| *leaf);
         let (leaves, marks) = all.into_iter().unzip();
-        self.lines = Lines::InMemory { leaves, marks };
+        self.storage = RollStorage::InMemory { leaves, marks };
     }
 
-    fn take_lines(&mut self) -> (Vec<RollLeaf>, Vec<u32>) {
-        match std::mem::take(&mut self.lines) {
-            Lines::InMemory { leaves, marks } => (leaves, marks),
-            Lines::Shelved { leaves, marks } => {
+    fn take_storage(&mut self) -> (Vec<RollLeaf>, Vec<u32>) {
+        match std::mem::take(&mut self.storage) {
+            RollStorage::InMemory { leaves, marks } => (leaves, marks),
+            RollStorage::OnDisk { leaves, marks } => {
                 let mark = |place| marks.get(&place).copied().unwrap_or(0);
                 leaves.leaves_from(&[]).1.zip((0..).map(mark)).unzip()
             }
@@ -185,19 +189,19 @@ impl Voters {
     }
 
     /// Replaces the roll's leaves with their on-disk copy.
-    pub(crate) fn shelve(&mut self, leaves: ShelvedRoll) {
-        self.lines = Lines::Shelved { leaves, marks: self.marks().collect() };
+    pub(crate) fn move_to_disk(&mut self, leaves: DiskRoll) {
+        self.storage = RollStorage::OnDisk { leaves, marks: self.marks().collect() };
     }
 
-    /// Drops the marks that `shelf` covers, and looks them up there from now on.
-    pub(crate) fn lean_on(&mut self, shelf: &Arc<Shelf>, station: u32) {
-        match &mut self.lines {
-            Lines::InMemory { marks, .. } => {
-                marks.iter_mut().filter(|mark| **mark <= shelf.size).for_each(|mark| *mark = 0)
+    /// Drops the marks that `disk_index` covers, and looks them up there from now on.
+    pub(crate) fn evict_flushed(&mut self, disk_index: &Arc<DiskIndex>, station: u32) {
+        match &mut self.storage {
+            RollStorage::InMemory { marks, .. } => {
+                marks.iter_mut().filter(|mark| **mark <= disk_index.size).for_each(|mark| *mark = 0)
             }
-            Lines::Shelved { marks, .. } => marks.retain(|_, mark| *mark > shelf.size),
+            RollStorage::OnDisk { marks, .. } => marks.retain(|_, mark| *mark > disk_index.size),
         }
-        self.earlier = Some((Arc::clone(shelf), station));
+        self.earlier = Some((Arc::clone(disk_index), station));
     }
 }
 

@@ -68,7 +68,7 @@ pub(crate) mod leaves {
     }
 }
 
-/// Encodes a commitment as 32 bytes, which are decompressed lazily ([`Commitment::recalled`]).
+/// Encodes a commitment as 32 bytes, which are decompressed lazily ([`Commitment::from_trusted_bytes`]).
 pub(crate) mod commitment {
     use super::*;
     use crate::commitment::Commitment;
@@ -82,7 +82,7 @@ pub(crate) mod commitment {
     }
 
     pub(crate) fn decode<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Commitment, DecodeError> {
-        ByteArray::<32>::decode(decoder, context).map(|bytes| Commitment::recalled(*bytes))
+        ByteArray::<32>::decode(decoder, context).map(|bytes| Commitment::from_trusted_bytes(*bytes))
     }
 }
 
@@ -109,7 +109,7 @@ pub(crate) mod cells {
     pub(crate) fn decode<C>(decoder: &mut Decoder<'_>, context: &mut C) -> Result<Cells, DecodeError> {
         let cells: Vec<(u32, u32, ByteArray<32>)> = Decode::decode(decoder, context)?;
         let cell = |(constituency, papers, bytes): (u32, u32, ByteArray<32>)| {
-            (constituency, (papers, Commitment::recalled(*bytes)))
+            (constituency, (papers, Commitment::from_trusted_bytes(*bytes)))
         };
         Ok(cells.into_iter().map(cell).collect())
     }

@@ -30,7 +30,7 @@ pub(super) struct Stamp {
     pub(super) position: Option<LogPosition>,
     pub(super) journal_bytes: u64,
     pub(super) chain: Option<Digest>,
-    pub(super) shelf: Option<Catalogue>,
+    pub(super) disk_index: Option<Catalogue>,
 }
 
 #[derive(Encode, Decode)]
@@ -55,12 +55,12 @@ struct HeadBytes {
     #[n(8)]
     state: State,
     #[n(9)]
-    shelf: Option<Catalogue>,
+    disk_index: Option<Catalogue>,
 }
 
 /// Encodes the stamp and the state as a head file.
 pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
-    let Stamp { rules, election, head, position, journal_bytes, chain, shelf } = stamp;
+    let Stamp { rules, election, head, position, journal_bytes, chain, disk_index } = stamp;
     let position = position.map(|position| (position.term, position.leader, position.index));
     let sha256 = Digest(head.roots.sha256.to_bytes());
     let blake3 = Digest(head.roots.blake3.to_bytes());
@@ -68,7 +68,7 @@ pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     bytes.extend_from_slice(MAGIC);
     bytes.extend_from_slice(&VERSION.to_le_bytes());
     bytes.extend_from_slice(&[0; 8]);
-    let payload = (rules, election, head.size.get(), sha256, blake3, position, journal_bytes, chain, state, shelf);
+    let payload = (rules, election, head.size.get(), sha256, blake3, position, journal_bytes, chain, state, disk_index);
     // Writing to a `Vec` cannot fail, and neither can the state's encoders. If one did, loading would detect the gap.
     let _infallible = minicbor::encode(payload, &mut bytes);
     let length = (bytes.len() - FRAME) as u64;
@@ -122,7 +122,7 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
         position,
         journal_bytes: raw.journal_bytes,
         chain: raw.chain,
-        shelf: raw.shelf,
+        disk_index: raw.disk_index,
     };
     Ok((stamp, raw.state))
 }

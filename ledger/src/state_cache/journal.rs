@@ -23,20 +23,20 @@ const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
 /// Loading reserves capacity for at most this multiple of the leaves read so far, because the size in the head is
 /// unverified.
-const ROOM_AHEAD: u32 = 8;
+const RESERVE_FACTOR_MAX: u32 = 8;
 
 /// Returns whether `mark` could describe an earlier save of this state.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
         state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
     };
-    let stands_as_then = mark.amendments == amendments(state) && mark.shelf == state.shelf_number();
-    mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && stands_as_then
+    let same_layout = mark.amendments == amendments(state) && mark.disk_index == state.index_generation();
+    mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && same_layout
 }
 
 /// Returns the mark of an empty journal, which starts where the on-disk index ends.
-pub(super) fn beginning(state: &State) -> Mark {
-    Mark { shelf: state.shelf_number(), leaves: state.ids.first(), ..Mark::new() }
+pub(super) fn empty_mark(state: &State) -> Mark {
+    Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
 }
 
 /// The rolls that belong in the journal, by station.
@@ -58,7 +58,7 @@ pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
 ///
 /// Rolls are written first, because an admission refers to a roll leaf that must already be loaded.
 pub(super) fn append(state: &State, mark: &Mark) -> (Vec<u8>, Mark) {
-    let mut out = Writer {
+    let mut out = JournalWriter {
         bytes: Vec::new(),
         mark: Mark { amendments: amendments(state), ..mark.clone() },
         election: state.election_id(),
@@ -70,16 +70,16 @@ pub(super) fn append(state: &State, mark: &Mark) -> (Vec<u8>, Mark) {
     (out.bytes, out.mark)
 }
 
-fn append_rolls(state: &State, out: &mut Writer) -> bool {
-    let mut room = STEP_ROLL;
+fn append_rolls(state: &State, out: &mut JournalWriter) -> bool {
+    let mut capacity = STEP_ROLL;
     for (station, leaves) in in_memory(state) {
         let saved = out.mark.rolls.get(station).copied().unwrap_or(0) as usize;
         let missing = leaves.get(saved..).unwrap_or_default();
         for leaves in missing.chunks(BLOCK_ROLL) {
-            if leaves.len() > room {
+            if leaves.len() > capacity {
                 return false;
             }
-            room -= leaves.len();
+            capacity -= leaves.len();
             out.block(ROLL, |payload| {
                 payload.extend_from_slice(&station.to_le_bytes());
                 leaves.iter().for_each(|leaf| payload.extend_from_slice(&leaf.0));
@@ -91,7 +91,7 @@ fn append_rolls(state: &State, out: &mut Writer) -> bool {
     true
 }
 
-fn append_leaves(state: &State, out: &mut Writer) {
+fn append_leaves(state: &State, out: &mut JournalWriter) {
     let from = out.mark.leaves;
     let to = (state.ids.len() as u32).min(from.saturating_add(STEP_LEAVES));
     let admitted = admissions(state, from, to);
@@ -115,16 +115,16 @@ fn append_leaves(state: &State, out: &mut Writer) {
 }
 
 /// A station, with (roll position, leaf) for each admitted voter.
-type Admitted = (u32, Vec<(u32, u32)>);
+type StationAdmissions = (u32, Vec<(u32, u32)>);
 
 /// Collects the voters admitted by the leaves `from..to`, grouped by block and then by ascending station. A voter who
 /// is on several rolls is listed only for the first.
 ///
 /// This scans all rolls. That takes a few milliseconds for four million voters, and avoids tracking anything between
 /// saves.
-fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<Admitted>> {
+fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<StationAdmissions>> {
     let blocks = (to - from).div_ceil(BLOCK_LEAVES) as usize;
-    let mut found: Vec<Vec<Admitted>> = vec![Vec::new(); blocks];
+    let mut found: Vec<Vec<StationAdmissions>> = vec![Vec::new(); blocks];
     for (station, roll) in &state.rolls {
         for (position, mark) in roll.voters.marks() {
             if mark <= from || mark > to || state.is_repeated(*station, roll, position as usize) {
@@ -141,13 +141,13 @@ fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<Admitted>> {
     found
 }
 
-struct Writer {
+struct JournalWriter {
     bytes: Vec<u8>,
     mark: Mark,
     election: ElectionId,
 }
 
-impl Writer {
+impl JournalWriter {
     fn block(&mut self, tag: u32, fill: impl FnOnce(&mut Vec<u8>)) {
         let start = self.bytes.len();
         self.bytes.extend_from_slice(&tag.to_le_bytes());
@@ -155,20 +155,20 @@ impl Writer {
         fill(&mut self.bytes);
         let length = (self.bytes.len() - start - BLOCK_HEADER) as u32;
         self.bytes[start + 4..start + BLOCK_HEADER].copy_from_slice(&length.to_le_bytes());
-        let chain = chained(&before(self.mark.chain, &self.election), &self.bytes[start..]);
+        let chain = chain_hash(&previous_chain_hash(self.mark.chain, &self.election), &self.bytes[start..]);
         self.bytes.extend_from_slice(&chain.0);
         self.mark.chain = Some(chain);
         self.mark.journal_bytes += (self.bytes.len() - start) as u64;
     }
 }
 
-fn before(chain: Option<Digest>, election: &ElectionId) -> Digest {
+fn previous_chain_hash(chain: Option<Digest>, election: &ElectionId) -> Digest {
     chain.unwrap_or_else(|| {
         Digest(*blake3::Hasher::new_derive_key(CHAIN).update(election.as_ref()).finalize().as_bytes())
     })
 }
 
-fn chained(before: &Digest, block: &[u8]) -> Digest {
+fn chain_hash(before: &Digest, block: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key(CHAIN).update(&before.0).update(block).finalize().as_bytes())
 }
 
@@ -176,10 +176,10 @@ fn chained(before: &Digest, block: &[u8]) -> Digest {
 /// on-disk index.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
-    let mut mark = beginning(state);
-    let mut room = 0;
+    let mut mark = empty_mark(state);
+    let mut capacity = 0;
     let size = u32::try_from(stamp.head.size.get()).unwrap_or(u32::MAX);
-    while let Some((at, tag)) = blocks.next(before(mark.chain, &stamp.election), &mut mark.chain)? {
+    while let Some((at, tag)) = blocks.next(previous_chain_hash(mark.chain, &stamp.election), &mut mark.chain)? {
         let payload = blocks.payload();
         let damaged = |what| SavedError::Journal { at, what };
         match tag {
@@ -187,9 +187,9 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
             LEAVES => read_leaves(state, &mut mark, payload).map_err(damaged)?,
             _ => return Err(damaged("a block of an unknown kind")),
         }
-        if mark.leaves > room {
-            room = size.min(mark.leaves.saturating_mul(ROOM_AHEAD));
-            state.ids.make_room(room);
+        if mark.leaves > capacity {
+            capacity = size.min(mark.leaves.saturating_mul(RESERVE_FACTOR_MAX));
+            state.ids.reserve(capacity);
         }
     }
     state.mark_repeated();
@@ -285,7 +285,7 @@ impl Blocks<'_> {
             return Err(damaged("a block longer than any"));
         }
         self.read(at, length as usize)?;
-        let found = chained(&before, &self.buffer);
+        let found = chain_hash(&before, &self.buffer);
         let block = self.buffer.len();
         self.read(at, 32)?;
         if self.buffer.get(block..) != Some(&found.0[..]) {

@@ -7,8 +7,8 @@
 //!   each voter. A national roll (69 MB) is written only once.
 //! - The **head** is replaced whole on each save. It holds everything small, and the valid length of the journal.
 //!
-//! Data in the on-disk index ([`crate::disk_index`]) is in neither. The head lists the index's files, and each flush of the
-//! index starts a new journal.
+//! Data in the on-disk index ([`crate::disk_index`]) is in neither. The head lists the index's files, and each flush of
+//! the index starts a new journal.
 //!
 //! ```text
 //! State::save(mark) ─► Step { bytes to append to the journal, head, mark } … repeat until a step has a head
@@ -50,9 +50,11 @@ mod journal;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::state_cache::*;
 pub use head::HEAD_BYTES_MAX;
 
-use crate::disk_index::{Catalogue, Folder, journal_name};
+use crate::disk_index::{Catalogue, StateFolder, journal_name};
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
 use crate::nodes::Nodes;
@@ -85,7 +87,7 @@ pub struct Mark {
     /// is affordable: the journal is short before voting, and few voters are added after the Roll seal.
     amendments: u64,
     /// The generation of the on-disk index that the journal follows, or 0 if there is none.
-    shelf: u32,
+    disk_index: u32,
 }
 
 impl Mark {
@@ -111,7 +113,7 @@ impl Mark {
 
 /// One step of a save. Write `append` first, then `head`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Step {
+pub struct SaveStep {
     /// The journal offset at which to write `append`. It is always the end of the valid part.
     pub at: u64,
     /// The bytes to write to the journal, at most about 16 MB.
@@ -130,8 +132,8 @@ impl State {
     /// data. That is milliseconds for an intermediate step, and tens of milliseconds for a step with a national
     /// election's head (measured in `state_cache/tests.rs`).
     #[must_use]
-    pub fn save(&self, mark: &Mark, position: Option<LogPosition>) -> Step {
-        let fresh = journal::beginning(self);
+    pub fn save(&self, mark: &Mark, position: Option<LogPosition>) -> SaveStep {
+        let fresh = journal::empty_mark(self);
         let mark = if journal::continues(self, mark) { mark } else { &fresh };
         let at = mark.journal_bytes;
         let (append, mark) = journal::append(self, mark);
@@ -144,17 +146,17 @@ impl State {
                 position,
                 journal_bytes: mark.journal_bytes,
                 chain: mark.chain,
-                shelf: Catalogue::of(self),
+                disk_index: Catalogue::from_state(self),
             };
             head::seal(&stamp, self)
         });
-        Step { at, append, head, mark }
+        SaveStep { at, append, head, mark }
     }
 }
 
 /// A saved state that has been loaded.
 #[derive(Debug, Clone)]
-pub struct Loaded {
+pub struct LoadedState {
     /// The state. Before relying on it, compare its head with the store's roots at that size.
     pub state: State,
     /// The mark from which the next save continues.
@@ -177,7 +179,7 @@ pub struct Peek {
 /// Reads a head's stamp and verifies its checksum. Use this to compare it with the store before the expensive load.
 ///
 /// # Errors
-/// The same as [`load`].
+/// Returns the same errors as [`load`].
 pub fn peek(head: &[u8], election: &ElectionId) -> Result<Peek, SavedError> {
     let (stamp, _) = head::open(head, election)?;
     Ok(Peek { head: stamp.head, position: stamp.position, journal_bytes: stamp.journal_bytes })
@@ -186,7 +188,7 @@ pub fn peek(head: &[u8], election: &ElectionId) -> Result<Peek, SavedError> {
 /// Reads the node registry from a saved head.
 ///
 /// # Errors
-/// The same as [`load`].
+/// Returns the same errors as [`load`].
 pub fn nodes(head: &[u8], election: &ElectionId) -> Result<Arc<Nodes>, SavedError> {
     Ok(head::open(head, election)?.1.nodes)
 }
@@ -197,22 +199,22 @@ pub fn nodes(head: &[u8], election: &ElectionId) -> Result<Arc<Nodes>, SavedErro
 ///
 /// # Errors
 /// A [`SavedError`] if the saved state is unusable. The caller should then replay the entries.
-pub fn load(head: &[u8], journal: &mut dyn Read, election: &ElectionId) -> Result<Loaded, SavedError> {
+pub fn load(head: &[u8], journal: &mut dyn Read, election: &ElectionId) -> Result<LoadedState, SavedError> {
     load_aside(head, journal, election, None)
 }
 
 /// Like [`load`], but keeps record ids in a file instead of in memory ([`State::keep_ids_aside`]).
 ///
 /// # Errors
-/// The same as [`load`].
+/// Returns the same errors as [`load`].
 pub fn load_aside(
     head: &[u8],
     journal: &mut dyn Read,
     election: &ElectionId,
     ids: Option<Box<dyn DiskFile>>,
-) -> Result<Loaded, SavedError> {
+) -> Result<LoadedState, SavedError> {
     let (stamp, mut state) = head::open(head, election)?;
-    if stamp.shelf.is_some() {
+    if stamp.disk_index.is_some() {
         return Err(SavedError::Shelf("it is loaded from its folder only".to_owned()));
     }
     if let Some(file) = ids {
@@ -224,21 +226,22 @@ pub fn load_aside(
 /// Loads the state saved in a folder, along with its on-disk index if it has one.
 ///
 /// # Errors
-/// The same as [`load`]. If nothing is saved there, the error is [`SavedError::Io`] with kind `NotFound`.
-pub fn load_from(folder: &Arc<Folder>, election: &ElectionId) -> Result<Loaded, SavedError> {
+/// Returns the same errors as [`load`]. If nothing is saved there, the error is [`SavedError::Io`] with kind
+/// `NotFound`.
+pub fn load_from(folder: &Arc<StateFolder>, election: &ElectionId) -> Result<LoadedState, SavedError> {
     let (stamp, mut state) = head::open(&folder.disk().read(&folder.head(), HEAD_BYTES_MAX)?, election)?;
-    if let Some(shelf) = &stamp.shelf {
-        shelf.open(folder, &mut state).map_err(SavedError::Shelf)?;
+    if let Some(disk_index) = &stamp.disk_index {
+        disk_index.open(folder, &mut state).map_err(SavedError::Shelf)?;
     }
-    let file = folder.disk().open(&folder.path().join(journal_name(state.shelf_number())), Open::Read)?;
+    let file = folder.disk().open(&folder.path().join(journal_name(state.index_generation())), Open::Read)?;
     let loaded = fill(state, &mut io::BufReader::with_capacity(READ_BYTES, FileReader::new(file.as_ref())), &stamp);
     folder.failure().map_or(loaded, |why| Err(SavedError::Shelf(why.to_owned())))
 }
 
-fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Loaded, SavedError> {
+fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<LoadedState, SavedError> {
     let mark = journal::read(&mut state, journal, stamp)?;
     check(&state, stamp)?;
-    Ok(Loaded { state, mark, position: stamp.position })
+    Ok(LoadedState { state, mark, position: stamp.position })
 }
 
 /// Checks that the state, the stamp and the journal agree.

@@ -3,7 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-use super::{Loaded, Mark, load, load_aside};
+use super::{LoadedState, Mark, load, load_aside};
 use crate::commitment::{Blinding, BlindingPurpose, Counts, commit};
 use crate::ids::{Digest, ElectionId, PublicKey, RecordId, RollLeaf};
 use crate::kinds::HolderClass;
@@ -36,7 +36,7 @@ fn state(size: &Size) -> State {
     let mut state = State { election_id: Some(ElectionId([7; 32])), ..State::default() };
     for leaf in 0..size.leaves {
         state.ids.push(Some(bytes("id", leaf)));
-        state.frontier.push(LeafHashes::of(&leaf.to_be_bytes())).unwrap();
+        state.frontier.push(LeafHashes::from_entry(&leaf.to_be_bytes())).unwrap();
         if leaf % 500 == 0 && state.checkpoint_candidates.len() < 4_096 {
             state.checkpoint_candidates.push_back(TreeHead { ..state.head() });
         }
@@ -123,15 +123,15 @@ fn ran() -> Duration {
 }
 
 #[derive(Default)]
-struct Saved {
+struct SavedFiles {
     head: Vec<u8>,
     journal: Vec<u8>,
     steps: u32,
     longest: Duration,
 }
 
-fn save(state: &State, mark: &mut Mark) -> Saved {
-    let mut saved = Saved::default();
+fn save(state: &State, mark: &mut Mark) -> SavedFiles {
+    let mut saved = SavedFiles::default();
     loop {
         let started = ran();
         let step = state.save(mark, None);
@@ -154,7 +154,7 @@ fn a_large_state_is_saved_in_steps_that_are_small() {
     let mut mark = Mark::new();
     let saved = save(&state, &mut mark);
     assert!(saved.steps >= 2, "{}", saved.steps);
-    let Loaded { state: loaded, mark: loaded_mark, .. } =
+    let LoadedState { state: loaded, mark: loaded_mark, .. } =
         load(&saved.head, &mut saved.journal.as_slice(), &state.election_id()).unwrap();
     assert_eq!(loaded_mark, mark);
     assert_eq!((&loaded.rolls, &loaded.units, &loaded.keys), (&state.rolls, &state.units, &state.keys));
@@ -169,7 +169,7 @@ fn a_large_state_is_saved_in_steps_that_are_small() {
     assert_eq!(save(&aside.state, &mut Mark::new()).journal, saved.journal);
     // The next save writes only the new data.
     state.ids.push(Some(bytes("id", u32::MAX)));
-    state.frontier.push(LeafHashes::of(b"new")).unwrap();
+    state.frontier.push(LeafHashes::from_entry(b"new")).unwrap();
     let more = save(&state, &mut mark);
     assert_eq!((more.steps, more.journal.len()), (1, 8 + 8 + 16 + 32));
 }
@@ -190,7 +190,7 @@ fn national() {
         for _ in 0..3 {
             for leaf in 0..50_000 {
                 state.ids.push(Some(bytes("more", leaf + state.ids.len() as u32)));
-                state.frontier.push(LeafHashes::of(&leaf.to_be_bytes())).unwrap();
+                state.frontier.push(LeafHashes::from_entry(&leaf.to_be_bytes())).unwrap();
             }
             let more = save(&state, &mut mark.clone());
             println!("  a later save: {} bytes, {:?}", more.journal.len() + more.head.len(), more.longest);

@@ -23,7 +23,7 @@ const RECORD_HEADER_BYTES: u64 = 44;
 
 /// The header of an archive record. The note's bytes follow it in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Record {
+pub(super) struct ArchiveRecord {
     pub(super) size: u64,
     pub(super) time_ms: u64,
     pub(super) offset: u64,
@@ -32,7 +32,7 @@ pub(super) struct Record {
     pub(super) length: u32,
 }
 
-impl Record {
+impl ArchiveRecord {
     fn start(&self) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
         bytes.extend_from_slice(&self.length.to_le_bytes());
@@ -76,7 +76,7 @@ impl Record {
 /// The result of scanning the archive.
 #[derive(Debug, Default)]
 pub(super) struct ArchiveScan {
-    pub(super) records: Vec<Record>,
+    pub(super) records: Vec<ArchiveRecord>,
     /// The end of the last intact record.
     pub(super) end: u64,
     /// The number of trailing bytes that were never durable.
@@ -127,16 +127,16 @@ fn note_length(header: &[u8]) -> usize {
 
 /// Reads the record at `offset`, if it is intact. There may be a million records, so this reads through a buffer
 /// instead of making a system call for each.
-fn next_record(window: &mut Window<'_>, offset: u64) -> io::Result<Option<Record>> {
+fn next_record(window: &mut Window<'_>, offset: u64) -> io::Result<Option<ArchiveRecord>> {
     let header = RECORD_HEADER_BYTES as usize;
     let length = note_length(window.get(offset, header)?);
     if length > NOTE_BYTES_MAX {
         return Ok(None);
     }
-    Ok(Record::parse(window.get(offset, header + length)?, offset).map(|(record, _)| record))
+    Ok(ArchiveRecord::parse(window.get(offset, header + length)?, offset).map(|(record, _)| record))
 }
 
-fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(Record, String)>, StoreError> {
+fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(ArchiveRecord, String)>, StoreError> {
     let mut bytes = vec![0; RECORD_HEADER_BYTES as usize];
     let short = file.read_at(&mut bytes, offset).map_err(StoreError::io("read", path))? < bytes.len();
     let length = note_length(&bytes);
@@ -145,7 +145,7 @@ fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(
     }
     bytes.resize(bytes.len() + length, 0);
     match file.read_exact_at(&mut bytes, offset) {
-        Ok(()) => Ok(Record::parse(&bytes, offset).map(|(record, note)| (record, note.to_owned()))),
+        Ok(()) => Ok(ArchiveRecord::parse(&bytes, offset).map(|(record, note)| (record, note.to_owned()))),
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
         Err(error) => Err(StoreError::io("read", path)(error)),
     }
@@ -171,16 +171,16 @@ fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Re
 
 #[derive(Debug, Clone)]
 enum NotePlace {
-    /// Waiting for the next sync.
+    /// The note is in memory, and will be written by the next sync.
     Pending(Arc<str>),
-    Disk(Record),
+    Disk(ArchiveRecord),
 }
 
 #[derive(Debug, Default)]
 struct Index {
     by_size: BTreeMap<u64, (u64, NotePlace)>,
     by_time: BTreeSet<(u64, u64)>,
-    /// Sizes whose note waits for the next sync.
+    /// The tree sizes whose notes will be written by the next sync.
     pending: BTreeSet<u64>,
     end: u64,
     synced: u64,
@@ -199,7 +199,7 @@ impl Index {
 }
 
 /// How much of the file's tail is rewritten on open. This is more than one sync writes.
-const AGAIN_BYTES: u64 = 1 << 20;
+const REWRITE_BYTES: u64 = 1 << 20;
 
 /// The open archive. Records are never deleted; if several have the same size, the last one wins.
 #[derive(Debug)]
@@ -224,7 +224,7 @@ impl Archive {
             end = ARCHIVE_HEADER_BYTES;
         }
         // Rewrite the tail in case an earlier process failed to sync it. That can affect at most one sync's worth.
-        file.write_again(end.saturating_sub(AGAIN_BYTES), end).map_err(StoreError::io("write again", &path))?;
+        file.write_again(end.saturating_sub(REWRITE_BYTES), end).map_err(StoreError::io("write again", &path))?;
         file.sync_data().map_err(StoreError::io("sync", &path))?;
         disk.sync_dir(&folder).map_err(StoreError::io("sync", &folder))?;
         let mut index = Index { end, synced: end, ..Index::default() };
@@ -255,7 +255,7 @@ impl Archive {
                 let Some((time_ms, NotePlace::Pending(note))) = index.by_size.get(size) else { continue };
                 let offset = start + bytes.len() as u64;
                 let length = note.len() as u32;
-                let record = Record { size: *size, time_ms: *time_ms, offset, synced: index.synced, length };
+                let record = ArchiveRecord { size: *size, time_ms: *time_ms, offset, synced: index.synced, length };
                 bytes.extend_from_slice(&record.to_bytes(note));
                 records.push((record, Arc::clone(note)));
             }
@@ -293,7 +293,7 @@ impl Archive {
         Ok(Some(ArchivedCheckpoint { size: TreeSize::new(size)?, time_ms, note }))
     }
 
-    fn damaged(&self, record: &Record) -> StoreError {
+    fn damaged(&self, record: &ArchiveRecord) -> StoreError {
         let what = format!("the archived checkpoint of size {} is not what was written", record.size);
         StoreError::damaged(&self.path, record.offset, None, what)
     }

@@ -41,7 +41,7 @@ impl Bodies<'_> {
         let store = self.store;
         let size = self.size;
         leaf.within(size).map_err(|_| StoreError::NoSuchLeaf { leaf: leaf.get(), size })?;
-        let Some((segment, class, mark)) = store.heed(store.segments.body(leaf.get()))? else {
+        let Some((segment, class, mark)) = store.record_damage(store.segments.body(leaf.get()))? else {
             return Ok(Confidential::None);
         };
         if segment < store.erased_below(class) {
@@ -57,13 +57,13 @@ impl Bodies<'_> {
                 }
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {
                     let what = "a file of confidential bodies is missing";
-                    return store.heed(Err(StoreError::damaged(&path, 0, Some(leaf.get()), what)));
+                    return store.record_damage(Err(StoreError::damaged(&path, 0, Some(leaf.get()), what)));
                 }
                 Err(error) => return Err(StoreError::io("open", &path)(error)),
             };
             self.files.insert(class, (segment, BodyWalk::new(file, path, class)));
         }
         let Some((_, walk)) = self.files.get_mut(&class) else { return Ok(Confidential::None) };
-        store.heed(walk.read(mark, leaf.get()).map(|body| Confidential::Kept { class, body }))
+        store.record_damage(walk.read(mark, leaf.get()).map(|body| Confidential::Kept { class, body }))
     }
 }

@@ -9,10 +9,10 @@ use tamga_platform::disk::Disk;
 use super::error::StoreError;
 use super::layout::Folders;
 use super::scan::{Tail, read_header, scan_segment};
-use super::segments::{Segment, SegmentIndex};
+use super::segments::{EntrySegment, SegmentIndex};
 
 /// The cache's capacity. An index is about a megabyte, and 16 of them cover about three million entries.
-const KEPT: usize = 16;
+const CACHE_CAPACITY: usize = 16;
 
 /// A cache of the most recently used indexes of closed segments.
 #[derive(Debug)]
@@ -20,36 +20,36 @@ pub(super) struct ClosedIndexes {
     disk: Arc<dyn Disk>,
     folders: Folders,
     /// Most recently used first. The lock is never held during I/O.
-    kept: Mutex<VecDeque<Arc<SegmentIndex>>>,
+    cache: Mutex<VecDeque<Arc<SegmentIndex>>>,
 }
 
 impl ClosedIndexes {
     pub(super) fn new(disk: Arc<dyn Disk>, folders: Folders) -> Self {
-        Self { disk, folders, kept: Mutex::default() }
+        Self { disk, folders, cache: Mutex::default() }
     }
 
-    fn kept(&self) -> MutexGuard<'_, VecDeque<Arc<SegmentIndex>>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cache(&self) -> MutexGuard<'_, VecDeque<Arc<SegmentIndex>>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn keep(&self, index: Arc<SegmentIndex>) {
-        let mut kept = self.kept();
-        kept.retain(|other| other.number != index.number);
-        kept.push_front(index);
-        kept.truncate(KEPT);
+    pub(super) fn insert(&self, index: Arc<SegmentIndex>) {
+        let mut cache = self.cache();
+        cache.retain(|other| other.number != index.number);
+        cache.push_front(index);
+        cache.truncate(CACHE_CAPACITY);
     }
 
     /// The index of this segment, if it is in memory.
     pub(super) fn get(&self, number: u32) -> Option<Arc<SegmentIndex>> {
-        let mut kept = self.kept();
-        let place = kept.iter().position(|index| index.number == number)?;
-        kept.make_contiguous().get_mut(..=place)?.rotate_right(1);
-        kept.front().cloned()
+        let mut cache = self.cache();
+        let place = cache.iter().position(|index| index.number == number)?;
+        cache.make_contiguous().get_mut(..=place)?.rotate_right(1);
+        cache.front().cloned()
     }
 
     /// Loads a closed segment's index. If the index file was damaged after the ledger was opened, the index is rebuilt
     /// from the frames.
-    pub(super) fn load(&self, segment: &Segment) -> Result<Arc<SegmentIndex>, StoreError> {
+    pub(super) fn load(&self, segment: &EntrySegment) -> Result<Arc<SegmentIndex>, StoreError> {
         let number = segment.index.number;
         let file = segment.file.as_ref();
         let path = &segment.path;
@@ -69,7 +69,7 @@ impl ClosedIndexes {
             }
         };
         let index = Arc::new(index);
-        self.keep(Arc::clone(&index));
+        self.insert(Arc::clone(&index));
         Ok(index)
     }
 }

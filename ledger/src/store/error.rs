@@ -46,7 +46,7 @@ pub enum StoreError {
     BadConfidential {
         /// The entry's zero-based index in the batch.
         place: usize,
-        /// The class given.
+        /// The confidentiality class that the caller supplied.
         class: u8,
         /// The body's length in bytes.
         length: usize,
@@ -56,7 +56,7 @@ pub enum StoreError {
     BatchTooLarge {
         /// The number of entries in the batch.
         entries: usize,
-        /// Their total size, including confidential bodies.
+        /// The total size of the batch in bytes, including confidential bodies.
         bytes: usize,
     },
     /// The requested leaf is beyond the end of the ledger.

@@ -73,7 +73,7 @@ impl FrameHeader {
 
 /// A frame with a valid checksum.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Frame<'a> {
+pub(super) struct EntryFrame<'a> {
     pub(super) header: FrameHeader,
     payload: &'a [u8],
     section: &'a [u8],
@@ -97,7 +97,7 @@ impl BodyPlace {
     }
 }
 
-impl<'a> Frame<'a> {
+impl<'a> EntryFrame<'a> {
     /// Parses a frame. Returns `None` unless `bytes` is exactly one frame with a valid checksum.
     pub(super) fn parse(bytes: &'a [u8]) -> Option<Self> {
         let header = FrameHeader::parse(bytes)?;

@@ -14,15 +14,15 @@ use crate::tree::{
 use super::archive::scan_archive;
 use super::confidential::{Erased, first_bad_body, read_erased_class};
 use super::error::StoreError;
-use super::frame::{BodyPlace, FRAME_HEADER_BYTES, Frame, FrameHeader};
+use super::frame::{BodyPlace, EntryFrame, FRAME_HEADER_BYTES, FrameHeader};
 use super::layout::{BODIES_HEADER_BYTES, Folders, SEGMENT_HEADER_BYTES, SegmentHeader, bodies_header};
 use super::mark::{Mark, readable_mark};
 use super::recovery::{list_segments, refuse_missing_last};
 use super::repair::refuse_unfinished;
-use super::scan::{Scanned, Tail, is_vouched_for, next_frame, read_header, scan_from};
+use super::scan::{ScannedFrame, Tail, is_vouched_for, next_frame, read_header, scan_from};
 use super::segments::SegmentIndex;
 use super::tiles::{TileFiles, full_tiles};
-use super::types::{CLASS_MAX, FAULTS_MAX, Fault, LogPosition, Report};
+use super::types::{CLASS_MAX, FAULTS_MAX, Fault, FsckReport, LogPosition};
 
 /// Verifies all of a ledger's files without writing anything. This checks every frame and body, the index files and the
 /// checkpoint archive. It also recomputes both trees from the entries and compares them with the tiles and segment
@@ -33,9 +33,9 @@ use super::types::{CLASS_MAX, FAULTS_MAX, Fault, LogPosition, Report};
 ///
 /// # Errors
 /// [`StoreError::Io`] if a file or folder cannot be opened. Corrupt or unreadable data is listed in the report instead.
-pub fn fsck(disk: &Arc<dyn Disk>, folder: &Path) -> Result<Report, StoreError> {
+pub fn fsck(disk: &Arc<dyn Disk>, folder: &Path) -> Result<FsckReport, StoreError> {
     let folders = Folders::new(folder);
-    let mut check = Check {
+    let mut check = Fsck {
         disk: Arc::clone(disk),
         end: (folders.segment(0), 0),
         sha256_files: TileFiles::open::<Sha256Tree>(disk, &folders.tiles(), Open::Read)?,
@@ -58,7 +58,7 @@ pub fn fsck(disk: &Arc<dyn Disk>, folder: &Path) -> Result<Report, StoreError> {
     Ok(check.report())
 }
 
-struct Check {
+struct Fsck {
     disk: Arc<dyn Disk>,
     folders: Folders,
     sha256_files: TileFiles,
@@ -81,40 +81,40 @@ struct Check {
     faults_total: u64,
 }
 
-impl Check {
-    fn report(self) -> Report {
+impl Fsck {
+    fn report(self) -> FsckReport {
         let head = TreeHead { size: self.frontier.size(), roots: self.frontier.roots() };
         let Self { position, torn_bytes, faults, faults_total, .. } = self;
-        Report { head, position, torn_bytes, faults, faults_total }
+        FsckReport { head, position, torn_bytes, faults, faults_total }
     }
 
     fn run(&mut self) -> Result<(), StoreError> {
         let disk = Arc::clone(&self.disk);
         let finished = refuse_unfinished(&disk, &self.folders);
-        self.noted(finished)?;
+        self.record_if_damaged(finished)?;
         for class in 1..=CLASS_MAX {
             let read = read_erased_class(&disk, &self.folders, class);
             // If the erasure mark is damaged, we cannot know which bodies should exist, so require none.
-            let below = self.noted(read)?.unwrap_or(Some(u32::MAX));
+            let below = self.record_if_damaged(read)?.unwrap_or(Some(u32::MAX));
             self.erased.extend(below.map(|below| (class, below)));
         }
         let listed = list_segments(&disk, &self.folders);
-        let count = self.noted(listed)?.unwrap_or(0);
+        let count = self.record_if_damaged(listed)?.unwrap_or(0);
         let (mark, unreadable) = readable_mark(&disk, &self.folders)?;
-        self.noted(unreadable.map_or(Ok(()), Err))?;
+        self.record_if_damaged(unreadable.map_or(Ok(()), Err))?;
         self.mark = mark;
         let present = refuse_missing_last(&self.folders, mark, count);
-        self.noted(present)?;
+        self.record_if_damaged(present)?;
         for number in 0..count {
             let checked = self.segment(number, number + 1 == count);
-            if self.noted(checked)?.is_none() {
+            if self.record_if_damaged(checked)?.is_none() {
                 self.unbroken = false;
             }
         }
         let checked = self.tile_checksums();
-        self.noted(checked)?;
+        self.record_if_damaged(checked)?;
         let checked = self.archive();
-        self.noted(checked).map(drop)
+        self.record_if_damaged(checked).map(drop)
     }
 
     fn fault(&mut self, fault: Fault) {
@@ -125,7 +125,7 @@ impl Check {
     }
 
     /// Records corrupt or unreadable data as a fault in the report. Any other error aborts the check.
-    fn noted<T>(&mut self, result: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
+    fn record_if_damaged<T>(&mut self, result: Result<T, StoreError>) -> Result<Option<T>, StoreError> {
         match result {
             Ok(value) => Ok(Some(value)),
             Err(error) => {
@@ -135,7 +135,7 @@ impl Check {
         }
     }
 
-    fn damaged(&mut self, path: &Path, offset: u64, leaf: Option<u64>, what: &str) {
+    fn record_damage(&mut self, path: &Path, offset: u64, leaf: Option<u64>, what: &str) {
         if let StoreError::Damaged(fault) = StoreError::damaged(path, offset, leaf, what) {
             self.fault(fault);
         }
@@ -152,7 +152,7 @@ impl Check {
             if durable == Some(0) && length <= u64::from(SEGMENT_HEADER_BYTES) {
                 self.torn_bytes += length;
             } else {
-                self.damaged(&path, 0, None, "the segment's header is damaged");
+                self.record_damage(&path, 0, None, "the segment's header is damaged");
                 self.unbroken = false;
             }
             return Ok(());
@@ -171,7 +171,7 @@ impl Check {
             let (read, tail) = match scanned {
                 Ok(scanned) => scanned,
                 Err(error) => {
-                    self.noted::<()>(Err(error))?;
+                    self.record_if_damaged::<()>(Err(error))?;
                     self.unbroken = false;
                     return Ok(());
                 }
@@ -192,7 +192,7 @@ impl Check {
                 }
             }
             if read.end < durable.unwrap_or(0) {
-                self.damaged(
+                self.record_damage(
                     &path,
                     u64::from(read.end),
                     Some(self.next_leaf),
@@ -201,10 +201,10 @@ impl Check {
             }
             // The entries are intact even if one of the following files is unreadable.
             let checked = self.body_headers(&read, header.first_leaf);
-            self.noted(checked)?;
+            self.record_if_damaged(checked)?;
             if whole && !last {
                 let checked = self.index_file(&read);
-                self.noted(checked)?;
+                self.record_if_damaged(checked)?;
             }
             return Ok(());
         }
@@ -222,7 +222,7 @@ impl Check {
         if file.read_exact_at(&mut bytes, fault.offset).is_err() {
             return fault;
         }
-        let Some(frame) = Frame::unchecked(header, &bytes) else { return fault };
+        let Some(frame) = EntryFrame::unchecked(header, &bytes) else { return fault };
         for (leaf, (offset, entry)) in (header.first_leaf..).zip(frame.walk()) {
             let Ok(Some((tile, true))) = self.sha256_files.read_raw(0, leaf / TILE_WIDTH) else { continue };
             let stored = tile.as_chunks::<32>().0.get((leaf % TILE_WIDTH) as usize).copied().map(Hash::new);
@@ -241,10 +241,15 @@ impl Check {
             return;
         }
         if (header.first_leaf, header.position) != (self.next_leaf, self.position) {
-            self.damaged(path, 16, Some(self.next_leaf), "the segment does not continue the one before");
+            self.record_damage(path, 16, Some(self.next_leaf), "the segment does not continue the one before");
             self.unbroken = false;
         } else if header.roots != self.frontier.roots() {
-            self.damaged(path, 24, Some(self.next_leaf), "the entries before do not hash to the roots in the header");
+            self.record_damage(
+                path,
+                24,
+                Some(self.next_leaf),
+                "the entries before do not hash to the roots in the header",
+            );
         }
     }
 
@@ -253,7 +258,7 @@ impl Check {
     fn frame(
         &mut self,
         number: u32,
-        frame: &Scanned<'_>,
+        frame: &ScannedFrame<'_>,
         was_durable: &dyn Fn(u32) -> Result<bool, StoreError>,
     ) -> Result<bool, StoreError> {
         let kept = |place: &&BodyPlace| self.erased.get(&place.class).is_none_or(|below| number >= *below);
@@ -267,15 +272,15 @@ impl Check {
                     return Ok(false);
                 }
                 let what = "a confidential body of this frame is not what was written";
-                self.damaged(&path, offset, Some(frame.first_leaf), what);
+                self.record_damage(&path, offset, Some(frame.first_leaf), what);
             }
             Err(error) => {
-                self.noted::<()>(Err(error))?;
+                self.record_if_damaged::<()>(Err(error))?;
             }
         }
         let hashable = if self.unbroken { frame.entries } else { &[] };
         for (_, entry) in hashable {
-            let leaf = LeafHashes::of(entry);
+            let leaf = LeafHashes::from_entry(entry);
             self.frontier.push(leaf)?;
             let sha256 = self.sha256.push(leaf.sha256)?;
             let blake3 = self.blake3.push(leaf.blake3)?;
@@ -296,7 +301,7 @@ impl Check {
             let Ok(file) = self.disk.open(&path, Open::Read) else { continue };
             let read = file.read_at(&mut found, 0).map_err(StoreError::io("read", &path))?;
             if read < found.len() || found[..] != bodies_header(class, index.number, first_leaf)[..] {
-                self.damaged(&path, 0, Some(first_leaf), "the header of this file is not what was written");
+                self.record_damage(&path, 0, Some(first_leaf), "the header of this file is not what was written");
             }
         }
         Ok(())
@@ -312,7 +317,7 @@ impl Check {
             }
             _ => "the index file is missing or not what the frames say; it is rebuilt when removed",
         };
-        self.damaged(&path, 0, Some(index.first_leaf), what);
+        self.record_damage(&path, 0, Some(index.first_leaf), what);
         Ok(())
     }
 
@@ -329,7 +334,7 @@ impl Check {
                 }
             }
         }
-        faults.into_iter().try_for_each(|fault| self.noted::<()>(Err(fault)).map(drop))
+        faults.into_iter().try_for_each(|fault| self.record_if_damaged::<()>(Err(fault)).map(drop))
     }
 
     fn archive(&mut self) -> Result<(), StoreError> {
@@ -340,14 +345,14 @@ impl Check {
             Err(error) => return Err(StoreError::io("open", &path)(error)),
         };
         let scanned = scan_archive(file.as_ref(), &path);
-        let Some(scan) = self.noted(scanned)? else { return Ok(()) };
+        let Some(scan) = self.record_if_damaged(scanned)? else { return Ok(()) };
         self.torn_bytes += scan.torn;
         let largest = scan.records.iter().map(|record| record.size).max().unwrap_or(0);
         if largest > self.next_leaf {
             // The checkpoint is intact, so report the fault where the entries end.
             let what = format!("a checkpoint of size {largest} is archived, but the entries end here");
             let (path, offset) = self.end.clone();
-            self.damaged(&path, offset, Some(self.next_leaf), &what);
+            self.record_damage(&path, offset, Some(self.next_leaf), &what);
         }
         Ok(())
     }

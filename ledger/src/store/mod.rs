@@ -139,16 +139,18 @@ use self::layout::Folders;
 use self::segments::Segments;
 use self::tiles::Edges;
 use self::tiles::TileFiles;
-use self::writer::{Writer, check_batch, size_after};
+use self::writer::{StoreWriter, check_batch, size_after};
 
+#[doc(hidden)]
+pub use crate::compat::store::*;
 pub use bodies::Bodies;
 pub use classes::stored_body;
 pub use error::StoreError;
 pub use fsck::fsck;
 pub use reader::StoredTree;
 pub use types::{
-    ArchivedCheckpoint, CLASS_MAX, CONFIDENTIAL_BYTES_MAX, Confidential, FAULTS_MAX, Fault, LogPosition,
-    NOTE_BYTES_MAX, NewEntry, Options, Recovery, Report, SEGMENT_BYTES, SEGMENT_BYTES_MAX, Usage,
+    ArchivedCheckpoint, CLASS_MAX, CONFIDENTIAL_BYTES_MAX, Confidential, DiskUsage, FAULTS_MAX, Fault, FsckReport,
+    LogPosition, NOTE_BYTES_MAX, NewEntry, Options, Recovery, SEGMENT_BYTES, SEGMENT_BYTES_MAX,
 };
 
 /// One node's open ledger. The module documentation describes its guarantees and file formats.
@@ -166,7 +168,7 @@ pub struct Store {
     erased: RwLock<Erased>,
     /// Held for the whole of a sync. Lock order: take this before the writer lock, never after it.
     syncing: Mutex<()>,
-    writer: Mutex<Writer>,
+    writer: Mutex<StoreWriter>,
     /// The first write failure. It is set once and never cleared.
     failed: OnceLock<String>,
     /// The first damage found by a read. It is set once and never cleared.
@@ -206,7 +208,7 @@ impl Store {
     }
 
     /// Closes the segment if it is full, and returns the locked writer for the next one.
-    fn roll(&self) -> Result<MutexGuard<'_, Writer>, StoreError> {
+    fn roll(&self) -> Result<MutexGuard<'_, StoreWriter>, StoreError> {
         let _syncing = self.syncing()?;
         let mut writer = self.writer()?;
         if writer.is_full() {
@@ -277,7 +279,7 @@ impl Store {
     }
 
     /// Records any damage in a read's result, because the caller might discard the error.
-    fn heed<T>(&self, read: Result<T, StoreError>) -> Result<T, StoreError> {
+    fn record_damage<T>(&self, read: Result<T, StoreError>) -> Result<T, StoreError> {
         read.inspect_err(|error| {
             if let Some(fault) = error.damage() {
                 let _first_stays = self.damage.set(fault);
@@ -291,7 +293,7 @@ impl Store {
         self.syncing.lock().map_err(|_| StoreError::Poisoned { first: "a sync panicked".to_owned() })
     }
 
-    fn writer(&self) -> Result<MutexGuard<'_, Writer>, StoreError> {
+    fn writer(&self) -> Result<MutexGuard<'_, StoreWriter>, StoreError> {
         let writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner);
         self.refuse_if_failed()?;
         Ok(writer)

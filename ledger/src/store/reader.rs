@@ -14,7 +14,7 @@ use super::error::StoreError;
 use super::scan::{read_header, scan_segment};
 use super::segments::ReadEntry;
 use super::tiles::{Edges, TileFiles, flatten, reader, tile_bytes};
-use super::types::{ArchivedCheckpoint, Confidential, LogPosition, Usage};
+use super::types::{ArchivedCheckpoint, Confidential, DiskUsage, LogPosition};
 
 /// Bytes of length prefix before each entry.
 const PREFIX_BYTES: usize = 2;
@@ -22,7 +22,7 @@ const PREFIX_BYTES: usize = 2;
 const ENTRIES_MAX: u64 = 65_536;
 
 /// A tree whose tiles the store keeps: [`Sha256Tree`] and [`Blake3Tree`].
-pub trait StoredTree: TreeHash + Sized + private::Sealed {}
+pub trait StoredTree: TreeHash + Sized + private::SealedTree {}
 
 impl StoredTree for Sha256Tree {}
 impl StoredTree for Blake3Tree {}
@@ -30,19 +30,19 @@ impl StoredTree for Blake3Tree {}
 mod private {
     use super::{Blake3Tree, Edges, Sha256Tree, Store, TileBuilder, TileFiles, TreeHash};
 
-    pub trait Sealed: TreeHash + Sized {
+    pub trait SealedTree: TreeHash + Sized {
         #[expect(private_interfaces, reason = "callable inside the store only")]
         fn side<'a>(store: &'a Store, edges: &'a Edges) -> (&'a TileBuilder<Self>, &'a TileFiles);
     }
 
-    impl Sealed for Sha256Tree {
+    impl SealedTree for Sha256Tree {
         #[expect(private_interfaces, reason = "callable inside the store only")]
         fn side<'a>(store: &'a Store, edges: &'a Edges) -> (&'a TileBuilder<Self>, &'a TileFiles) {
             (&edges.sha256, &store.sha256)
         }
     }
 
-    impl Sealed for Blake3Tree {
+    impl SealedTree for Blake3Tree {
         #[expect(private_interfaces, reason = "callable inside the store only")]
         fn side<'a>(store: &'a Store, edges: &'a Edges) -> (&'a TileBuilder<Self>, &'a TileFiles) {
             (&edges.blake3, &store.blake3)
@@ -153,7 +153,7 @@ impl Store {
             }
             Ok(take(place))
         });
-        self.heed(read)
+        self.record_damage(read)
     }
 
     /// The leaf hashes of a level-0 tile, full or partial.
@@ -187,7 +187,7 @@ impl Store {
         let missing = StoreError::NoSuchTile { level, index, width: width.count(), size };
         let Some(path) = widest.filter(|path| path.width().count() >= width.count()) else { return Err(missing) };
         let (builder, files) = H::side(self, &edges);
-        let mut bytes = self.heed(tile_bytes(builder, files, &path))?;
+        let mut bytes = self.record_damage(tile_bytes(builder, files, &path))?;
         bytes.truncate(width.count() * 32);
         Ok(bytes)
     }
@@ -211,7 +211,9 @@ impl Store {
     fn root_at<H: StoredTree>(&self, edges: &Edges, size: TreeSize) -> Result<Hash, StoreError> {
         within(size, edges)?;
         let (builder, files) = H::side(self, edges);
-        self.heed(root_at::<H, _>(&mut reader(builder, files, size), size).map_err(|error| flatten(files, error)))
+        self.record_damage(
+            root_at::<H, _>(&mut reader(builder, files, size), size).map_err(|error| flatten(files, error)),
+        )
     }
 
     /// Proves that an entry is in the tree over the first `size` entries.
@@ -228,7 +230,7 @@ impl Store {
         within(size, &edges)?;
         let (builder, files) = H::side(self, &edges);
         let proof = prove_inclusion(&mut reader(builder, files, size), leaf, size);
-        self.heed(proof.map_err(|error| proof_error(files, error)))
+        self.record_damage(proof.map_err(|error| proof_error(files, error)))
     }
 
     /// Proves that the tree over the first `old` entries is a prefix of the tree over the first `new`.
@@ -245,7 +247,7 @@ impl Store {
         within(new, &edges)?;
         let (builder, files) = H::side(self, &edges);
         let proof = prove_consistency(&mut reader(builder, files, new), old, new);
-        self.heed(proof.map_err(|error| proof_error(files, error)))
+        self.record_damage(proof.map_err(|error| proof_error(files, error)))
     }
 
     /// Returns the archived checkpoint with the largest size.
@@ -253,47 +255,47 @@ impl Store {
     /// # Errors
     /// [`StoreError::Damaged`] or [`StoreError::Io`] if the archive is corrupt or unreadable.
     pub fn checkpoint_latest(&self) -> Result<Option<ArchivedCheckpoint>, StoreError> {
-        self.heed(self.archive.latest())
+        self.record_damage(self.archive.latest())
     }
 
     /// Returns the archived checkpoint with exactly this size.
     ///
     /// # Errors
-    /// The same as [`Store::checkpoint_latest`].
+    /// Returns the same errors as [`Store::checkpoint_latest`].
     pub fn checkpoint_at(&self, size: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
-        self.heed(self.archive.at(size))
+        self.record_damage(self.archive.at(size))
     }
 
     /// Returns the last archived checkpoint at or before `time_ms`, in Unix milliseconds.
     ///
     /// # Errors
-    /// The same as [`Store::checkpoint_latest`].
+    /// Returns the same errors as [`Store::checkpoint_latest`].
     pub fn checkpoint_before_time(&self, time_ms: u64) -> Result<Option<ArchivedCheckpoint>, StoreError> {
-        self.heed(self.archive.before(time_ms))
+        self.record_damage(self.archive.before(time_ms))
     }
 
     /// Returns the smallest archived checkpoint that covers `leaf`.
     ///
     /// # Errors
-    /// The same as [`Store::checkpoint_latest`].
+    /// Returns the same errors as [`Store::checkpoint_latest`].
     pub fn checkpoint_covering(&self, leaf: LeafIndex) -> Result<Option<ArchivedCheckpoint>, StoreError> {
-        self.heed(self.archive.from(leaf.size_after()))
+        self.record_damage(self.archive.from(leaf.size_after()))
     }
 
     /// Returns up to `max` archived checkpoints whose sizes are in the range, in order of size.
     ///
     /// # Errors
-    /// The same as [`Store::checkpoint_latest`].
+    /// Returns the same errors as [`Store::checkpoint_latest`].
     pub fn checkpoints(&self, sizes: Range<TreeSize>, max: usize) -> Result<Vec<ArchivedCheckpoint>, StoreError> {
-        self.heed(self.archive.range(sizes, max))
+        self.record_damage(self.archive.range(sizes, max))
     }
 
     /// Returns the disk usage, broken down by purpose.
     #[must_use]
-    pub fn disk_bytes(&self) -> Usage {
+    pub fn disk_bytes(&self) -> DiskUsage {
         let usage = self.segments.usage(&self.erased.read().unwrap_or_else(PoisonError::into_inner));
         let tiles = self.sha256.disk_bytes() + self.blake3.disk_bytes();
-        Usage { tiles, checkpoints: self.archive.disk_bytes(), ..usage }
+        DiskUsage { tiles, checkpoints: self.archive.disk_bytes(), ..usage }
     }
 
     /// Returns the total size of the entries, excluding framing.

@@ -20,11 +20,11 @@ use super::error::StoreError;
 use super::frame::BodyPlace;
 use super::layout::{Folders, SEGMENT_HEADER_BYTES, SegmentHeader, segment_number};
 use super::mark::{Mark, MarkWriter, read_mark};
-use super::scan::{Scanned, Tail, read_header, scan_segment};
-use super::segments::{Segment, SegmentIndex, Segments};
+use super::scan::{ScannedFrame, Tail, read_header, scan_segment};
+use super::segments::{EntrySegment, SegmentIndex, Segments};
 use super::tiles::{Edges, TileFiles, flatten, frontier_of, full_tiles};
 use super::types::{CLASS_MAX, LogPosition, Options, Recovery};
-use super::writer::{Writer, check_segment_bytes, create_segment};
+use super::writer::{StoreWriter, check_segment_bytes, create_segment};
 
 /// Opens or creates a ledger.
 pub(super) fn open(disk: Arc<dyn Disk>, folder: &Path, options: Options) -> Result<(Store, Recovery), StoreError> {
@@ -35,7 +35,7 @@ pub(super) fn open(disk: Arc<dyn Disk>, folder: &Path, options: Options) -> Resu
     let erased = read_erased(&disk, &folders)?;
     let count = find_segments(&disk, &folders)?;
     let segments = Segments::new(Arc::clone(&disk), folders.clone());
-    let mut opening = Opening { disk, folders, options, erased, segments, indexes_rebuilt: 0 };
+    let mut opening = SegmentOpener { disk, folders, options, erased, segments, indexes_rebuilt: 0 };
     let mut before = (0, None);
     for number in 0..count - 1 {
         before = opening.closed_segment(number, before)?;
@@ -99,10 +99,10 @@ fn find_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreEr
 }
 
 /// Where a segment must start: the leaf after the previous segment's last, and that segment's last log position.
-type Before = (u64, Option<LogPosition>);
+type SegmentStart = (u64, Option<LogPosition>);
 
 /// The state of a ledger while its segments are being opened in order.
-struct Opening {
+struct SegmentOpener {
     disk: Arc<dyn Disk>,
     folders: Folders,
     options: Options,
@@ -111,9 +111,9 @@ struct Opening {
     indexes_rebuilt: u64,
 }
 
-impl Opening {
+impl SegmentOpener {
     /// Opens a segment, reads its header and checks that it continues the previous segment.
-    fn start_segment(&self, number: u32, before: Before) -> Result<(Segment, SegmentHeader), StoreError> {
+    fn start_segment(&self, number: u32, before: SegmentStart) -> Result<(EntrySegment, SegmentHeader), StoreError> {
         let path = self.folders.segment(number);
         // Opened for writing because `sync_data` is called on it.
         let file = self.disk.open(&path, Open::ReadWrite).map_err(StoreError::io("open", &path))?;
@@ -124,10 +124,10 @@ impl Opening {
             return Err(StoreError::damaged(&path, 0, Some(before.0), what));
         }
         let index = SegmentIndex::new(number, header.first_leaf, SEGMENT_HEADER_BYTES, header.position);
-        Ok((Segment { file: Arc::from(file), path: path.into(), index, index_bytes: 0 }, header))
+        Ok((EntrySegment { file: Arc::from(file), path: path.into(), index, index_bytes: 0 }, header))
     }
 
-    fn closed_segment(&mut self, number: u32, before: Before) -> Result<Before, StoreError> {
+    fn closed_segment(&mut self, number: u32, before: SegmentStart) -> Result<SegmentStart, StoreError> {
         let (mut segment, header) = self.start_segment(number, before)?;
         let length = segment.file.len().map_err(StoreError::io("read", &segment.path))?;
         let known = if self.options.verify_all { None } else { self.index_file(&header, length)? };
@@ -160,7 +160,7 @@ impl Opening {
     }
 
     /// Scans a closed segment, verifying every checksum, and rewrites its index file if that differs.
-    fn scan_closed(&mut self, segment: &Segment, header: &SegmentHeader) -> Result<SegmentIndex, StoreError> {
+    fn scan_closed(&mut self, segment: &EntrySegment, header: &SegmentHeader) -> Result<SegmentIndex, StoreError> {
         let mut bad_body = None;
         let (index, tail) = scan_segment(segment.file.as_ref(), &segment.path, header, None, |frame| {
             if self.options.verify_all {
@@ -185,7 +185,7 @@ impl Opening {
     }
 
     /// Finds a frame's first missing or corrupt body, ignoring erased classes.
-    fn bad_body(&self, number: u32, frame: &Scanned<'_>) -> Result<Option<(std::path::PathBuf, u64)>, StoreError> {
+    fn bad_body(&self, number: u32, frame: &ScannedFrame<'_>) -> Result<Option<(std::path::PathBuf, u64)>, StoreError> {
         let kept = |place: &&BodyPlace| self.erased.get(&place.class).is_none_or(|below| number >= *below);
         let places: Vec<BodyPlace> = frame.bodies.iter().filter(kept).copied().collect();
         first_bad_body(&self.disk, &self.folders, number, frame.first_leaf, &places)
@@ -216,13 +216,13 @@ impl Opening {
         Ok(())
     }
 
-    fn last_segment(self, number: u32, before: Before) -> Result<(Store, Recovery), StoreError> {
+    fn last_segment(self, number: u32, before: SegmentStart) -> Result<(Store, Recovery), StoreError> {
         let (mut segment, header) = self.start_segment(number, before)?;
         let sha256 = TileFiles::open::<Sha256Tree>(&self.disk, &self.folders.tiles(), Open::ReadWrite)?;
         let blake3 = TileFiles::open::<Blake3Tree>(&self.disk, &self.folders.tiles(), Open::ReadWrite)?;
         let durable = read_mark(&self.disk, &self.folders)?.durable_of(number);
         let mut growth =
-            Growth::start(&self.folders, &self.segments, self.options.verify_all, &header, &sha256, &blake3)?;
+            TreeRebuilder::start(&self.folders, &self.segments, self.options.verify_all, &header, &sha256, &blake3)?;
         let (index, tail) = scan_segment(segment.file.as_ref(), &segment.path, &header, Some(durable), |frame| {
             // A frame whose bodies did not reach the disk is truncated like a torn one.
             if self.bad_body(number, frame)?.is_some() {
@@ -250,7 +250,7 @@ impl Opening {
         file.sync_data().map_err(StoreError::io("sync", &segment.path))?;
         self.cut_bodies(&index)?;
         super::repair::sweep(&self.disk, &self.folders)?;
-        let Growth { frontier, sha256: edge, blake3: other_edge, rebuilt, .. } = growth;
+        let TreeRebuilder { frontier, sha256: edge, blake3: other_edge, rebuilt, .. } = growth;
         for files in [&sha256, &blake3] {
             files.cut(frontier.size())?;
             files.sync(true)?;
@@ -269,7 +269,7 @@ impl Opening {
         let ends = index.bodies.iter().map(|(class, bodies)| (*class, bodies.end)).collect();
         let bodies = BodyWriter::new(Arc::clone(&self.disk), self.folders.clone(), number, index.first_leaf, ends);
         let mark = MarkWriter::open(&self.disk, &self.folders, Mark { segment: number, offset: index.end })?;
-        let writer = Writer {
+        let writer = StoreWriter {
             mark,
             segment_bytes: self.options.segment_bytes,
             segment: number,
@@ -340,7 +340,7 @@ impl Opening {
 }
 
 /// Rebuilds both trees from entries that are already stored.
-pub(super) struct Growth<'a> {
+pub(super) struct TreeRebuilder<'a> {
     pub(super) frontier: TwinFrontier,
     pub(super) sha256: TileBuilder<Sha256Tree>,
     pub(super) blake3: TileBuilder<Blake3Tree>,
@@ -351,7 +351,7 @@ pub(super) struct Growth<'a> {
     pub(super) rebuilt: u64,
 }
 
-impl<'a> Growth<'a> {
+impl<'a> TreeRebuilder<'a> {
     /// Restores the trees as of the start of the last segment. This uses the tiles, or rehashes all entries if tiles
     /// are missing or `verify_all` is set.
     pub(super) fn start(
@@ -389,7 +389,7 @@ impl<'a> Growth<'a> {
 
     pub(super) fn take<'e>(&mut self, entries: impl IntoIterator<Item = &'e [u8]>) -> Result<(), StoreError> {
         for entry in entries {
-            let leaf = LeafHashes::of(entry);
+            let leaf = LeafHashes::from_entry(entry);
             self.frontier.push(leaf)?;
             let sha256 = self.sha256.push(leaf.sha256)?;
             let blake3 = self.blake3.push(leaf.blake3)?;

@@ -6,7 +6,7 @@ use std::path::Path;
 use tamga_platform::disk::DiskFile;
 
 use super::error::StoreError;
-use super::frame::{BodyPlace, FRAME_HEADER_BYTES, FRAME_MAGIC, Frame, FrameHeader};
+use super::frame::{BodyPlace, EntryFrame, FRAME_HEADER_BYTES, FRAME_MAGIC, FrameHeader};
 use super::layout::{SEGMENT_HEADER_BYTES, SegmentHeader};
 use super::segments::SegmentIndex;
 use super::types::{Fault, LogPosition};
@@ -45,7 +45,7 @@ impl<'f> Window<'f> {
 }
 
 /// An intact frame, parsed into its parts.
-pub(super) struct Scanned<'a> {
+pub(super) struct ScannedFrame<'a> {
     pub(super) first_leaf: u64,
     pub(super) position: LogPosition,
     pub(super) entries: &'a [(u32, &'a [u8])],
@@ -83,7 +83,7 @@ pub(super) fn scan_segment(
     path: &Path,
     header: &SegmentHeader,
     durable: Option<u32>,
-    take: impl FnMut(&Scanned<'_>) -> Result<bool, StoreError>,
+    take: impl FnMut(&ScannedFrame<'_>) -> Result<bool, StoreError>,
 ) -> Result<(SegmentIndex, Tail), StoreError> {
     let start = SegmentIndex::new(header.number, header.first_leaf, SEGMENT_HEADER_BYTES, header.position);
     scan_from(file, path, start, durable, take)
@@ -95,7 +95,7 @@ pub(super) fn scan_from(
     path: &Path,
     mut index: SegmentIndex,
     durable: Option<u32>,
-    mut take: impl FnMut(&Scanned<'_>) -> Result<bool, StoreError>,
+    mut take: impl FnMut(&ScannedFrame<'_>) -> Result<bool, StoreError>,
 ) -> Result<(SegmentIndex, Tail), StoreError> {
     let length = file.len().map_err(StoreError::io("read", path))?;
     if length > SEGMENT_FILE_BYTES_MAX {
@@ -126,13 +126,13 @@ fn take_frame(
     window: &mut Window<'_>,
     path: &Path,
     index: &mut SegmentIndex,
-    take: &mut impl FnMut(&Scanned<'_>) -> Result<bool, StoreError>,
+    take: &mut impl FnMut(&ScannedFrame<'_>) -> Result<bool, StoreError>,
 ) -> Result<bool, StoreError> {
     let at = u64::from(index.end);
     let start = window.get(at, FRAME_HEADER_BYTES).map_err(StoreError::io("read", path))?;
     let Some(header) = FrameHeader::parse(start) else { return Ok(false) };
     let bytes = window.get(at, header.total_bytes()).map_err(StoreError::io("read", path))?;
-    let Some(frame) = Frame::parse(bytes) else { return Ok(false) };
+    let Some(frame) = EntryFrame::parse(bytes) else { return Ok(false) };
     // The checksum is valid, so these bytes were written as they are. If they do not fit, they are in the wrong place.
     let leaf = index.next_leaf();
     let wrong = |what: &str| StoreError::damaged(path, at, Some(leaf), what);
@@ -141,7 +141,7 @@ fn take_frame(
     }
     let entries = frame.entries().ok_or_else(|| wrong("a whole frame does not hold the entries it counts"))?;
     let bodies = frame.bodies().ok_or_else(|| wrong("a whole frame has a malformed confidential section"))?;
-    if !take(&Scanned { first_leaf: leaf, position: header.position, entries: &entries, bodies: &bodies })? {
+    if !take(&ScannedFrame { first_leaf: leaf, position: header.position, entries: &entries, bodies: &bodies })? {
         return Ok(false);
     }
     index.extend(&frame, &entries, &bodies);

@@ -9,9 +9,9 @@ use tamga_platform::disk::{Disk, DiskFile};
 use super::closed::ClosedIndexes;
 use super::confidential::Erased;
 use super::error::StoreError;
-use super::frame::{BodyPlace, Frame};
+use super::frame::{BodyPlace, EntryFrame};
 use super::layout::{Fields, Folders, index_start, is_index, put_position, seal, unseal};
-use super::types::{CLASS_MAX, LogPosition, Usage};
+use super::types::{CLASS_MAX, DiskUsage, LogPosition};
 
 /// Limits on one read, in leaves and in bytes. A single large entry may exceed the byte limit.
 const RUN_LEAVES_MAX: u64 = 4096;
@@ -20,7 +20,7 @@ const RUN_BYTES_MAX: u32 = 1 << 20;
 const PREFIXED_ENTRY_BYTES_MAX: u32 = 2 + u16::MAX as u32;
 
 #[derive(Debug, Clone)]
-pub(super) struct Segment {
+pub(super) struct EntrySegment {
     pub(super) file: Arc<dyn DiskFile>,
     pub(super) path: Arc<Path>,
     /// The full index for the last segment, or only its [`outline`](SegmentIndex::outline) for a closed one.
@@ -32,7 +32,7 @@ pub(super) struct Segment {
 /// All segments, of which only the last one grows. The lock is never held during I/O.
 #[derive(Debug)]
 pub(super) struct Segments {
-    list: RwLock<Vec<Segment>>,
+    list: RwLock<Vec<EntrySegment>>,
     closed: ClosedIndexes,
 }
 
@@ -41,25 +41,25 @@ impl Segments {
         Self { list: RwLock::default(), closed: ClosedIndexes::new(disk, folders) }
     }
 
-    fn list(&self) -> RwLockReadGuard<'_, Vec<Segment>> {
+    fn list(&self) -> RwLockReadGuard<'_, Vec<EntrySegment>> {
         self.list.read().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Adds the next segment. The previous one must be closed, with its index file already written.
-    pub(super) fn push(&self, segment: Segment) {
+    pub(super) fn push(&self, segment: EntrySegment) {
         let mut segments = self.list.write().unwrap_or_else(PoisonError::into_inner);
         if let Some(closed) = segments.last_mut() {
             let outline = closed.index.outline();
-            self.closed.keep(Arc::new(std::mem::replace(&mut closed.index, outline)));
+            self.closed.insert(Arc::new(std::mem::replace(&mut closed.index, outline)));
         }
         segments.push(segment);
     }
 
-    /// Calls `look` with the segment that contains `leaf` and that segment's full index.
-    fn look<T>(
+    /// Calls `inspect` with the segment that contains `leaf` and that segment's full index.
+    fn with_index<T>(
         &self,
         leaf: u64,
-        look: impl FnOnce(&Segment, &SegmentIndex) -> Option<T>,
+        inspect: impl FnOnce(&EntrySegment, &SegmentIndex) -> Option<T>,
     ) -> Result<Option<T>, StoreError> {
         let segments = self.list();
         // An empty segment starts at the same leaf as its successor, so take the last one that starts at or before
@@ -67,18 +67,18 @@ impl Segments {
         let after = segments.partition_point(|segment| segment.index.first_leaf <= leaf);
         let Some(segment) = after.checked_sub(1).and_then(|place| segments.get(place)) else { return Ok(None) };
         if after == segments.len() {
-            return Ok(look(segment, &segment.index));
+            return Ok(inspect(segment, &segment.index));
         }
         if let Some(index) = self.closed.get(segment.index.number) {
-            return Ok(look(segment, &index));
+            return Ok(inspect(segment, &index));
         }
         let segment = segment.clone();
         drop(segments);
-        Ok(look(&segment, &*self.closed.load(&segment)?))
+        Ok(inspect(&segment, &*self.closed.load(&segment)?))
     }
 
     /// Returns the segments that could contain an append which left the ledger at this size.
-    pub(super) fn ending_at(&self, size: u64) -> Vec<Segment> {
+    pub(super) fn ending_at(&self, size: u64) -> Vec<EntrySegment> {
         let segments = self.list();
         let after = |leaf: u64| segments.partition_point(|segment| segment.index.first_leaf <= leaf);
         let first = after(size.saturating_sub(1)).saturating_sub(1);
@@ -86,7 +86,7 @@ impl Segments {
     }
 
     /// Adds a newly written frame to the last segment's index.
-    pub(super) fn extend(&self, frame: &Frame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
+    pub(super) fn extend(&self, frame: &EntryFrame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
         if let Some(segment) = self.list.write().unwrap_or_else(PoisonError::into_inner).last_mut() {
             segment.index.extend(frame, entries, bodies);
         }
@@ -111,8 +111,9 @@ impl Segments {
     ) -> Result<(), StoreError> {
         let mut leaf = from;
         while leaf < to {
-            let run =
-                self.look(leaf, |segment, index| Run::of(segment, index, leaf, to))?.ok_or_else(|| missing(leaf))?;
+            let run = self
+                .with_index(leaf, |segment, index| Run::plan(segment, index, leaf, to))?
+                .ok_or_else(|| missing(leaf))?;
             let bytes = run.read()?;
             for (start, end) in run.offsets.iter().zip(run.offsets.iter().skip(1)) {
                 let place = run.place(&bytes, leaf, *start, *end)?;
@@ -127,12 +128,12 @@ impl Segments {
 
     /// Locates a leaf's body: its segment, its class, and the offset from which to search the class file.
     pub(super) fn body(&self, leaf: u64) -> Result<Option<(u32, u8, u32)>, StoreError> {
-        self.look(leaf, |_, index| index.body(leaf).map(|(class, mark)| (index.number, class, mark)))
+        self.with_index(leaf, |_, index| index.body(leaf).map(|(class, mark)| (index.number, class, mark)))
     }
 
     /// Returns the disk usage of entries, indexes and bodies.
-    pub(super) fn usage(&self, erased: &Erased) -> Usage {
-        let mut usage = Usage::default();
+    pub(super) fn usage(&self, erased: &Erased) -> DiskUsage {
+        let mut usage = DiskUsage::default();
         for segment in self.list().iter() {
             usage.entries += u64::from(segment.index.end);
             usage.index += segment.index_bytes;
@@ -169,7 +170,7 @@ pub(super) struct ReadEntry<'a> {
     pub(super) path: &'a Path,
     pub(super) offset: u32,
     pub(super) leaf: u64,
-    /// Length prefix and entry, as in a bundle.
+    /// The entry with its length prefix, as it appears in a bundle.
     pub(super) prefixed: &'a [u8],
 }
 
@@ -181,7 +182,7 @@ impl<'a> ReadEntry<'a> {
 
 impl Run {
     /// Plans the next read within `[from, to)`. Returns `None` if `from` is not in this segment.
-    fn of(segment: &Segment, index: &SegmentIndex, from: u64, to: u64) -> Option<Self> {
+    fn plan(segment: &EntrySegment, index: &SegmentIndex, from: u64, to: u64) -> Option<Self> {
         let to = to.min(index.next_leaf()).min(from + RUN_LEAVES_MAX);
         if from >= to {
             return None;
@@ -242,8 +243,8 @@ const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 
 /// A sparse index of one class file in one segment.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub(super) struct Bodies {
-    /// (leaf − first leaf, offset of the body's header), ascending.
+pub(super) struct BodyIndex {
+    /// The indexed bodies in ascending order, each as its leaf relative to the segment and the offset of its header.
     marks: Vec<(u32, u32)>,
     /// End of the last body.
     pub(super) end: u32,
@@ -267,7 +268,7 @@ pub(super) struct SegmentIndex {
     leaves: u64,
     /// One word per leaf. Empty in an outline.
     words: Vec<u32>,
-    pub(super) bodies: BTreeMap<u8, Bodies>,
+    pub(super) bodies: BTreeMap<u8, BodyIndex>,
 }
 
 impl SegmentIndex {
@@ -286,12 +287,13 @@ impl SegmentIndex {
 
     /// Returns a copy without the locations of individual entries and bodies.
     pub(super) fn outline(&self) -> Self {
-        let ends = self.bodies.iter().map(|(class, bodies)| (*class, Bodies { end: bodies.end, ..Bodies::default() }));
+        let ends =
+            self.bodies.iter().map(|(class, bodies)| (*class, BodyIndex { end: bodies.end, ..BodyIndex::default() }));
         Self { words: Vec::new(), bodies: ends.collect(), ..*self }
     }
 
     /// Adds the frame at the end of the segment. `entries` and `bodies` must have been parsed from that frame.
-    pub(super) fn extend(&mut self, frame: &Frame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
+    pub(super) fn extend(&mut self, frame: &EntryFrame<'_>, entries: &[(u32, &[u8])], bodies: &[BodyPlace]) {
         let first = self.words.len();
         self.words.extend(entries.iter().map(|(offset, _)| offset & OFFSET_MASK));
         self.leaves = self.words.len() as u64;
@@ -387,13 +389,13 @@ impl SegmentIndex {
             let marks = fields.u32()?;
             let marks = words_of(fields.bytes((marks as usize).checked_mul(8)?)?);
             let marks = marks.as_chunks::<2>().0.iter().map(|[leaf, offset]| (*leaf, *offset)).collect();
-            index.bodies.insert(class, Bodies { marks, end, since_mark: 0 });
+            index.bodies.insert(class, BodyIndex { marks, end, since_mark: 0 });
         }
         fields.0.is_empty().then_some(index)
     }
 }
 
-impl Bodies {
+impl BodyIndex {
     fn push(&mut self, leaf: u32, place: &BodyPlace) {
         if self.marks.is_empty() || self.since_mark == BODIES_PER_MARK {
             self.marks.push((leaf, place.offset));

@@ -23,7 +23,7 @@ const LEVELS_MAX: u8 = 7;
 const SUM_BYTES: u64 = 4;
 /// How much of a file's tail is rewritten on open. This exceeds what one sync writes, since closing a segment syncs its
 /// tiles.
-const AGAIN_BYTES: u64 = 16 << 20;
+const REWRITE_BYTES: u64 = 16 << 20;
 
 /// The tile files of one tree. Readers can run concurrently with the single writer.
 #[derive(Debug)]
@@ -236,7 +236,8 @@ impl TileFiles {
             if all {
                 // An earlier process may have failed to sync it.
                 let end = file.len().map_err(StoreError::io("read", path))?;
-                file.write_again(end.saturating_sub(AGAIN_BYTES), end).map_err(StoreError::io("write again", path))?;
+                file.write_again(end.saturating_sub(REWRITE_BYTES), end)
+                    .map_err(StoreError::io("write again", path))?;
             }
             file.sync_data().map_err(StoreError::io("sync", path))?;
         }

@@ -103,14 +103,14 @@ pub enum Confidential {
     None,
     /// The body is available.
     Kept {
-        /// Its confidentiality class.
+        /// The body's confidentiality class.
         class: u8,
-        /// Its bytes.
+        /// The body's bytes.
         body: Vec<u8>,
     },
     /// The entry had a body, but its class has been erased.
     Erased {
-        /// Its confidentiality class.
+        /// The body's confidentiality class.
         class: u8,
     },
 }
@@ -128,7 +128,7 @@ pub struct ArchivedCheckpoint {
 
 /// Disk usage in bytes, broken down by purpose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Usage {
+pub struct DiskUsage {
     /// Entry segments with their framing.
     pub entries: u64,
     /// Tiles of both trees with their checksums.
@@ -166,7 +166,7 @@ impl fmt::Display for Fault {
 
 /// The result of `fsck`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Report {
+pub struct FsckReport {
     /// Size and roots recomputed from the entries, up to the first fault in them.
     pub head: TreeHead,
     /// The log position of the last intact frame.
@@ -183,7 +183,7 @@ pub struct Report {
 /// Maximum number of faults listed in a report.
 pub const FAULTS_MAX: usize = 1000;
 
-impl Report {
+impl FsckReport {
     /// Returns whether no faults were found.
     #[must_use]
     pub const fn is_clean(&self) -> bool {

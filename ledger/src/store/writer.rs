@@ -10,10 +10,10 @@ use crate::tree::{CompleteTile, LeafHashes, TileKind, TreeHead, TreeSize, TwinFr
 
 use super::confidential::{BodyWriter, remove_bodies, write_erased};
 use super::error::StoreError;
-use super::frame::{FRAME_BYTES_MAX, FRAME_HEADER_BYTES, Frame, FrameHeader, build_frame};
+use super::frame::{EntryFrame, FRAME_BYTES_MAX, FRAME_HEADER_BYTES, FrameHeader, build_frame};
 use super::layout::{BODIES_HEADER_BYTES, Folders, SEGMENT_HEADER_BYTES, SegmentHeader};
 use super::mark::{Mark, MarkWriter};
-use super::segments::{Segment, SegmentIndex};
+use super::segments::{EntrySegment, SegmentIndex};
 use super::tiles::{Edges, TileFiles};
 use super::types::{CLASS_MAX, CONFIDENTIAL_BYTES_MAX, LogPosition, NewEntry, SEGMENT_BYTES_MAX};
 use super::{ENTRY_BYTES_MAX, Store};
@@ -25,7 +25,7 @@ const SEGMENT_BYTES_MIN: u32 = 4096;
 
 /// The state of the single writer.
 #[derive(Debug)]
-pub(super) struct Writer {
+pub(super) struct StoreWriter {
     pub(super) segment_bytes: u32,
     pub(super) segment: u32,
     pub(super) file: Arc<dyn DiskFile>,
@@ -40,7 +40,7 @@ pub(super) struct Writer {
 
 /// The work for one sync: everything that was written before the sync began.
 #[derive(Debug)]
-pub(super) struct Due {
+pub(super) struct PendingSync {
     /// The files in sync order. Bodies come first because frames refer to them.
     files: Vec<(PathBuf, Arc<dyn DiskFile>)>,
     /// End of the last frame.
@@ -78,9 +78,9 @@ pub(super) fn check_batch(entries: &[NewEntry<'_>]) -> Result<(), StoreError> {
 
 fn hash_leaves(entries: &[NewEntry<'_>]) -> Vec<LeafHashes> {
     if entries.len() < PARALLEL_FROM {
-        return entries.iter().map(|new| LeafHashes::of(new.entry)).collect();
+        return entries.iter().map(|new| LeafHashes::from_entry(new.entry)).collect();
     }
-    entries.par_iter().with_min_len(PARALLEL_FROM / 2).map(|new| LeafHashes::of(new.entry)).collect()
+    entries.par_iter().with_min_len(PARALLEL_FROM / 2).map(|new| LeafHashes::from_entry(new.entry)).collect()
 }
 
 fn write_tiles(files: &TileFiles, tiles: &[CompleteTile]) -> Result<(), StoreError> {
@@ -92,7 +92,7 @@ fn write_tiles(files: &TileFiles, tiles: &[CompleteTile]) -> Result<(), StoreErr
     Ok(())
 }
 
-impl Writer {
+impl StoreWriter {
     /// Performs one append: writes the bodies, the frame and the tiles, then makes it visible to readers.
     pub(super) fn append(
         &mut self,
@@ -113,7 +113,7 @@ impl Writer {
         };
         let bytes = build_frame(header, entries, &self.bodies.ends, BODIES_HEADER_BYTES);
         let path = store.folders.segment(self.segment);
-        let laid_out = Frame::parse(&bytes).and_then(|frame| Some((frame, frame.entries()?, frame.bodies()?)));
+        let laid_out = EntryFrame::parse(&bytes).and_then(|frame| Some((frame, frame.entries()?, frame.bodies()?)));
         let (frame, places, bodies) = laid_out.ok_or_else(|| {
             StoreError::damaged(&path, u64::from(self.end), Some(first_leaf), "a frame just built does not parse")
         })?;
@@ -152,16 +152,16 @@ impl Writer {
     }
 
     /// Collects the work for a sync. The caller must complete it or else stop all writes.
-    pub(super) fn due(&mut self, store: &Store) -> Due {
+    pub(super) fn due(&mut self, store: &Store) -> PendingSync {
         let mut files = self.bodies.take_unsynced();
         if self.synced < self.end {
             files.push((store.folders.segment(self.segment), Arc::clone(&self.file)));
         }
-        Due { files, end: self.end, size: self.frontier.size() }
+        PendingSync { files, end: self.end, size: self.frontier.size() }
     }
 
     /// Records that the bodies and entries in `due` are durable.
-    fn reached(&mut self, store: &Store, due: &Due) -> Result<(), StoreError> {
+    fn mark_durable(&mut self, store: &Store, due: &PendingSync) -> Result<(), StoreError> {
         if self.synced == due.end {
             return Ok(());
         }
@@ -174,7 +174,7 @@ impl Writer {
     fn sync(&mut self, store: &Store) -> Result<(), StoreError> {
         let due = self.due(store);
         due.sync_files()?;
-        self.reached(store, &due)?;
+        self.mark_durable(store, &due)?;
         store.sync_derived(&due)
     }
 
@@ -218,7 +218,7 @@ impl Writer {
     }
 }
 
-impl Due {
+impl PendingSync {
     /// Syncs the bodies and then the entries. A crash here leaves either bodies without frames, which are truncated, or
     /// frames that nothing yet records as durable.
     fn sync_files(&self) -> Result<(), StoreError> {
@@ -236,14 +236,14 @@ impl Store {
     ///
     /// The caller must hold `syncing` until any failure has poisoned the store. That ensures that no segment is closed
     /// in the meantime, and that no other sync treats data as durable after this one failed to write it.
-    pub(super) fn sync_due(&self, due: &Due) -> Result<(), StoreError> {
+    pub(super) fn sync_due(&self, due: &PendingSync) -> Result<(), StoreError> {
         due.sync_files()?;
         // After a crash here, the sync mark lags behind, which is safe.
-        self.writer()?.reached(self, due)?;
+        self.writer()?.mark_durable(self, due)?;
         self.sync_derived(due)
     }
 
-    fn sync_derived(&self, due: &Due) -> Result<(), StoreError> {
+    fn sync_derived(&self, due: &PendingSync) -> Result<(), StoreError> {
         // After a crash here, the entries are durable and missing tiles are recomputed.
         self.sha256.sync(false)?;
         self.blake3.sync(false)?;
@@ -257,7 +257,7 @@ pub(super) fn create_segment(
     disk: &Arc<dyn Disk>,
     folders: &Folders,
     header: &SegmentHeader,
-) -> Result<Segment, StoreError> {
+) -> Result<EntrySegment, StoreError> {
     let path = folders.segment(header.number);
     let file = disk.open(&path, Open::CreateNew).map_err(StoreError::io("create", &path))?;
     file.write_all_at(&header.to_bytes(), 0).map_err(StoreError::io("write", &path))?;
@@ -266,7 +266,7 @@ pub(super) fn create_segment(
     // if its header is incomplete.
     disk.sync_dir(&folders.entries()).map_err(StoreError::io("sync", &folders.entries()))?;
     let index = SegmentIndex::new(header.number, header.first_leaf, SEGMENT_HEADER_BYTES, header.position);
-    Ok(Segment { file: Arc::from(file), path: path.into(), index, index_bytes: 0 })
+    Ok(EntrySegment { file: Arc::from(file), path: path.into(), index, index_bytes: 0 })
 }
 
 /// Returns the tree size after appending `entries`, or an error if it would exceed the limit.

@@ -1,19 +1,19 @@
 //! Single-seat contests that require an absolute majority: more than half of the votes of all voters who took part. If
 //! nobody reaches it, the two leading candidates advance to a second round, which is a separate election.
 
-use super::{Elected, Margin, Seats, seats_with_lots};
+use super::{ElectedCandidate, Margin, Seats, seats_with_lots};
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
 
 /// Number of candidates who advance to a second round.
-const GOING_ON: u32 = 2;
+const ADVANCING_CANDIDATES: u32 = 2;
 
 /// The candidates who advance to a second round because nobody won a majority.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SecondRound {
     /// Candidates who are certain to advance, in order of votes. There may be fewer than two, since a candidate without
     /// votes never advances.
-    pub going_on: Vec<Elected>,
+    pub going_on: Vec<ElectedCandidate>,
     /// Ballot positions of the candidates tied for the remaining places, which the law decides by lot. Empty if there
     /// is no such tie.
     pub tied: Vec<u32>,
@@ -66,7 +66,8 @@ impl MajorityContest<'_> {
             return (seats_with_lots(self.candidates, self.counts, 1, 0, lots), None);
         }
         let nobody = Vec::new();
-        let (seats, going_on, tied) = match seats_with_lots(self.candidates, self.counts, GOING_ON, 0, lots) {
+        let (seats, going_on, tied) = match seats_with_lots(self.candidates, self.counts, ADVANCING_CANDIDATES, 0, lots)
+        {
             Seats::Filled { elected } => (Seats::Filled { elected: nobody }, elected, Vec::new()),
             Seats::NeedsLot { tied, elected } => {
                 (Seats::NeedsLot { tied: tied.clone(), elected: nobody }, elected, tied)

@@ -92,7 +92,7 @@ pub struct Flip {
 }
 
 /// The ballots cast for a station's own constituency, in one or several of its units.
-struct Part {
+struct PlaceBallots {
     annulled: bool,
     counts: Vec<u64>,
     /// All ballots, including those for ineligible candidates.
@@ -119,7 +119,7 @@ pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<F
         return Vec::new();
     }
     let ranked = result.ranked();
-    let mut parts: BTreeMap<(u32, Option<u32>), Part> = BTreeMap::new();
+    let mut parts: BTreeMap<(u32, Option<u32>), PlaceBallots> = BTreeMap::new();
     for id in units_of(state, result.constituency) {
         let Some(protocol) = state.unit(id).and_then(|unit| unit.protocol(Basis::Hand)) else { continue };
         if protocol.blocked || protocol.counts.len() != ranked.len() {
@@ -128,8 +128,8 @@ pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<F
         let part = super::without(&protocol.counts, &result.standing.without_seat);
         let annulled = legal.is_annulled(id);
         let papers = protocol.counts.iter().fold(0, |sum: u64, count| sum.saturating_add(*count));
-        parts.insert((id.station, Some(id.unit)), Part { annulled, counts: part.clone(), papers, units: 1 });
-        let none = || Part { annulled, counts: vec![0; part.len()], papers: 0, units: 0 };
+        parts.insert((id.station, Some(id.unit)), PlaceBallots { annulled, counts: part.clone(), papers, units: 1 });
+        let none = || PlaceBallots { annulled, counts: vec![0; part.len()], papers: 0, units: 0 };
         let whole = parts.entry((id.station, None)).or_insert_with(none);
         // Units with a different annulment status cannot be part of the same station-wide change.
         if whole.annulled == annulled {
@@ -141,7 +141,7 @@ pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<F
     let same_sex_max = state.definition().seat_rule().map_or(0, |rule| rule.same_sex_max);
     let lots = legal.lots.get(&result.constituency).map_or(&[][..], Vec::as_slice);
     let mut flips = Vec::new();
-    for ((station, unit), Part { annulled: annulled_now, counts: part, papers, units }) in parts {
+    for ((station, unit), PlaceBallots { annulled: annulled_now, counts: part, papers, units }) in parts {
         if unit.is_none() && units < 2 {
             continue;
         }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// A candidate who gets a seat.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Elected {
+pub struct ElectedCandidate {
     /// Ballot position.
     pub position: u32,
     /// Votes received.
@@ -32,12 +32,12 @@ pub enum Seats {
         /// Ballot positions of the tied candidates.
         tied: Vec<u32>,
         /// The candidates elected ahead of the tie.
-        elected: Vec<Elected>,
+        elected: Vec<ElectedCandidate>,
     },
     /// The allocation is complete.
     Filled {
         /// The elected candidates, in order of votes.
-        elected: Vec<Elected>,
+        elected: Vec<ElectedCandidate>,
     },
 }
 
@@ -75,7 +75,7 @@ pub fn seats_with_lots(
     ranking.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
     let mut elected = Vec::new();
     let mut by_sex = [0_u32; 2];
-    let room = |sex: u8, by_sex: &[u32; 2]| same_sex_max == 0 || by_sex[usize::from(sex & 1)] < same_sex_max;
+    let has_quota = |sex: u8, by_sex: &[u32; 2]| same_sex_max == 0 || by_sex[usize::from(sex & 1)] < same_sex_max;
     let mut rest = ranking.as_slice();
     while let Some((_, votes)) = rest.first().copied()
         && votes > 0
@@ -84,8 +84,11 @@ pub fn seats_with_lots(
         let tied_len = rest.partition_point(|(_, other)| *other == votes);
         let (group, after) = rest.split_at(tied_len);
         rest = after;
-        let mut eligible: Vec<&Candidate> =
-            group.iter().map(|(candidate, _)| *candidate).filter(|candidate| room(candidate.sex, &by_sex)).collect();
+        let mut eligible: Vec<&Candidate> = group
+            .iter()
+            .map(|(candidate, _)| *candidate)
+            .filter(|candidate| has_quota(candidate.sex, &by_sex))
+            .collect();
         let free = seats - elected.len() as u32;
         let fits = |sex: u8| {
             let count = eligible.iter().filter(|candidate| candidate.sex == sex).count() as u32;
@@ -100,9 +103,9 @@ pub fn seats_with_lots(
             eligible.sort_by_key(|candidate| lot.iter().position(|position| *position == candidate.position));
         }
         for candidate in eligible {
-            if (elected.len() as u32) < seats && room(candidate.sex, &by_sex) {
+            if (elected.len() as u32) < seats && has_quota(candidate.sex, &by_sex) {
                 by_sex[usize::from(candidate.sex & 1)] += 1;
-                elected.push(Elected { position: candidate.position, votes });
+                elected.push(ElectedCandidate { position: candidate.position, votes });
             }
         }
     }

@@ -17,7 +17,7 @@ pub const WHOLE: u32 = 10_000;
 pub enum Shares {
     /// One share for each count, in the same order. Each is rounded by itself, so the sum may differ from 10,000.
     Shown {
-        /// In hundredths of a per cent.
+        /// The shares, in hundredths of a per cent.
         hundredths: Vec<u32>,
     },
     /// No percentage is shown.

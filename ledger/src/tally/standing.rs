@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// A constituency's legal status under the acts in force.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct LegalStatus {
     /// Leaves of the acts that annul the vote in the constituency.
     pub annulled_by: Vec<u64>,
     /// The constituency's units whose vote is annulled.
@@ -23,7 +23,7 @@ pub struct Standing {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
     /// The latest official declaration of the winners, if any.
-    pub declared: Option<Declared>,
+    pub declared: Option<Declaration>,
     /// The current seat holders: the elected candidates, after all successions.
     pub seated: Vec<u32>,
     /// Candidates in `seated` who gave up their seat and have no successor yet.
@@ -32,7 +32,7 @@ pub struct Standing {
 
 /// A declaration of who is elected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Declared {
+pub struct Declaration {
     /// The act's leaf.
     pub leaf: u64,
     /// Ballot positions, ascending.
@@ -41,8 +41,8 @@ pub struct Declared {
     pub as_computed: bool,
 }
 
-impl Standing {
-    pub(super) fn of(state: &State, constituency: &Constituency, legal: &Legal) -> Self {
+impl LegalStatus {
+    pub(super) fn new(state: &State, constituency: &Constituency, legal: &Legal) -> Self {
         let number = constituency.number;
         let declared = legal.declared.get(&number);
         Self {
@@ -52,7 +52,7 @@ impl Standing {
             struck: legal.struck(number).collect(),
             without_seat: Self::without_seat(legal, number),
             second_round: None,
-            declared: declared.map(|(leaf, positions)| Declared {
+            declared: declared.map(|(leaf, positions)| Declaration {
                 leaf: *leaf,
                 positions: positions.clone(),
                 as_computed: false,

@@ -49,9 +49,9 @@ pub fn successor(
     let of_sex = |sex: u8| candidates.iter().filter(|one| one.sex == sex && stays(one.position)).count();
     let may = |candidate: &Candidate| {
         let woman_for_woman = leaving.sex == 0 || candidate.sex == leaving.sex;
-        let room = same_sex_max == 0 || of_sex(candidate.sex) < same_sex_max as usize;
+        let has_quota = same_sex_max == 0 || of_sex(candidate.sex) < same_sex_max as usize;
         let free = candidate.position != vacated && !stays(candidate.position) && !gone.contains(&candidate.position);
-        woman_for_woman && room && free
+        woman_for_woman && has_quota && free
     };
     let eligible = || candidates.iter().zip(counts.iter().copied()).filter(|(one, votes)| *votes > 0 && may(one));
     let Some(most) = eligible().map(|(_, votes)| votes).max() else { return Succession::Nobody };

@@ -37,7 +37,7 @@ fn read(bytes: &[u8]) -> Vec<Vec<String>> {
 
 /// The options with which a table was saved.
 #[derive(Debug, Clone)]
-struct Saved {
+struct SaveOptions {
     separator: char,
     /// Whether every cell is quoted.
     all_quoted: bool,
@@ -55,12 +55,12 @@ struct Saved {
     reversed: bool,
 }
 
-fn saved() -> impl Strategy<Value = Saved> {
+fn saved() -> impl Strategy<Value = SaveOptions> {
     let how = (prop::sample::select(vec![',', ';', '\t', '|']), any::<bool>(), 0..4_u8, any::<bool>());
     let around =
         (prop::sample::select(vec!["\n", "\r\n", "\r"]), any::<bool>(), any::<bool>(), 0..4_usize, any::<bool>());
     let heading = (0..3_usize, any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>());
-    (how, around, heading).prop_map(|(how, around, heading)| Saved {
+    (how, around, heading).prop_map(|(how, around, heading)| SaveOptions {
         separator: how.0,
         all_quoted: how.1,
         encoding: how.2,
@@ -78,7 +78,7 @@ fn saved() -> impl Strategy<Value = Saved> {
     })
 }
 
-impl Saved {
+impl SaveOptions {
     /// Returns all rows of the sheet, including the extra rows that people put around a table.
     fn sheet(&self, rows: &[Vec<String>]) -> Vec<Vec<String>> {
         let name = |column: &Column<'_>| {

@@ -6,8 +6,8 @@ use tamga_ledger::codec;
 use tamga_ledger::commitment::commit;
 use tamga_ledger::hidden::HiddenError::{LinkProof, Malformed, RangeProof};
 use tamga_ledger::hidden::{
-    CIPHERTEXTS_BYTES_MAX, EncryptionKey, PROOF_BYTES_MAX, ProvenCell, ProvenCells, Sharing, SummedShare, forge,
-    interpolate,
+    CIPHERTEXTS_BYTES_MAX, EncryptionKey, PROOF_BYTES_MAX, ProvenCell, ProvenCells, ShareCommitments, SummedShare,
+    forge, interpolate,
 };
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::{RECORD_BYTES_MAX, SIGNERS_MAX};
@@ -218,8 +218,8 @@ fn garbage_is_rejected_without_a_panic() {
         assert!(holder.decrypt_shares(&holders, UNIT, &proof, &garbage).is_err());
         assert!(holder.complain(&holders, UNIT, HOLDERS_RECORD, &proof, ciphertext(&valid, 1)).is_err());
         let sum = SummedShare(garbage.clone());
-        assert!(sum.verify(number, length / 32, &Sharing(garbage.clone())).is_err());
-        assert!(Sharing::sum(4, [&Sharing(garbage)]).is_err());
+        assert!(sum.verify(number, length / 32, &ShareCommitments(garbage.clone())).is_err());
+        assert!(ShareCommitments::sum(4, [&ShareCommitments(garbage)]).is_err());
         assert!(interpolate(&valid.proof.cells[0].sharing(), &[(number, &sum), (2, &sum)]).is_err());
     }
 }

@@ -11,7 +11,7 @@ use tamga_ledger::commitment::{sum, verify_opening};
 use tamga_ledger::hidden::HiddenError::{
     BadShare, CiphertextMismatch, DoesNotOpen, FalseComplaint, KeyProof, Malformed, NotAHolder,
 };
-use tamga_ledger::hidden::{Complaint, EncryptionKey, Sharing, digest_ciphertext, forge, interpolate};
+use tamga_ledger::hidden::{Complaint, EncryptionKey, ShareCommitments, digest_ciphertext, forge, interpolate};
 use tamga_ledger::ids::PublicKey;
 
 use super::*;
@@ -77,7 +77,7 @@ fn every_quorum_of_holders_opens_the_true_total_of_random_cells() {
             expected = expected.add(&Counts::new(counts).unwrap()).unwrap();
             cells.push(record.proof.cells[1].clone());
         }
-        let sharing = Sharing::sum(threshold, &cells.iter().map(|cell| cell.sharing()).collect_vec()).unwrap();
+        let sharing = ShareCommitments::sum(threshold, &cells.iter().map(|cell| cell.sharing()).collect_vec()).unwrap();
         let commitment = sum(&cells.iter().map(|cell| cell.commitment).collect_vec());
         let sums = sums.iter().map(Share::reveal).collect_vec();
         for (holder, sum) in (1..).zip(&sums) {
@@ -88,7 +88,7 @@ fn every_quorum_of_holders_opens_the_true_total_of_random_cells() {
             assert_eq!(counts, expected);
             assert_eq!(verify_opening(&commitment, &counts, blinding), Ok(()));
             // One holder fewer would succeed here if the polynomials' degree were too low.
-            let lower_degree = Sharing(sharing.0[..sharing.0.len() - 32].to_vec());
+            let lower_degree = ShareCommitments(sharing.0[..sharing.0.len() - 32].to_vec());
             assert!(interpolate(&lower_degree, &quorum[1..]).is_err());
         }
     }

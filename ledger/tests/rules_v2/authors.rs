@@ -11,7 +11,7 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 fn remark(world: &mut World, author: &SigningKey, station: u32) -> Verdict {
     let body = Countersign {
         target: Maybe(None),
-        finding: Finding::NotPosted as u8,
+        finding: CountersignFinding::NotPosted as u8,
         lines: vec![],
         counts: vec![],
         photo: Maybe(None),

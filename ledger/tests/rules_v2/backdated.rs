@@ -38,7 +38,7 @@ impl Story {
         let head = self.world.state.head();
         let origin = self.trust.origin().clone();
         let checkpoint = Checkpoint { origin: origin.clone(), size: head.size, roots: head.roots };
-        let mut note = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
+        let mut note = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
         for (number, time_ms) in (1..).zip(clocks_ms) {
             let name = KeyName::new(&founding::cosigner_name(number)).unwrap();
             let key = CosignerKey::new(name, cosigner_key(number)).unwrap();

@@ -67,7 +67,8 @@ fn grants_of_version_1_have_no_kinds_of_version_2() {
             vec![world.grant(&device_key(1), HolderClass::Device, scope, &[Kind::Identification, Kind::Statement])];
         assert_eq!(world.record(Scope::Election, &[&record_key(1)], &KeyRegistration { grants }), due);
         let kinds = |key| world.state.key(&id(&key)).unwrap().kinds.clone();
-        let (since, has) = (world.state.rules(), |kinds: Vec<u16>, kind: Kind| kinds.contains(&(kind as u16)));
+        let since = world.state.rules();
+        let has = |kinds: Vec<u16>, kind: Kind| kinds.contains(&(kind as u16));
         assert_eq!(has(kinds(record_key(1)), Kind::UnitClosure), since == 2);
         assert_eq!(has(kinds(record_key(2)), Kind::Statement), since == 2);
         assert!(!has(kinds(record_key(2)), Kind::UnitClosure), "the commission's alone");

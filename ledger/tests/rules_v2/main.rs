@@ -1,8 +1,9 @@
-//! Versions 2 and 3 of the rules (docs/reference/RULES.md §16, §17), told as stories. Each quotes the promise that the version before broke.
+//! Scenarios for rules versions 2 and 3 (docs/reference/RULES.md §16, §17). Each quotes the guarantee that the previous
+//! version broke.
 //!
-//! | file | what |
+//! | file | covers |
 //! |---|---|
-//! | `forms` | what only version 2 has is no record of a ledger of version 1 |
+//! | `forms` | a version 1 ledger rejects the record formats of version 2 |
 //! | `time` | a clock that was wrong |
 //! | `backdated` | the audit tells a backdated entry from a corrected clock |
 //! | `secrecy` | rejected records that admission must keep out of the ledger |
@@ -11,10 +12,10 @@
 //! | `hours` | opening and closing hours, and acts that extend them |
 //! | `units` | a unit resumes after its close; the commission closes a unit |
 //! | `seals` | the Voting seal with its units, and what stays open after the Archive seal |
-//! | `totals` | what is due after the Voting seal |
+//! | `totals` | which counts are required after the Voting seal |
 //! | `corrections` | version 3: hand protocols that are corrected after a nationwide total was opened |
 //! | `tables` | version 3: what a summary table may say of units that it leaves out |
-//! | `authors` | version 3: one author cannot use up the room for remarks and cases |
+//! | `authors` | version 3: one author cannot use up the limits on remarks and cases |
 //! | `statements` | releases and statements |
 //! | `majority` | more than half of the votes, or a second round |
 
@@ -42,7 +43,7 @@ mod unseen;
 use kit::World;
 use kit::audited::audited;
 use kit::version_2::election_under;
-use tamga_ledger::saved::{self, Mark};
+use tamga_ledger::state_cache::{self, Mark};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 
 fn refused(refusal: Refusal) -> Verdict {
@@ -58,8 +59,8 @@ fn flagged(flags: &[(FlagCode, u64)]) -> Verdict {
     Verdict::Accepted(flags.iter().map(|(code, detail)| Flag::with(*code, *detail)).collect())
 }
 
-/// What has to hold at the end of every story: an auditor, with or without confidential bodies, finds the same verdicts and
-/// roots, and a node that starts from its saved state goes on with the very same one.
+/// Checks the invariants at the end of a scenario: an auditor, with or without confidential bodies, finds the same
+/// verdicts and roots, and a node that restarts from its saved state has exactly the same state.
 fn check_story(world: &World) {
     (0..3).for_each(|seed| kit::disk_index::judge_again(world, seed));
     let election = election_under(world.state.rules());
@@ -68,6 +69,6 @@ fn check_story(world: &World) {
     }
     let step = world.state.save(&Mark::new(), None);
     let head = step.head.expect("one step is enough for a small ledger");
-    let loaded = saved::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
+    let loaded = state_cache::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
     assert_eq!(format!("{:?}", loaded.state), format!("{:?}", world.state));
 }

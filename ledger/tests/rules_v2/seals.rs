@@ -18,7 +18,7 @@ fn a_remark_about_a_unit_that_never_opened_does_not_keep_voting_from_being_seale
         world.time_ms = CLOSES_MS;
         world.finish(&[1, 2, 3]);
         if remarked {
-            let finding = Finding::NotPosted as u8;
+            let finding = CountersignFinding::NotPosted as u8;
             let remark =
                 Countersign { target: Maybe(None), finding, lines: vec![], counts: vec![], photo: Maybe(None) };
             assert_eq!(world.record(Scope::Unit(unit(4)), &[&record_key(3)], &remark), clean());

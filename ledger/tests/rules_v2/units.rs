@@ -95,7 +95,7 @@ fn a_remark_does_not_open_a_unit() {
     let mut world = World::open_2(&[1]);
     let remark = Countersign {
         target: Maybe(None),
-        finding: Finding::NotPosted as u8,
+        finding: CountersignFinding::NotPosted as u8,
         lines: vec![],
         counts: vec![],
         photo: Maybe(None),

@@ -16,7 +16,7 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
-    Cause, CertainResult, ConstituencyResult, Coverage, Elected, Outcome, Reason, Remedy, Seats, Shares,
+    Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Reason, Remedy, Seats, Shares,
     TerritoryResult, certain_results, flips, results_digest, tally, territory_results,
 };
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -70,7 +70,7 @@ fn result(world: &World, constituency: usize) -> CertainResult {
     certain_results(&world.state).remove(constituency - 1)
 }
 
-fn positions(named: &[Elected]) -> Vec<u32> {
+fn positions(named: &[ElectedCandidate]) -> Vec<u32> {
     named.iter().map(|one| one.position).collect()
 }
 

@@ -5,7 +5,7 @@ use super::kit::audited::publish;
 use super::kit::remote::holder_key;
 use super::kit::version_4::protocol_4;
 use super::kit::{World, sign_genesis, unit};
-use tamga_ledger::court::{CourtBundle, CourtError, Item, Link, Subject};
+use tamga_ledger::court::{CourtBundle, CourtError, CourtItem, Link, Subject};
 use tamga_ledger::history::History;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::Kind;
@@ -29,9 +29,13 @@ fn bundle(world: &World) -> CourtBundle {
     let is_asked = |leaf: &NewLeaf| matches!(leaf.kind, Kind::CellProof | Kind::ShareComplaint);
     let is_included =
         |leaf: &&NewLeaf| is_asked(leaf) || matches!(leaf.kind, Kind::Election | Kind::Key | Kind::Holders);
-    let item =
-        |leaf: &NewLeaf| Item { leaf: leaf.index, asked: is_asked(leaf), entry: leaf.entry.clone(), body: Vec::new() };
-    let items: Vec<Item> = world.leaves.iter().filter(is_included).map(item).collect();
+    let item = |leaf: &NewLeaf| CourtItem {
+        leaf: leaf.index,
+        asked: is_asked(leaf),
+        entry: leaf.entry.clone(),
+        body: Vec::new(),
+    };
+    let items: Vec<CourtItem> = world.leaves.iter().filter(is_included).map(item).collect();
     let leaves: Vec<LeafIndex> = items.iter().map(|item| item.leaf).collect();
     let mut ids: Vec<_> = world.leaves.iter().filter(|leaf| is_asked(leaf)).map(|leaf| leaf.id).collect();
     ids.sort_unstable();

@@ -8,7 +8,7 @@ use super::{check_story, clean, flagged, refused};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::{
-    ActEffect, Basis, Counters, Countersign, Finding, NOTICES_MAX, Phase, Protocol, ProtocolNotice,
+    ActEffect, Basis, Counters, Countersign, CountersignFinding, NOTICES_MAX, Phase, Protocol, ProtocolNotice,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{FlagCode, Refusal};
@@ -98,7 +98,7 @@ fn a_member_quorum_announces_a_limited_number_of_protocols() {
 fn a_copy_of_a_protocol_follows_the_embargo_of_its_station() {
     let copy = Countersign {
         target: Maybe(None),
-        finding: Finding::Copy as u8,
+        finding: CountersignFinding::Copy as u8,
         lines: vec![],
         counts: shown().counts,
         photo: Maybe(None),

@@ -25,7 +25,7 @@ mod visitors;
 use kit::World;
 use kit::audited::audited;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::saved::{self, Mark};
+use tamga_ledger::state_cache::{self, Mark};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 
 fn refused(refusal: Refusal) -> Verdict {
@@ -56,6 +56,6 @@ fn check_story(world: &World) {
     }
     let step = world.state.save(&Mark::new(), None);
     let head = step.head.expect("one step is enough for a small ledger");
-    let loaded = saved::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
+    let loaded = state_cache::load(&head, &mut step.append.as_slice(), &world.state.election_id()).unwrap();
     assert_eq!(format!("{:?}", loaded.state), format!("{:?}", world.state));
 }

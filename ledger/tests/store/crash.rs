@@ -20,7 +20,7 @@ const ERASE_AFTER: u64 = 40;
 
 /// The progress that the scenario had made when it ended.
 #[derive(Debug, Default)]
-struct Reached {
+struct ScenarioProgress {
     /// The number of batches appended.
     appended: u64,
     /// The number of batches known to be durable.
@@ -30,7 +30,7 @@ struct Reached {
 }
 
 /// Appends, syncs, archives and rolls over segments, until it finishes or the disk fails.
-fn story(store: &Store, all: &[Batch], erase: bool, reached: &mut Reached) -> Result<(), StoreError> {
+fn story(store: &Store, all: &[Batch], erase: bool, reached: &mut ScenarioProgress) -> Result<(), StoreError> {
     let mut archived = Vec::new();
     for batch in all {
         append_batch(store, batch)?;
@@ -56,7 +56,7 @@ fn index_of(position: Option<LogPosition>) -> u64 {
 
 /// Opens the store after a crash, and checks that nothing durable is lost and no partial write is visible. Then it
 /// finishes the scenario.
-fn recover_and_finish(disk: &MemDisk, all: &[Batch], reached: &Reached, what: &str) {
+fn recover_and_finish(disk: &MemDisk, all: &[Batch], reached: &ScenarioProgress, what: &str) {
     let (store, recovery) = open(disk, SMALL_SEGMENTS).unwrap_or_else(|error| panic!("{what}: {error}"));
     let at = index_of(recovery.position);
     assert!(at >= reached.durable, "{what}: position {at} is before the durable {}", reached.durable);
@@ -89,7 +89,7 @@ fn a_failure_at_any_change_of_the_disk_loses_nothing_durable() {
     let mut changes = 0;
     loop {
         let disk = FailingDisk::after(MemDisk::default(), changes);
-        let mut reached = Reached::default();
+        let mut reached = ScenarioProgress::default();
         let opened = Store::open(Arc::new(disk.clone()), folder(), SMALL_SEGMENTS);
         let ended = opened.and_then(|(store, _)| {
             let ended = story(&store, &all, false, &mut reached);
@@ -135,7 +135,7 @@ fn unsynced_blocks_may_reach_the_disk_in_any_combination() {
     for seed in 0..200 {
         let disk = MemDisk::default();
         let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
-        let mut reached = Reached::default();
+        let mut reached = ScenarioProgress::default();
         // Write several whole frames after the last sync. A later frame may survive while an earlier one is lost.
         story(&store, &all, false, &mut reached).unwrap();
         assert!(reached.durable < reached.appended);
@@ -150,7 +150,7 @@ fn a_crash_while_a_class_is_erased_leaves_it_whole_or_erased() {
     let mut changes = 0;
     loop {
         let disk = FailingDisk::after(MemDisk::default(), changes);
-        let mut reached = Reached::default();
+        let mut reached = ScenarioProgress::default();
         let opened = Store::open(Arc::new(disk.clone()), folder(), SMALL_SEGMENTS);
         let ended = opened.and_then(|(store, _)| story(&store, &all, true, &mut reached));
         let what = format!("erasing, failure after {changes} changes");

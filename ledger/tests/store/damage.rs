@@ -39,12 +39,12 @@ fn place_of(all: &[(PathBuf, Vec<u8>)], at: u64) -> (usize, usize) {
         .unwrap()
 }
 
-fn check(all: &[(PathBuf, Vec<u8>)]) -> tamga_ledger::store::Report {
+fn check(all: &[(PathBuf, Vec<u8>)]) -> tamga_ledger::store::FsckReport {
     let disk: Arc<dyn Disk> = Arc::new(disk_with(all));
     fsck(&disk, folder()).unwrap()
 }
 
-fn damaged(result: Result<impl Sized, StoreError>) -> tamga_ledger::store::Fault {
+fn expect_damage(result: Result<impl Sized, StoreError>) -> tamga_ledger::store::Fault {
     match result {
         Err(StoreError::Damaged(fault)) => fault,
         Err(other) => panic!("another error: {other}"),
@@ -67,7 +67,7 @@ fn a_flipped_bit_in_an_entry_is_found_and_located() {
         let mut all = sound.clone();
         let (file, offset) = place_of(&all, at);
         all[file].1[offset + 9] ^= 4;
-        let fault = damaged(open(&disk_with(&all), VERIFY_ALL));
+        let fault = expect_damage(open(&disk_with(&all), VERIFY_ALL));
         assert_eq!(fault.path, all[file].0);
         assert_eq!(fault.leaf, Some(leaf(at / 60 * 60)), "the first leaf of the frame");
         let report = check(&all);
@@ -107,7 +107,7 @@ fn a_flipped_bit_below_a_sync_mark_is_never_cut() {
         all[last].1[offset] ^= 0x10;
         // Nothing follows the last frame, but a checkpoint on disk shows that it was durable.
         let disk = disk_with(&all);
-        let fault = damaged(open(&disk, SMALL_SEGMENTS));
+        let fault = expect_damage(open(&disk, SMALL_SEGMENTS));
         assert_eq!(fault.path, all[last].0, "offset {offset}");
         let now = files(&disk, folder());
         assert_eq!(now[find(&now, all[last].0.to_str().unwrap())].1.len(), all[last].1.len(), "nothing is cut");
@@ -129,10 +129,10 @@ fn rot_in_synced_frames_that_no_later_frame_vouches_for_is_never_cut() {
     for offset in (128..sound[segment].1.len()).step_by(53) {
         let mut all = sound.clone();
         all[segment].1[offset] ^= 1;
-        assert_eq!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).path, all[segment].0);
+        assert_eq!(expect_damage(open(&disk_with(&all), SMALL_SEGMENTS)).path, all[segment].0);
         assert!(!check(&all).is_clean());
         all[segment].1 = sound[segment].1[..offset].to_vec();
-        assert_eq!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).path, all[segment].0);
+        assert_eq!(expect_damage(open(&disk_with(&all), SMALL_SEGMENTS)).path, all[segment].0);
         assert!(!check(&all).is_clean());
     }
 }
@@ -148,7 +148,7 @@ fn a_ledger_cut_below_a_checkpoint_is_damaged() {
         .unwrap();
     let length = all[last].1.len();
     all[last].1.truncate(length - 1);
-    assert!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).what.contains("checkpoint of size 1200"));
+    assert!(expect_damage(open(&disk_with(&all), SMALL_SEGMENTS)).what.contains("checkpoint of size 1200"));
     let report = check(&all);
     assert_eq!(report.faults_total, 1, "{:#?}", report.faults);
     assert_eq!(report.faults[0].path, all[last].0, "the entries are damaged, not the checkpoint");
@@ -183,7 +183,7 @@ fn a_last_segment_that_was_emptied_is_damaged() {
     let segment = find(&all, "entries/00000000.seg");
     for length in [100, 0] {
         all[segment].1.truncate(length);
-        assert_eq!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).path, all[segment].0);
+        assert_eq!(expect_damage(open(&disk_with(&all), SMALL_SEGMENTS)).path, all[segment].0);
         let report = check(&all);
         assert!(report.faults.iter().any(|fault| fault.path == all[segment].0), "{length}: {:#?}", report.faults);
     }
@@ -211,7 +211,7 @@ fn a_missing_segment_is_named() {
     for lost in ["entries/00000002.seg", last.unwrap()] {
         let mut all = all.clone();
         all.retain(|(path, _)| !path.ends_with(lost));
-        assert!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).path.ends_with(lost));
+        assert!(expect_damage(open(&disk_with(&all), SMALL_SEGMENTS)).path.ends_with(lost));
         assert!(check(&all).faults[0].path.ends_with(lost));
     }
 }
@@ -223,7 +223,7 @@ fn swapped_segments_are_found() {
     let two = find(&all, "entries/00000002.seg");
     let first = std::mem::take(&mut all[one].1);
     all[one].1 = std::mem::replace(&mut all[two].1, first);
-    assert!(damaged(open(&disk_with(&all), SMALL_SEGMENTS)).path.ends_with("entries/00000001.seg"));
+    assert!(expect_damage(open(&disk_with(&all), SMALL_SEGMENTS)).path.ends_with("entries/00000001.seg"));
     assert!(!check(&all).is_clean());
 }
 
@@ -234,23 +234,23 @@ fn rot_under_a_running_store_is_not_served() {
     let all = files(&disk, folder());
     let (file, offset) = place_of(&all, 100);
     flip(&disk, &all[file].0, offset as u64 + 3);
-    let fault = damaged(store.entry(leaf(100)));
+    let fault = expect_damage(store.entry(leaf(100)));
     assert_eq!((fault.path, fault.leaf), (all[file].0.clone(), Some(leaf(100))));
-    damaged(store.entry_bundle(0, TileWidth::Full));
+    expect_damage(store.entry_bundle(0, TileWidth::Full));
     assert_eq!(store.entry(leaf(99)).unwrap(), entry(99));
 
     flip(&disk, std::path::Path::new("/ledger/tiles/sha256/0"), 8192 + 17);
-    let fault = damaged(store.tile::<Sha256Tree>(0, 1, TileWidth::Full));
+    let fault = expect_damage(store.tile::<Sha256Tree>(0, 1, TileWidth::Full));
     assert_eq!((fault.offset, fault.leaf), (8192, Some(leaf(256))));
-    damaged(store.inclusion_proof::<Sha256Tree>(leaf(300), size(1200)));
+    expect_damage(store.inclusion_proof::<Sha256Tree>(leaf(300), size(1200)));
 
     let body_file = PathBuf::from("/ledger/confidential/1/00000000.seg");
     flip(&disk, &body_file, 32 + 24 + 2);
-    assert_eq!(damaged(store.confidential(leaf(0))).path, body_file);
+    assert_eq!(expect_damage(store.confidential(leaf(0))).path, body_file);
     assert!(matches!(store.confidential(leaf(6)), Ok(Confidential::Kept { class: 1, .. })));
 
     flip(&disk, std::path::Path::new("/ledger/checkpoints/archive.log"), 16 + 44 + 1);
-    damaged(store.checkpoint_at(size(60)));
+    expect_damage(store.checkpoint_at(size(60)));
     assert!(store.checkpoint_at(size(120)).unwrap().is_some());
 }
 
@@ -295,7 +295,7 @@ fn opening_with_verify_all_finds_damaged_tiles_and_bodies_of_closed_segments() {
         let mut all = ledger();
         let file = find(&all, end);
         all[file].1[offset] ^= 1;
-        assert!(damaged(open(&disk_with(&all), VERIFY_ALL)).path.ends_with(end));
+        assert!(expect_damage(open(&disk_with(&all), VERIFY_ALL)).path.ends_with(end));
     }
 }
 

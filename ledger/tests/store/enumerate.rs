@@ -18,7 +18,7 @@ const ERASE_AFTER: u64 = 10;
 
 /// A step of the scenario, with the disk journal's length when it began and when it became durable.
 #[derive(Debug, Clone, Copy)]
-struct Told {
+struct TimedStep {
     begun: usize,
     durable: usize,
     batches: u64,
@@ -26,87 +26,94 @@ struct Told {
     erased: bool,
 }
 
-fn story(erase: bool) -> (SimDisk, Vec<Batch>, Vec<Told>) {
+fn story(erase: bool) -> (SimDisk, Vec<Batch>, Vec<TimedStep>) {
     let disk = SimDisk::new(1);
     let all = batches(BATCHES);
     disk.record();
     let (store, _) = Store::open(Arc::new(disk.clone()), folder(), SEGMENTS).unwrap();
-    let mut told = vec![Told { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false }];
+    let mut timeline = vec![TimedStep { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false }];
     for batch in &all {
         let index = batch.position.index;
-        let last = *told.last().unwrap();
-        told.push(Told { begun: disk.recorded(), durable: usize::MAX, batches: index, ..last });
+        let last = *timeline.last().unwrap();
+        timeline.push(TimedStep { begun: disk.recorded(), durable: usize::MAX, batches: index, ..last });
         append_batch(&store, batch).unwrap();
         if index % SYNC_EVERY == 0 {
             let now = store.size();
             store.archive_checkpoint(now, index * 1000, &format!("note {now}")).unwrap();
             store.sync().unwrap();
-            let last = told.last_mut().unwrap();
+            let last = timeline.last_mut().unwrap();
             (last.durable, last.checkpoint) = (disk.recorded(), Some(now.get()));
         }
         if erase && index == ERASE_AFTER {
             let begun = disk.recorded();
-            let last = *told.last().unwrap();
+            let last = *timeline.last().unwrap();
             store.erase_confidential(2).unwrap();
-            told.push(Told { begun, durable: disk.recorded(), erased: true, ..last });
+            timeline.push(TimedStep { begun, durable: disk.recorded(), erased: true, ..last });
         }
     }
-    (disk, all, told)
+    (disk, all, timeline)
 }
 
 /// Runs the scenario in one segment. Each time a file is about to be synced, the next batch is appended first.
-fn busy_story() -> (SimDisk, Vec<Batch>, Vec<Told>) {
+fn busy_story() -> (SimDisk, Vec<Batch>, Vec<TimedStep>) {
     let disk = SimDisk::new(1);
     let all = batches(BATCHES);
     disk.record();
     let busy = FailingDisk::after(disk.clone(), i64::MAX);
     let (store, _) = Store::open(Arc::new(busy.clone()), folder(), Options::default()).unwrap();
-    let first = Told { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false };
+    let first = TimedStep { begun: 0, durable: 0, batches: 0, checkpoint: None, erased: false };
     let store = Arc::new(store);
-    let told = Arc::new(Mutex::new(vec![first]));
+    let timeline = Arc::new(Mutex::new(vec![first]));
     let append_next: Work = {
         let store = Arc::clone(&store);
-        let told = Arc::clone(&told);
+        let timeline = Arc::clone(&timeline);
         let disk = disk.clone();
         let all = all.clone();
         Arc::new(move || {
-            let mut told = told.lock().unwrap();
-            let last = *told.last().unwrap();
+            let mut timeline = timeline.lock().unwrap();
+            let last = *timeline.last().unwrap();
             let Some(batch) = all.get(last.batches as usize) else { return };
-            told.push(Told { begun: disk.recorded(), durable: usize::MAX, batches: batch.position.index, ..last });
+            timeline.push(TimedStep {
+                begun: disk.recorded(),
+                durable: usize::MAX,
+                batches: batch.position.index,
+                ..last
+            });
             append_batch(&store, batch).unwrap();
         })
     };
-    while told.lock().unwrap().last().unwrap().batches < BATCHES {
+    while timeline.lock().unwrap().last().unwrap().batches < BATCHES {
         append_next();
-        let (step, now) = (told.lock().unwrap().len() - 1, store.size());
+        let step = timeline.lock().unwrap().len() - 1;
+        let now = store.size();
         store.archive_checkpoint(now, step as u64 * 1000, &format!("note {now}")).unwrap();
         busy.meanwhile.set(Some(Arc::clone(&append_next)));
         store.sync().unwrap();
         busy.meanwhile.set(None);
-        let mut told = told.lock().unwrap();
-        told[step].durable = disk.recorded();
-        told[step].checkpoint = Some(now.get());
+        let mut timeline = timeline.lock().unwrap();
+        timeline[step].durable = disk.recorded();
+        timeline[step].checkpoint = Some(now.get());
     }
-    let told = told.lock().unwrap().clone();
-    (disk, all, told)
+    let timeline = timeline.lock().unwrap().clone();
+    (disk, all, timeline)
 }
 
-fn recover(crash: &Crash<'_>, disk: &SimDisk, all: &[Batch], told: &[Told], thoroughly: bool) {
-    let durable = &told[told.iter().rposition(|step| step.durable <= crash.operations).unwrap()];
-    let begun = &told[told.iter().rposition(|step| step.begun <= crash.operations).unwrap()];
+fn recover(crash: &Crash<'_>, disk: &SimDisk, all: &[Batch], timeline: &[TimedStep], thoroughly: bool) {
+    let durable = &timeline[timeline.iter().rposition(|step| step.durable <= crash.operations).unwrap()];
+    let begun = &timeline[timeline.iter().rposition(|step| step.begun <= crash.operations).unwrap()];
     let (store, recovery) = open(disk, SEGMENTS).unwrap_or_else(|error| panic!("{crash}: {error}"));
     let at = recovery.position.map_or(0, |position| position.index);
     assert!((durable.batches..=begun.batches).contains(&at), "{crash}: batch {at}, not {durable:?} to {begun:?}");
     let expected: u64 = all.iter().take(at as usize).map(|batch| batch.count).sum();
     assert_eq!((recovery.size(), recovery.head.roots), (size(expected), roots(expected)), "{crash}");
-    for checkpoint in told.iter().filter(|step| step.durable <= crash.operations).filter_map(|step| step.checkpoint) {
+    for checkpoint in timeline.iter().filter(|step| step.durable <= crash.operations).filter_map(|step| step.checkpoint)
+    {
         let found = store.checkpoint_at(size(checkpoint)).unwrap().unwrap_or_else(|| panic!("{crash}: {checkpoint}"));
         assert_eq!(found.note, format!("note {checkpoint}"), "{crash}");
     }
     if thoroughly {
         assert_clean(disk);
-        let erasing = told.iter().any(|step| step.erased && step.begun <= crash.operations);
+        let erasing = timeline.iter().any(|step| step.erased && step.begun <= crash.operations);
         if !erasing {
             check_everything(&store, &[]);
         }
@@ -125,13 +132,13 @@ fn recover(crash: &Crash<'_>, disk: &SimDisk, all: &[Batch], told: &[Told], thor
     assert!(store.entries(leaf(0)..leaf(1), 1).is_ok());
 }
 
-fn enumerate((disk, all, told): (SimDisk, Vec<Batch>, Vec<Told>), plan: &Plan) -> usize {
+fn enumerate((disk, all, timeline): (SimDisk, Vec<Batch>, Vec<TimedStep>), plan: &Plan) -> usize {
     let journal = disk.journal();
-    let promises: Vec<usize> = told.iter().map(|step| step.durable).collect();
+    let promises: Vec<usize> = timeline.iter().map(|step| step.durable).collect();
     let mut number = 0;
     journal.each_crash(plan, &promises, |crash, disk| {
         number += 1;
-        recover(crash, &disk, &all, &told, number % 32 == 0);
+        recover(crash, &disk, &all, &timeline, number % 32 == 0);
     })
 }
 

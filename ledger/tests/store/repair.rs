@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use tamga_ledger::ids::Digest;
 use tamga_ledger::store::repair::{
-    BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, Repaired, Step, TreeName, examine,
-    mend, repair,
+    BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, RepairSummary, TreeName,
+    examine, repair, repair_faults,
 };
 use tamga_ledger::store::{Confidential, LogPosition, Options, Store, StoreError, fsck};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
@@ -116,7 +116,7 @@ struct Others {
 }
 
 impl Others {
-    fn of(sound: &Files, manners: &[Manner]) -> Self {
+    fn new(sound: &Files, manners: &[Manner]) -> Self {
         let (store, _) = open(&disk_with(sound), SMALL_SEGMENTS).unwrap();
         Self { store, manners: manners.to_vec(), unanswered: Cell::new(0) }
     }
@@ -193,7 +193,7 @@ fn falsified(note: String, manner: Manner) -> String {
     }
 }
 
-fn repair_with(disk: &Arc<dyn Disk>, others: &Others, log: Result<(), String>) -> Result<Repaired, RepairError> {
+fn repair_with(disk: &Arc<dyn Disk>, others: &Others, log: Result<(), String>) -> Result<RepairSummary, RepairError> {
     let job = Job {
         disk,
         folder: folder(),
@@ -201,7 +201,7 @@ fn repair_with(disk: &Arc<dyn Disk>, others: &Others, log: Result<(), String>) -
         peers: others,
         proofs: &Model,
         can_apply_again: &|_| log.clone(),
-        progress: &|_: Step| {},
+        progress: &|_: RepairStep| {},
     };
     repair(&job)
 }
@@ -211,9 +211,9 @@ fn as_disk(disk: &MemDisk) -> Arc<dyn Disk> {
 }
 
 /// Repairs with one honest peer.
-fn repaired(sound: &Files, damaged: &Files) -> (MemDisk, Repaired) {
+fn repaired(sound: &Files, damaged: &Files) -> (MemDisk, RepairSummary) {
     let disk = disk_with(damaged);
-    let others = Others::of(sound, &[Manner::Honest]);
+    let others = Others::new(sound, &[Manner::Honest]);
     let done = repair_with(&as_disk(&disk), &others, Err("the log is not asked".to_owned()));
     (disk, done.unwrap_or_else(|error| panic!("{error}")))
 }
@@ -295,7 +295,7 @@ fn a_flipped_bit_anywhere_below_the_checkpoint_is_repaired_byte_for_byte() {
 #[test]
 fn what_the_disk_does_not_give_back_is_repaired() {
     let sound = ledger();
-    let others = Others::of(&sound, &[Manner::Honest]);
+    let others = Others::new(&sound, &[Manner::Honest]);
     let places = [
         ("entries/00000000.seg", 0),
         ("entries/00000002.seg", 5_000),
@@ -413,7 +413,7 @@ fn entries_forged_with_all_their_checksums_are_found_and_replaced() {
     let forged = {
         let disk = MemDisk::default();
         let (store, _) = open(&disk, SMALL_SEGMENTS).unwrap();
-        let twin = Others::of(&sound, &[Manner::Honest]).store;
+        let twin = Others::new(&sound, &[Manner::Honest]).store;
         let mut other = entry(700);
         other[12] ^= 1;
         let reader = files(&disk_with(&sound), folder());
@@ -490,7 +490,7 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
         (Manner::AnotherLedger, "no cosignature verifies"),
     ];
     for (manner, reason) in lies {
-        let others = Others::of(&sound, &[Manner::Silent, manner, Manner::Honest]);
+        let others = Others::new(&sound, &[Manner::Silent, manner, Manner::Honest]);
         let disk = disk_with(&damaged);
         let done = repair_with(&as_disk(&disk), &others, Err(String::new()))
             .unwrap_or_else(|error| panic!("{manner:?}: {error}"));
@@ -501,7 +501,7 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
         assert_clean(&disk);
         check_everything(&open(&disk, VERIFY_ALL).unwrap().0, &[]);
 
-        let alone = Others::of(&sound, &[manner]);
+        let alone = Others::new(&sound, &[manner]);
         let disk = disk_with(&damaged);
         let refused = repair_with(&as_disk(&disk), &alone, Err(String::new()));
         match refused {
@@ -520,10 +520,10 @@ fn a_peer_that_lies_is_named_and_another_is_asked() {
 #[test]
 fn a_checkpoint_that_cannot_be_judged_is_no_lie_and_condemns_no_node() {
     let sound = ledger();
-    let others = Others::of(&sound, &[Manner::NewerDecisions]);
+    let others = Others::new(&sound, &[Manner::NewerDecisions]);
     let is_unjudged = |refusal: &Refusal| {
-        let said = refusal.to_string();
-        !refusal.forged && said.contains("cannot be judged") && said.contains("repair again")
+        let message = refusal.to_string();
+        !refusal.forged && message.contains("cannot be judged") && message.contains("repair again")
     };
     let mut damaged = sound.clone();
     let file = segments(&damaged)[1];
@@ -556,7 +556,7 @@ fn a_silent_peer_is_not_asked_first_for_ever() {
     let mut damaged = sound.clone();
     let file = segments(&damaged)[1];
     damaged[file].1.fill(0);
-    let others = Others::of(&sound, &[Manner::Silent, Manner::Honest]);
+    let others = Others::new(&sound, &[Manner::Silent, Manner::Honest]);
     let done = repair_with(&as_disk(&disk_with(&damaged)), &others, Err(String::new())).unwrap();
     assert!(done.leaves_fetched > 100, "{done:#?}");
     assert!(others.unanswered.get() <= 3, "{} questions to a silent peer", others.unanswered.get());
@@ -568,7 +568,7 @@ fn without_peers_and_without_published_checkpoints_nothing_is_made_up() {
     let mut damaged = sound.clone();
     let file = segments(&damaged)[0];
     damaged[file].1[1500] ^= 1;
-    let nobody = Others::of(&sound, &[]);
+    let nobody = Others::new(&sound, &[]);
     let refused = repair_with(&as_disk(&disk_with(&damaged)), &nobody, Ok(()));
     assert!(matches!(refused, Err(RepairError::NoPeer { .. })), "{refused:?}");
     damaged.retain(|(path, _)| !path.ends_with("checkpoints/archive.log"));
@@ -601,7 +601,7 @@ fn a_sound_ledger_is_checked_once() {
     let sound = ledger();
     let steps = RefCell::new(Vec::new());
     let disk = as_disk(&disk_with(&sound));
-    let others = Others::of(&sound, &[Manner::Honest]);
+    let others = Others::new(&sound, &[Manner::Honest]);
     let job = Job {
         disk: &disk,
         folder: folder(),
@@ -609,11 +609,11 @@ fn a_sound_ledger_is_checked_once() {
         peers: &others,
         proofs: &Model,
         can_apply_again: &|_| Err("the log is not asked".to_owned()),
-        progress: &|step: Step| steps.borrow_mut().push(step),
+        progress: &|step: RepairStep| steps.borrow_mut().push(step),
     };
     let found = examine(&job).unwrap();
-    assert_eq!(mend(&job, &found).unwrap().report, found);
-    assert_eq!(*steps.borrow(), [Step::Checking]);
+    assert_eq!(repair_faults(&job, &found).unwrap().report, found);
+    assert_eq!(*steps.borrow(), [RepairStep::Checking]);
 }
 
 #[test]
@@ -659,8 +659,8 @@ fn a_damaged_mark_of_an_erased_class_is_made_again() {
 fn no_damage_makes_a_repair_panic_or_believe() {
     let sound = ledger();
     let mut dice = super::support::Dice::new(7);
-    let others = Others::of(&sound, &[Manner::Honest]);
-    let mut mended = 0;
+    let others = Others::new(&sound, &[Manner::Honest]);
+    let mut successes = 0;
     for _ in 0..60 {
         let mut damaged = sound.clone();
         for _ in 0..=dice.roll(3) {
@@ -678,12 +678,12 @@ fn no_damage_makes_a_repair_panic_or_believe() {
         let disk = disk_with(&damaged);
         match repair_with(&as_disk(&disk), &others, Ok(())) {
             Ok(_) => {
-                mended += 1;
+                successes += 1;
                 let (store, _) = open(&disk, VERIFY_ALL).unwrap();
                 check_everything(&store, &[]);
             }
             Err(error) => panic!("{error}"),
         }
     }
-    assert!(mended > 55, "{mended} of 60");
+    assert!(successes > 55, "{successes} of 60");
 }

@@ -97,7 +97,7 @@ const MODEL_SIZE: u64 = 3000;
 static ROOTS: LazyLock<Vec<Roots>> = LazyLock::new(|| {
     let mut frontier = TwinFrontier::new();
     let grown = (0..MODEL_SIZE).map(|leaf| {
-        frontier.push(LeafHashes::of(&entry(leaf))).unwrap();
+        frontier.push(LeafHashes::from_entry(&entry(leaf))).unwrap();
         frontier.roots()
     });
     std::iter::once(Roots::empty()).chain(grown).collect()

@@ -9,7 +9,7 @@ use tamga_ledger::codec;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, blinding_generator};
 use tamga_ledger::hidden::{
     CellOpening, Complaint, EncryptionKey, HiddenError, HolderSecret, HolderSet, ProvenCells, ProvenRecord, Share,
-    Sharing, SummedShare, forge, interpolate, prove,
+    ShareCommitments, SummedShare, forge, interpolate, prove,
 };
 use tamga_ledger::ids::{ElectionId, PublicKey, RecordId};
 use tamga_ledger::record::UnitId;
@@ -259,7 +259,7 @@ fn complaint_cases(holders: &HolderSet, honest: &ProvenRecord) -> Vec<Value> {
 fn sum_cases(holders: &HolderSet, first: &ProvenRecord) -> Value {
     let second = prove(holders, OTHER_UNIT, &cells(OTHER_UNIT), &SEED).unwrap().remove(0);
     let parts = [first.proof.cells[1].sharing(), second.proof.cells[1].sharing()];
-    let sharing = Sharing::sum(THRESHOLD, &parts).unwrap();
+    let sharing = ShareCommitments::sum(THRESHOLD, &parts).unwrap();
     let sums = HOLDERS.map(|holder| {
         let mut sum = decrypt(holders, UNIT, first, holder).remove(1);
         sum.add(&decrypt(holders, OTHER_UNIT, &second, holder)[1]).unwrap();

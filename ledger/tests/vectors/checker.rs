@@ -33,20 +33,20 @@ fn check(python: &str, arguments: &[&str]) -> (bool, String) {
     let mut command = Command::new(python);
     command.args(["-B", "-m", "tamga_check"]).args(arguments).current_dir(folder);
     let output = command.output().unwrap();
-    let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-    assert!(output.status.code().is_some_and(|code| code < 2) && !said.contains("Traceback"), "{said}");
-    (output.status.success(), said)
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.code().is_some_and(|code| code < 2) && !printed.contains("Traceback"), "{printed}");
+    (output.status.success(), printed)
 }
 
 #[test]
 fn an_independent_checker_agrees_with_every_vector_and_shape() {
     let Some(python) = python() else { return };
     let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json");
-    let (good, said) = check(&python, &["vectors", vectors.to_str().unwrap()]);
-    assert!(good, "{said}");
+    let (good, printed) = check(&python, &["vectors", vectors.to_str().unwrap()]);
+    assert!(good, "{printed}");
     let shapes = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/tamga.cddl");
-    let (good, said) = check(&python, &["shapes", shapes.to_str().unwrap(), vectors.to_str().unwrap()]);
-    assert!(good, "{said}");
+    let (good, printed) = check(&python, &["shapes", shapes.to_str().unwrap(), vectors.to_str().unwrap()]);
+    assert!(good, "{printed}");
 }
 
 /// Covers the limits of rules version 2, in a ledger that is too large to commit.
@@ -69,14 +69,14 @@ fn agrees_about(day: &Day) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("limits.json");
     std::fs::write(&file, vectors.to_string()).unwrap();
-    let (good, said) = check(&python, &["ledger", file.to_str().unwrap()]);
-    assert!(good, "{said}");
+    let (good, printed) = check(&python, &["ledger", file.to_str().unwrap()]);
+    assert!(good, "{printed}");
 }
 
 /// Returns a copy of this ledger, with all required signatures.
 pub fn copy_of(day: &Day) -> Copy {
     let (note, history) = notes::published(day);
-    Copy { note, history, archive: notes::archive(day), ..Copy::of(&day.world.leaves) }
+    Copy { note, history, archive: notes::archive(day), ..Copy::from_leaves(&day.world.leaves) }
 }
 
 /// Returns a copy that was published once, at the end, by the nodes in the genesis record.
@@ -86,7 +86,7 @@ fn copied_from_genesis_nodes(day: &Day) -> Copy {
         history: History { steps: vec![] }.to_bytes(),
         archive: vec![(day.world.leaves.len() as u64, note.clone())],
         note,
-        ..Copy::of(&day.world.leaves)
+        ..Copy::from_leaves(&day.world.leaves)
     }
 }
 
@@ -111,8 +111,8 @@ fn an_independent_checker_audits_a_ledger_and_finds_what_was_done_to_it() {
         tamper(folder.path());
         check(&python, &["audit", folder.path().to_str().unwrap(), &digest])
     };
-    let (good, said) = audit(&honest, &|_| {});
-    assert!(good && said.contains(" entries, cosigned by org1, org2, org3; 0 verdicts taken over"), "{said}");
+    let (good, printed) = audit(&honest, &|_| {});
+    assert!(good && printed.contains(" entries, cosigned by org1, org2, org3; 0 verdicts taken over"), "{printed}");
 
     let names = {
         let folder = tempfile::tempdir().unwrap();
@@ -126,8 +126,8 @@ fn an_independent_checker_audits_a_ledger_and_finds_what_was_done_to_it() {
             bytes[place] ^= 4;
             std::fs::write(folder.join(name), bytes).unwrap();
         };
-        let (good, said) = audit(&honest, &flip);
-        assert!(!good, "a bit of {} is flipped: {said}", name.display());
+        let (good, printed) = audit(&honest, &flip);
+        assert!(!good, "a bit of {} is flipped: {printed}", name.display());
     }
     type Change = fn(&mut Copy);
     let changes: [(&str, Change); 9] = [
@@ -153,8 +153,8 @@ fn an_independent_checker_audits_a_ledger_and_finds_what_was_done_to_it() {
     for (what, change) in changes {
         let mut copy = copy_of(&day);
         change(&mut copy);
-        let (good, said) = audit(&copy, &|_| {});
-        assert!(!good, "{what}: {said}");
+        let (good, printed) = audit(&copy, &|_| {});
+        assert!(!good, "{what}: {printed}");
     }
 }
 
@@ -170,19 +170,19 @@ fn an_independent_checker_audits_a_ledger_of_version_2() {
         copy.write(folder.path());
         check(&python, &["audit", folder.path().to_str().unwrap(), &digest])
     };
-    let (good, said) = audit(&copy);
-    assert!(good && said.contains("; 0 verdicts taken over"), "{said}");
+    let (good, printed) = audit(&copy);
+    assert!(good && printed.contains("; 0 verdicts taken over"), "{printed}");
     let withheld = Copy { bodies: vec![Vec::new(); copy.entries.len()], ..copied_from_genesis_nodes(&day) };
-    let (good, said) = audit(&withheld);
-    assert!(good && !said.contains("; 0 verdicts taken over"), "{said}");
+    let (good, printed) = audit(&withheld);
+    assert!(good && !printed.contains("; 0 verdicts taken over"), "{printed}");
     // Keep the verdicts, but date the last entry one millisecond before its predecessor.
     let mut back = copy;
     let last = back.entries.len() - 1;
     let mut entry = Entry::from_bytes(&back.entries[last]).unwrap();
     entry.time_ms = Entry::from_bytes(&back.entries[last - 1]).unwrap().time_ms - 1;
     back.entries[last] = entry.to_bytes();
-    let (good, said) = audit(&back);
-    assert!(!good && said.contains("sequenced time goes back"), "{said}");
+    let (good, printed) = audit(&back);
+    assert!(!good && printed.contains("sequenced time goes back"), "{printed}");
 }
 
 /// Evidence that refers to a copy of the ledger verifies only with an honest copy.
@@ -203,12 +203,12 @@ fn an_independent_checker_verifies_evidence_against_a_copy() {
     let place = copied.to_str().unwrap();
     let mut copy = copy_of(&day);
     copy.write(&copied);
-    let (good, said) = check(&python, &["evidence", file, &digest, place]);
-    assert!(good && said.contains("holds; convicted: ['"), "{said}");
+    let (good, printed) = check(&python, &["evidence", file, &digest, place]);
+    assert!(good && printed.contains("holds; convicted: ['"), "{printed}");
     assert!(!check(&python, &["evidence", file, &digest]).0);
     let last = copy.entries[4].len() - 1;
     copy.entries[4][last] ^= 1;
     copy.write(&copied);
-    let (good, said) = check(&python, &["evidence", file, &digest, place]);
-    assert!(!good && said.contains("not the entries that the checkpoint covers"), "{said}");
+    let (good, printed) = check(&python, &["evidence", file, &digest, place]);
+    assert!(!good && printed.contains("not the entries that the checkpoint covers"), "{printed}");
 }

@@ -7,9 +7,9 @@ use ed25519_dalek::SigningKey;
 use serde_json::{Value, json};
 use tamga_ledger::batch::{Batch, Item};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::evidence::{Claim, Consequence, Entries, Evidence, Holder, Link, WhichTree};
+use tamga_ledger::evidence::{Claim, Consequence, Entries, Evidence, KeyHolder, Link, WhichTree};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::{Judged, Promise};
+use tamga_ledger::promise::{Judgement, Promise};
 use tamga_ledger::record::SignedRecord;
 use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::submission::Submission;
@@ -30,7 +30,7 @@ struct Maker<'a> {
 pub fn vectors(day: &Day) -> Value {
     let mut other: Vec<Vec<u8>> = day.world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     *other[4].last_mut().unwrap() ^= 1;
-    let honest = Publisher::of(day);
+    let honest = Publisher::new(day);
     let lying = Publisher::over(day, &other);
     let mut maker = Maker { day, honest, lying, cases: Vec::new() };
     maker.contradictions();
@@ -60,7 +60,7 @@ impl Maker<'_> {
         let pinned = self.day.world.state.election_id();
         let verified = Evidence::from_bytes(bytes).and_then(|file| file.verify(&file.trust(&pinned)?));
         assert_eq!(verified.is_ok(), holds, "{what}: {verified:?}");
-        let ids = |keys: &[Holder]| {
+        let ids = |keys: &[KeyHolder]| {
             let mut ids: Vec<String> = keys.iter().map(|holder| holder.key.to_string()).collect();
             ids.sort();
             ids
@@ -176,7 +176,7 @@ impl Maker<'_> {
         node: u32,
         record: RecordId,
         deadline_ms: u64,
-        judged: Option<Judged>,
+        judged: Option<Judgement>,
         key: &SigningKey,
     ) -> Vec<u8> {
         let election = self.day.world.state.election_id();
@@ -218,7 +218,7 @@ impl Maker<'_> {
         let there = &self.day.world.leaves[leaf as usize];
         let time_ms = Entry::from_bytes(&there.entry).unwrap().time_ms;
         let judged = |leaf: u64, verdict: &Verdict, time_ms| {
-            Some(Judged { leaf: LeafIndex::new(leaf).unwrap(), time_ms, verdict: verdict.clone() })
+            Some(Judgement { leaf: LeafIndex::new(leaf).unwrap(), time_ms, verdict: verdict.clone() })
         };
         let receipt = self.honest.receipt(leaf, &self.honest.note(EARLY, &all)).to_bytes();
         let promised = |promise: Vec<u8>| Claim::PromisedLeaf { promise, receipt: receipt.clone() };

@@ -22,10 +22,10 @@ fn program(folder: &Path) -> Option<std::path::PathBuf> {
     match built {
         Ok(output) if output.status.success() => Some(program),
         Ok(output) => {
-            let said = String::from_utf8_lossy(&output.stderr).into_owned();
+            let printed = String::from_utf8_lossy(&output.stderr).into_owned();
             let unreachable = ["dial tcp", "no such host", "proxy", "toolchain not available", "requires go"];
-            assert!(unreachable.iter().any(|word| said.contains(word)), "{said}");
-            eprintln!("SKIPPED: Go's modules cannot be had here: {said}");
+            assert!(unreachable.iter().any(|word| printed.contains(word)), "{printed}");
+            eprintln!("SKIPPED: Go's modules cannot be had here: {printed}");
             None
         }
         Err(error) => {
@@ -41,8 +41,8 @@ fn go_agrees_with_our_trees_and_notes_and_we_with_its() {
     let Some(program) = program(folder.path()) else { return };
     let vectors = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json");
     let output = Command::new(&program).arg("check").arg(vectors).output().unwrap();
-    let said = String::from_utf8_lossy(&output.stdout).into_owned();
-    assert!(output.status.success() && said.contains(" comparisons, 0 wrong"), "{said}");
+    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+    assert!(output.status.success() && printed.contains(" comparisons, 0 wrong"), "{printed}");
 
     let made = Command::new(&program).arg("make").output().unwrap();
     let made: Value = serde_json::from_slice(&made.stdout).unwrap();
@@ -129,11 +129,11 @@ fn a_client_that_nobody_here_wrote_reads_a_copy_of_the_ledger() {
     std::fs::write(&policy, format!("log {log}\n{in_force}")).unwrap();
     let read = || {
         let output = Command::new(&program).arg("read").args([&copy, &policy, &proofs]).output().unwrap();
-        let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
-        (output.status.success(), said)
+        let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        (output.status.success(), printed)
     };
-    let (good, said) = read();
-    assert!(good && said.contains(" comparisons, 0 wrong"), "{said}");
+    let (good, printed) = read();
+    assert!(good && printed.contains(" comparisons, 0 wrong"), "{printed}");
     // Falsify an entry, but leave the checkpoint intact.
     let last = ledger.entries[90].len() - 1;
     ledger.entries[90][last] ^= 1;

@@ -18,7 +18,7 @@ pub fn vectors() -> Value {
     // Call the ledger's own functions, to show that they really use these contexts.
     let used = [
         ("election id", ElectionId::of_genesis(input).to_string(), derive("tamga 2025 election id v1", input, 32)),
-        ("record id", RecordId::of(input).to_string(), derive("tamga 2025 record id v1", input, 32)),
+        ("record id", RecordId::from_record_bytes(input).to_string(), derive("tamga 2025 record id v1", input, 32)),
         ("key id", key.id().to_string(), derive("tamga 2025 key id v1", &key.0, 16)),
         ("roll leaf", tag.roll_leaf().to_string(), derive("tamga 2025 roll leaf v1", &tag.0, 16)),
         (

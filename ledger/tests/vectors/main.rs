@@ -1,17 +1,17 @@
-//! Conformance vectors: what any other implementation has to give to the last bit (FORMAT.md §15).
+//! Conformance vectors, which any other implementation must reproduce bit for bit (FORMAT.md §15).
 //!
-//! They are committed in `json/`. This test makes them again and compares; after a change of the format on purpose they are
-//! written anew by
+//! They are committed in `json/`. This test regenerates them and compares the results. After a deliberate change to the
+//! format, rewrite them with:
 //!
 //! ```text
 //! TAMGA_VECTORS=write cargo test --package tamga-ledger --test vectors
 //! ```
 //!
-//! | file | what |
+//! | file | covers |
 //! |---|---|
-//! | `bytes` | `codec.json`: canonical CBOR and every way not to be it |
+//! | `bytes` | `codec.json`: canonical CBOR, and each kind of non-canonical encoding |
 //! | `hashes` | `hashes.json`: each derive-key context |
-//! | `ed25519` | `ed25519.json`: the acceptance rule at its edges |
+//! | `ed25519` | `ed25519.json`: edge cases of the acceptance rule |
 //! | `hidden` | `commitments.json`: generators, blinding factors, commitments, openings |
 //! | `cells` | `cells.json`: cell proofs, shares, complaints and sums |
 //! | `trees` | `trees.json`: leaves, nodes, roots, proofs, and proofs that must fail |
@@ -25,8 +25,8 @@
 //! | `checker` | the same through the independent checker in Python, and copies of the ledger tampered with |
 //! | `golang` | trees and notes against Go's, both directions; `.tlog-proof` |
 //!
-//! A new kind of record is shown in `day/`, and a new code or flag; until they are, `every_kind_is_shown` and
-//! `every_code_and_every_flag_is_shown` fail.
+//! Every new record kind, code and flag needs a vector in `day/`. Until it has one, `every_kind_is_shown` or
+//! `every_code_and_every_flag_is_shown` fails.
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "test code")]
 
@@ -55,7 +55,7 @@ fn file(name: &str) -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/vectors/json").join(name)
 }
 
-/// One line a case, so that a difference is read in a review.
+/// Formats each case on its own line, so that a diff is easy to review.
 fn text_of(value: &Value) -> String {
     let Value::Object(sections) = value else { panic!("a vector file is an object of sections") };
     let mut sections: Vec<_> = sections.iter().collect();
@@ -70,7 +70,7 @@ fn text_of(value: &Value) -> String {
     format!("{{\n{}\n}}\n", sections.into_iter().map(section).collect::<Vec<_>>().join(",\n"))
 }
 
-/// Keys in order whatever features the JSON library was built with.
+/// Sorts object keys, so that the output does not depend on the JSON library's features.
 fn line_of(value: &Value) -> String {
     match value {
         Value::Object(fields) => {
@@ -140,7 +140,8 @@ fn every_kind_is_shown() {
     }
 }
 
-/// Codes and flags that no vector can show, each with the reason. There is none: whoever adds one argues it here.
+/// Codes and flags that no vector can cover, each with the reason. The list is empty, and any addition needs a
+/// justification here.
 const NOT_SHOWN: [(u16, &str); 0] = [];
 
 #[test]
@@ -206,14 +207,14 @@ fn the_limits_are_those_of_the_format() {
         ("entries in evidence", evidence::INLINE_BYTES_MAX),
         ("court's bundle", court::COURT_BYTES_MAX),
         ("checkpoints of a court's bundle", court::LINKS_MAX),
-        // Held to the client's in client/src/source.
+        // The verifier defines this limit as `ARCHIVE_INDEX_BYTES_MAX`, which this crate cannot import.
         ("archive's index", 16 << 20),
     ];
     assert_eq!(table, due);
     assert_eq!(promise::PROMISE_BYTES_MAX, inquiry::INQUIRY_BYTES_MAX);
 }
 
-/// Every context of derive-key mode that a program names stands in FORMAT.md.
+/// FORMAT.md lists every derive-key context that the source code uses.
 #[test]
 fn every_context_is_in_the_format() {
     fn sources(folder: &Path, found: &mut Vec<std::path::PathBuf>) {
@@ -255,7 +256,7 @@ fn the_worked_example_is_in_the_ledger() {
     for name in ["record_id", "sha256_leaf", "blake3_leaf"] {
         assert!(section.contains(&text(name)), "{name} of leaf {leaf}: {}", text(name));
     }
-    // The record, field by field: what stands in front of the words of each line.
+    // Read the record field by field. Each line has a field's bytes, followed by its description.
     let lines = section
         .lines()
         .skip_while(|line| !line.starts_with("record "))
@@ -263,11 +264,11 @@ fn the_worked_example_is_in_the_ledger() {
     let bytes = |line: &str| -> String {
         let line = line.strip_prefix("record").unwrap_or(line).trim_start();
         let given = line.split("  ").next().unwrap_or_default();
-        // A field whose words follow after one space: hexadecimal digits only count.
+        // A description may follow after a single space, so keep only the hexadecimal digits.
         given.split(' ').take_while(|word| word.chars().all(|c| c.is_ascii_hexdigit())).collect()
     };
     let record: String = lines.map(bytes).collect();
-    // The signature in its two lines, whole.
+    // The whole signature appears, split over two lines.
     let signature: String = section
         .lines()
         .skip_while(|line| !line.starts_with("signed "))

@@ -7,7 +7,7 @@ use tamga_ledger::batch::{Batch, Item};
 use tamga_ledger::ids::{Nonce, Tag};
 use tamga_ledger::inquiry::Inquiry;
 use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass, KeyGrant};
-use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
+use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::submission::submission_digest;
@@ -48,7 +48,7 @@ pub fn vectors(day: &Day) -> Value {
     all.push(message("a batch", Domain::Batch, &batch_key(1), &digest, sealed.bytes()));
 
     let leaf = &day.world.leaves[5];
-    let judged = |verdict: &tamga_ledger::verdict::Verdict, at: u64| Judged {
+    let judged = |verdict: &tamga_ledger::verdict::Verdict, at: u64| Judgement {
         leaf: LeafIndex::new(at).unwrap(),
         time_ms: NOON_MS,
         verdict: verdict.clone(),

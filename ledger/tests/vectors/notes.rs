@@ -39,7 +39,7 @@ pub struct Publisher {
 }
 
 impl Publisher {
-    pub fn of(day: &Day) -> Self {
+    pub fn new(day: &Day) -> Self {
         Self::over(day, &day.world.leaves.iter().map(|leaf| leaf.entry.clone()).collect::<Vec<_>>())
     }
 
@@ -63,7 +63,7 @@ impl Publisher {
     }
 
     pub fn cosigned(text: &str, cosigners: &[Cosigner], time_s: u64) -> Vec<String> {
-        let note = SignedNote::unsigned(text.to_owned()).unwrap();
+        let note = SignedNote::new_unsigned(text.to_owned()).unwrap();
         let line = |(name, key): &Cosigner| {
             CosignerKey::new(KeyName::new(name).unwrap(), key.clone())
                 .unwrap()
@@ -75,7 +75,7 @@ impl Publisher {
     }
 
     pub fn logged(&self, text: &str, key: SigningKey) -> String {
-        let note = SignedNote::unsigned(text.to_owned()).unwrap();
+        let note = SignedNote::new_unsigned(text.to_owned()).unwrap();
         LogKey::new(self.genesis.origin().clone(), key).unwrap().sign(&note).to_string()
     }
 
@@ -102,10 +102,10 @@ pub fn joined(text: &str, lines: &[String]) -> String {
 }
 
 pub fn vectors(day: &Day) -> Value {
-    let publisher = Publisher::of(day);
+    let publisher = Publisher::new(day);
     let epoch = day.world.state.nodes().epochs()[0].leaf;
     let size = day.world.state.size().get();
-    let steps = Steps::of(day, &publisher, epoch, size);
+    let steps = Steps::new(day, &publisher, epoch, size);
     json!({
         "origin": publisher.genesis.origin().as_str(), "epoch_leaf": epoch, "size": size,
         "genesis_policy": election().trust_policy,
@@ -118,15 +118,15 @@ pub fn vectors(day: &Day) -> Value {
 
 /// Returns the history of all the organisations' decisions.
 pub fn history(day: &Day) -> History {
-    let publisher = Publisher::of(day);
+    let publisher = Publisher::new(day);
     let epoch = day.world.state.nodes().epochs()[0].leaf;
     let size = day.world.state.size().get();
-    History { steps: Steps::of(day, &publisher, epoch, size).0 }
+    History { steps: Steps::new(day, &publisher, epoch, size).0 }
 }
 
 /// Returns the published checkpoints by size: before the policy change, at it (satisfying both policies), and after it.
 pub fn archive(day: &Day) -> Vec<(u64, String)> {
-    let publisher = Publisher::of(day);
+    let publisher = Publisher::new(day);
     let epoch = day.world.state.nodes().epochs()[0].leaf;
     let size = day.world.state.size().get();
     let old = [cosigner(1), cosigner(2), cosigner(3)];
@@ -137,13 +137,13 @@ pub fn archive(day: &Day) -> Vec<(u64, String)> {
 
 /// Returns the last published checkpoint and the history, as stored in a copy of the ledger.
 pub fn published(day: &Day) -> (String, Vec<u8>) {
-    let publisher = Publisher::of(day);
+    let publisher = Publisher::new(day);
     (publisher.note(day.world.state.size().get(), &new_cosigners()), history(day).to_bytes())
 }
 
 /// Returns a leaf's receipt under the last published checkpoint.
 pub fn receipt(day: &Day, leaf: u64) -> Receipt {
-    let publisher = Publisher::of(day);
+    let publisher = Publisher::new(day);
     publisher.receipt(leaf, &publisher.note(day.world.state.size().get(), &new_cosigners()))
 }
 
@@ -314,14 +314,14 @@ fn checkpoints(publisher: &Publisher, epoch: u64, size: u64) -> Vec<Value> {
         ("a time above 2^63 - 1", with(vec![late(&text), b, c, log])),
     ];
     let case = |(what, note): (&str, String)| {
-        let told = |trust: &Trust| match trust.verify_checkpoint(note.as_bytes()) {
+        let describe = |trust: &Trust| match trust.verify_checkpoint(note.as_bytes()) {
             Ok(verified) => {
                 let organisations: Vec<&str> = verified.organisations().iter().map(|name| name.as_str()).collect();
                 json!({"accepted": true, "organisations": organisations})
             }
             Err(_) => json!({"accepted": false}),
         };
-        json!({"what": what, "note": note, "by_genesis": told(&publisher.genesis), "by_all": told(&publisher.all)})
+        json!({"what": what, "note": note, "by_genesis": describe(&publisher.genesis), "by_all": describe(&publisher.all)})
     };
     cases.into_iter().map(case).collect()
 }
@@ -392,7 +392,7 @@ fn receipts(publisher: &Publisher, size: u64) -> Vec<Value> {
 struct Steps(Vec<Receipt>);
 
 impl Steps {
-    fn of(day: &Day, publisher: &Publisher, epoch: u64, size: u64) -> Self {
+    fn new(day: &Day, publisher: &Publisher, epoch: u64, size: u64) -> Self {
         let both = [cosigner(1), cosigner(2), cosigner(3), new_cosigners().remove(2)];
         let before = publisher.note(epoch, &both[..3]);
         let joining = publisher.note(epoch + 1, &both);

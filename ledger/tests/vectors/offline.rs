@@ -8,7 +8,7 @@ use crate::day::Day;
 use crate::notes::{Publisher, cosigner, history, new_cosigners};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use tamga_ledger::court::{CourtBundle, Item, Link, Subject, concerns};
+use tamga_ledger::court::{CourtBundle, CourtItem, Link, Subject, concerns};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::history::History;
@@ -85,7 +85,7 @@ impl Maker<'_> {
         let item = |leaf: &u64| {
             let made = &self.day.world.leaves[*leaf as usize];
             let body = !order.is_empty() && asked.contains(leaf);
-            Item {
+            CourtItem {
                 leaf: LeafIndex::new(*leaf).unwrap(),
                 asked: asked.contains(leaf),
                 entry: made.entry.clone(),
@@ -131,7 +131,7 @@ pub fn courts(day: &Day) -> Value {
     {
         definition.add(&DefinitionPart::from_bytes(&record_of(day, leaf).unwrap().body).unwrap()).unwrap();
     }
-    let mut maker = Maker { day, publisher: Publisher::of(day), definition, cases: vec![] };
+    let mut maker = Maker { day, publisher: Publisher::new(day), definition, cases: vec![] };
     let epoch = day.world.state.nodes().epochs()[0].leaf;
     let size = day.world.state.size().get();
     let besides = foundation(day);

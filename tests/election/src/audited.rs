@@ -10,7 +10,7 @@ use tamga_ledger::trust::Trust;
 pub fn publish(trust: &Trust, world: &World, cosigners: u32) -> String {
     let head = world.state.head();
     let checkpoint = Checkpoint { origin: trust.origin().clone(), size: head.size, roots: head.roots };
-    let mut note = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
+    let mut note = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
     for number in 1..=cosigners {
         let name = KeyName::new(&format!("node{number}.example/cosigner")).unwrap();
         let line = CosignerKey::new(name, cosigner_key(number)).unwrap().cosign(note.note(), 1_764_489_700).unwrap();

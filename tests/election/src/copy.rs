@@ -1,4 +1,4 @@
-//! A copy of a ledger as `tamga download` makes it (FORMAT.md §9), out of entries, whoever made them.
+//! Builds a copy of a ledger from any entries, in the layout that `tamga download` writes (FORMAT.md §9).
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,7 +8,7 @@ use tamga_ledger::tree::{
     Blake3Tree, Hash, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, TreeSize, encode_bundle, tile_root,
 };
 
-/// Its files by their paths.
+/// The contents of a copy's files, by path.
 pub type Files = BTreeMap<String, Vec<u8>>;
 
 #[derive(Debug, Clone, Default)]
@@ -17,15 +17,15 @@ pub struct Copy {
     pub bodies: Vec<Vec<u8>>,
     /// The latest checkpoint.
     pub note: String,
-    /// The organisations' decisions; empty: the copy has no such file.
+    /// The history of the organisations' decisions. If it is empty, the copy has no history file.
     pub history: Vec<u8>,
     /// Published checkpoints by size, ascending.
     pub archive: Vec<(u64, String)>,
 }
 
 impl Copy {
-    /// These leaves, which nobody has published yet.
-    pub fn of(leaves: &[NewLeaf]) -> Self {
+    /// Creates a copy that has these leaves and no checkpoint.
+    pub fn from_leaves(leaves: &[NewLeaf]) -> Self {
         // Nodes never publish the encrypted shares of a CellProof.
         let body = |leaf: &NewLeaf| if leaf.kind == Kind::CellProof { Vec::new() } else { leaf.confidential.clone() };
         Self {
@@ -67,7 +67,7 @@ impl Copy {
 /// Writes files below a folder.
 ///
 /// # Errors
-/// What the system says.
+/// Fails if a folder or file cannot be written.
 pub fn write(files: &Files, folder: &Path) -> std::io::Result<()> {
     for (name, bytes) in files {
         let path = folder.join(name);

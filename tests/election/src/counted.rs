@@ -1,4 +1,4 @@
-//! What stations counted: batches, openings and hand protocols out of counts that are known here.
+//! Builds ballot batches, openings and hand protocols from known counts.
 
 use super::blinding;
 use tamga_ledger::commitment::{self, Blinding, BlindingPurpose, Counts, commit};

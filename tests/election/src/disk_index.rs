@@ -1,35 +1,36 @@
-//! States with a shelf beside the one in memory, which is the oracle: both have to say the same.
+//! Checks that a state with an on-disk index behaves exactly like one that is entirely in memory.
 
 use std::sync::Arc;
 
-use tamga_ledger::disk_index::{AdmittedList, Folder};
+use tamga_ledger::disk_index::{AdmittedList, StateFolder};
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::saved::{self, Mark};
 use tamga_ledger::state::State;
+use tamga_ledger::state_cache::{self, Mark};
 use tamga_ledger::submission::{Confidential, Submission, authenticate_submission};
 use tamga_platform::disk::{MemDisk, Open};
 
 use crate::World;
 
-fn folder() -> Arc<Folder> {
-    Folder::new(Arc::new(MemDisk::default()), "/state".into())
+fn folder() -> Arc<StateFolder> {
+    StateFolder::new(Arc::new(MemDisk::default()), "/state".into())
 }
 
-/// The same state with all on a shelf that can be. None of a large one: this is done for each record.
+/// Returns a copy of the state with as much as possible flushed to an on-disk index. Returns `None` for a large state,
+/// because this runs for every record.
 pub(crate) fn twin(state: &State) -> Option<State> {
     if state.size().get() > 200 || state.counts().roll > 4_000 {
         return None;
     }
     let mut twin = state.clone();
     let folder = folder();
-    while let Some(packing) = twin.packing(1) {
-        twin.shelve(packing.write(&folder).unwrap());
+    while let Some(flush) = twin.prepare_flush(1) {
+        twin.finish_flush(flush.write(&folder).unwrap());
     }
     Some(twin)
 }
 
-/// Judges the world's entries again as a node does: shelves are written while records come, and the state is saved and
-/// loaded in between. The seed says when.
+/// Judges the world's entries again as a node does: the index is flushed while records arrive, and the state is saved
+/// and loaded in between. The seed determines when that happens.
 pub fn judge_again(world: &World, seed: u64) {
     let mut dice = blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof();
     let mut one_in = |sides: u8| {
@@ -40,7 +41,7 @@ pub fn judge_again(world: &World, seed: u64) {
     let folder = folder();
     let mut state = State::empty();
     let mut mark = Mark::new();
-    let mut packed = None;
+    let mut completed = None;
     for leaf in &world.leaves {
         let entry = Entry::from_bytes(&leaf.entry).unwrap();
         match &entry.payload {
@@ -53,37 +54,37 @@ pub fn judge_again(world: &World, seed: u64) {
                 assert_eq!(state.replay(&entry, &leaf.entry, authentic.unwrap()).as_ref(), Some(leaf), "seed {seed}");
             }
         }
-        if packed.is_none() && one_in(2) {
-            packed = state.packing(1 + u32::from(one_in(2)) * 6).map(|packing| packing.write(&folder).unwrap());
+        if completed.is_none() && one_in(2) {
+            completed = state.prepare_flush(1 + u32::from(one_in(2)) * 6).map(|flush| flush.write(&folder).unwrap());
         }
-        if let Some(packed) = packed.take_if(|_| one_in(3)) {
-            state.shelve(packed);
+        if let Some(completed) = completed.take_if(|_| one_in(3)) {
+            state.finish_flush(completed);
         }
-        if packed.is_none() && one_in(3) {
+        if completed.is_none() && one_in(3) {
             mark = save(&state, mark, &folder);
-            let loaded = saved::load_from(&folder, &state.election_id()).unwrap();
-            let all = |state: &State| (state.save(&Mark::new(), None), told(state));
+            let loaded = state_cache::load_from(&folder, &state.election_id()).unwrap();
+            let all = |state: &State| (state.save(&Mark::new(), None), describe_voters(state));
             assert!(all(&loaded.state) == all(&state) && loaded.mark == mark, "seed {seed}");
             state = loaded.state;
         }
     }
-    if let Some(packing) = state.packing(1).filter(|_| !state.has_shelf()) {
-        state.shelve(packing.write(&folder).unwrap());
+    if let Some(flush) = state.prepare_flush(1).filter(|_| !state.has_disk_index()) {
+        state.finish_flush(flush.write(&folder).unwrap());
     }
-    assert!(state.has_shelf() && folder.failure().is_none(), "seed {seed}");
+    assert!(state.has_disk_index() && folder.failure().is_none(), "seed {seed}");
     assert!(world.leaves.iter().all(|leaf| state.leaf_of(&leaf.id) == Some(leaf.index.get())), "seed {seed}");
-    assert_eq!(told(&state), told(&world.state), "seed {seed}");
+    assert_eq!(describe_voters(&state), describe_voters(&world.state), "seed {seed}");
     let list = AdmittedList::write(&state, &folder).unwrap();
     assert_eq!((list.rows(0..list.count()), list.rows(0..list.count() + 1)), (Some(world.state.admitted()), None));
 }
 
-/// What a state says of voters beside its verdicts.
-pub(crate) fn told(state: &State) -> String {
+/// Formats a state's admissions, collisions and counters, so that two states can be compared.
+pub(crate) fn describe_voters(state: &State) -> String {
     let collisions: Vec<_> = state.units().keys().flat_map(|unit| state.collisions_of(*unit)).collect();
     format!("{:?} {:?} {collisions:?} {:?}", state.admitted(), state.on_two_rolls(10), state.counts())
 }
 
-fn save(state: &State, mut mark: Mark, folder: &Folder) -> Mark {
+fn save(state: &State, mut mark: Mark, folder: &StateFolder) -> Mark {
     folder.disk().create_dir_all(folder.path()).unwrap();
     let journal = folder.disk().open(&folder.path().join(state.journal_name()), Open::ReadWrite).unwrap();
     loop {

@@ -14,6 +14,9 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
+#[doc(hidden)]
+pub use crate::compat::founding::*;
+
 /// The role of a key that belongs to an organisation or its node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
@@ -28,7 +31,7 @@ pub enum Role {
 /// The settings that differ between test elections. All have two constituencies of three candidates each, and one node
 /// per organisation.
 #[derive(Debug, Clone)]
-pub struct Founding {
+pub struct ElectionSettings {
     pub organisations: u32,
     /// The rules version.
     pub rules: u32,
@@ -46,7 +49,7 @@ pub struct Founding {
     pub key: fn(Role, u32) -> SigningKey,
 }
 
-impl Founding {
+impl ElectionSettings {
     /// Returns the parts of the definition, in order.
     pub fn parts(&self) -> Vec<DefinitionPart> {
         let candidate = |position, sex| Candidate { position, name_ky: "К".to_owned(), name_ru: "К".to_owned(), sex };

@@ -1,4 +1,15 @@
-//! A tiny election for tests: three organisations, two constituencies, four stations, everything signed for real.
+//! A tiny election for tests, with three organisations, two constituencies and four stations. All signatures are real.
+//!
+//! A [`World`] holds the ledger's state and every key, so a test can submit any record and inspect its verdict:
+//!
+//! ```
+//! use tamga_test_election::{World, voter};
+//!
+//! let mut world = World::open();
+//! assert!(world.identify(1, 1, voter(1, 0)).is_accepted());
+//! // The same voter cannot be admitted twice.
+//! assert!(!world.identify(1, 1, voter(1, 0)).is_accepted());
+//! ```
 
 #![allow(
     missing_docs,
@@ -10,6 +21,7 @@
 
 pub mod audited;
 pub mod bodies;
+mod compat;
 pub mod copy;
 pub mod counted;
 #[cfg(feature = "shelved")]
@@ -19,13 +31,15 @@ pub mod remote;
 pub mod version_2;
 pub mod version_4;
 
+#[doc(hidden)]
+pub use crate::compat::root::*;
 pub use bodies::{attest, secret, unit};
-pub use founding::{Founding, Role, relation, sign_by, title};
+pub use founding::{ElectionSettings, Role, relation, sign_by, title};
 
 use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose};
 use tamga_ledger::ids::{Digest, KeyId, Maybe, Nonce, PublicKey, Tag};
-use tamga_ledger::judge::{Integrated, NewLeaf};
+use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Record, Scope, SignedRecord};
 use tamga_ledger::sign;
@@ -36,7 +50,7 @@ use tamga_ledger::verdict::Verdict;
 pub const NOON_MS: u64 = 1_764_489_600_000;
 pub const EMBARGO_MS: u64 = NOON_MS + 1_000_000;
 
-/// A key whose seed is this number.
+/// Returns a signing key that is derived from this number.
 pub fn key(seed: u32) -> SigningKey {
     let mut bytes = [0; 32];
     bytes[..4].copy_from_slice(&seed.to_be_bytes());
@@ -56,7 +70,7 @@ pub fn tag(voter: u32) -> Tag {
     Tag(*blake3::hash(&voter.to_be_bytes()).as_bytes())
 }
 
-/// Seeds of keys by role, so that no two are alike.
+/// Returns an organisation's record key. Each role has its own range of seeds, so all test keys are distinct.
 pub fn record_key(organisation: u32) -> SigningKey {
     key(1_000 + organisation)
 }
@@ -92,14 +106,14 @@ pub fn member_key(station: u32, member: u32) -> SigningKey {
 pub const STATIONS: [(u32, u8, u32); 4] = [(1, 0, 1), (2, 0, 1), (3, 0, 2), (4, 1, 0)];
 pub const VOTERS_A_STATION: u32 = 30;
 
-/// Voters 1000·station + 0… are on the roll of the ordinary stations.
+/// Returns the id of a voter on an ordinary station's roll, which is 1000 × `station` + `number`.
 pub fn voter(station: u32, number: u32) -> u32 {
     station * 1_000 + number
 }
 
-/// The election of these worlds: so many organisations, judged by version 1 of the rules.
-pub fn founding(organisations: u32) -> Founding {
-    Founding {
+/// Returns the default settings for an election with this many organisations, under rules version 1.
+pub fn founding(organisations: u32) -> ElectionSettings {
+    ElectionSettings {
         organisations,
         rules: 1,
         stations: STATIONS.to_vec(),
@@ -133,12 +147,12 @@ pub fn election() -> Election {
     election_of(3)
 }
 
-/// The same election by so many organisations, with the smallest quorum that intersects.
+/// Returns the default election with `count` organisations, and the smallest quorum that prevents a fork.
 pub fn election_of(count: u32) -> Election {
     founding(count).election()
 }
 
-/// Keys of a node that comes later.
+/// Returns the keys of a node that joins after the genesis record.
 pub fn node_keys(id: u32) -> NodeKeys {
     let own = |role: u32| public(&key(100_000 + id * 10 + role));
     NodeKeys {
@@ -161,7 +175,7 @@ pub fn sign_genesis(election: &Election) -> Submission {
     sign_by(election, &keys)
 }
 
-/// What became of a submission.
+/// The result of submitting a record.
 #[derive(Debug)]
 pub enum Outcome {
     Leaf(Box<NewLeaf>),
@@ -169,7 +183,7 @@ pub enum Outcome {
     Rejected(Rejection),
 }
 
-/// The state, the author's sequence, and every leaf.
+/// A test ledger: its state, its clock, the last sequence number used, and all its leaves.
 #[derive(Debug)]
 pub struct World {
     pub state: State,
@@ -180,23 +194,24 @@ pub struct World {
 
 impl World {
     pub fn new() -> Self {
-        Self::of(3)
+        Self::with_organisations(3)
     }
 
-    /// The genesis record of so many organisations, and nothing else.
-    pub fn of(organisations: u32) -> Self {
+    /// Creates a world that contains only a genesis record with this many organisations.
+    pub fn with_organisations(organisations: u32) -> Self {
         let mut world = Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
         assert_eq!(world.submit(&sign_genesis(&election_of(organisations))), Verdict::Accepted(vec![]));
         world
     }
 
-    /// A decision signed by these organisations; the first is its author.
+    /// Submits a governance decision signed by these organisations. The first is its author.
     pub fn govern(&mut self, organisations: &[u32], change: &Governance) -> Verdict {
         let keys: Vec<SigningKey> = organisations.iter().copied().map(record_key).collect();
         self.record(Scope::Election, &keys.iter().collect::<Vec<_>>(), change)
     }
 
-    /// Defined, keys registered, roll loaded and sealed, all units open.
+    /// Returns a world in which the election is defined, the keys are registered, the roll is sealed and all units are
+    /// open.
     pub fn open() -> Self {
         let mut world = Self::new();
         world.define();
@@ -214,7 +229,8 @@ impl World {
         world
     }
 
-    /// A state with everything on its shelf judges the record too, so every test of a rule tests the shelf.
+    /// Submits a record. With the `shelved` feature, a copy of the state that is flushed to its on-disk index also
+    /// judges the record, so that every test of a rule also tests the index.
     pub fn try_submit(&mut self, submission: &Submission) -> Outcome {
         let election = self.state.election_id();
         let authentic = match authenticate(&submission.to_bytes(), &election, &self.state) {
@@ -227,16 +243,19 @@ impl World {
             disk_index::twin(&self.state).map(|mut twin| (twin.integrate(self.time_ms, authentic.clone()), twin));
         let integrated = self.state.integrate(self.time_ms, authentic);
         #[cfg(feature = "shelved")]
-        if let Some((from_shelf, twin)) = twin {
-            assert_eq!((&from_shelf, disk_index::told(&twin)), (&integrated, disk_index::told(&self.state)));
+        if let Some((from_disk, twin)) = twin {
+            assert_eq!(
+                (&from_disk, disk_index::describe_voters(&twin)),
+                (&integrated, disk_index::describe_voters(&self.state))
+            );
         }
         match integrated {
-            Integrated::Leaf(leaf) => {
+            IntegrationOutcome::Leaf(leaf) => {
                 self.leaves.push((*leaf).clone());
                 Outcome::Leaf(leaf)
             }
-            Integrated::Duplicate { .. } => Outcome::Duplicate,
-            Integrated::Full => panic!("the log is full"),
+            IntegrationOutcome::Duplicate { .. } => Outcome::Duplicate,
+            IntegrationOutcome::Full => panic!("the log is full"),
         }
     }
 
@@ -304,7 +323,8 @@ impl World {
         self.record(Scope::Election, &[&record_key(1)], &seal)
     }
 
-    /// The seal of a stage as it would be now; time goes on, so that the head before it is remembered.
+    /// Builds a stage's seal for the current head. This advances the clock, so that the head becomes a pending
+    /// checkpoint.
     pub fn seal_of(&mut self, stage: Stage) -> Seal {
         self.time_ms += 2_000;
         let admitted = (stage == Stage::Voting).then(|| self.state.admitted_root());
@@ -323,7 +343,7 @@ impl World {
         self.record(Scope::Unit(unit(station)), &[&keys[0], &keys[1]], body)
     }
 
-    /// An online identification of `voter` (of `home`) at `station`, ready to submit.
+    /// Builds an online identification at `station` of a voter who is on the roll of `home`.
     pub fn identification(&mut self, station: u32, home: u32, voter: u32) -> Submission {
         let device = device_key(station);
         let counter = self.sequence + 1;
@@ -357,7 +377,7 @@ impl World {
         self.submit(&submission)
     }
 
-    /// One batch; `counts[c]` are the counts by position of constituency c + 1.
+    /// Submits a ballot batch. `counts[c]` has the counts by position for constituency c + 1.
     pub fn batch(&mut self, station: u32, number: u32, counts: [[u64; 5]; 2], last: bool) -> Verdict {
         let body = BallotBatch { number, cells: counted::cells(station, number, counts), last: u8::from(last) };
         self.record(Scope::Unit(unit(station)), &[&scanner_key(station)], &body)

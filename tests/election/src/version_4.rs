@@ -3,8 +3,8 @@
 use super::counted::hand_protocol;
 use super::version_2::CLOSES_MS;
 use super::{
-    EMBARGO_MS, Founding, NOON_MS, VOTERS_A_STATION, World, bodies, counted, device_key, founding, id, member_key,
-    promise_key, record_key, registry_key, scanner_key, sign_genesis, title, unit, voter,
+    EMBARGO_MS, ElectionSettings, NOON_MS, VOTERS_A_STATION, World, bodies, counted, device_key, founding, id,
+    member_key, promise_key, record_key, registry_key, scanner_key, sign_genesis, title, unit, voter,
 };
 use ed25519_dalek::SigningKey;
 use tamga_ledger::definition::{ExtraParts, LegalChoices, MAJORITY_PART_KIND, part_digest};
@@ -34,7 +34,7 @@ fn member_kinds() -> Vec<Kind> {
 /// Describes a version 4 election. By default it has the stations and constituencies of the other test elections.
 #[derive(Debug)]
 pub struct Plan4 {
-    pub founding: Founding,
+    pub founding: ElectionSettings,
     /// Keeps only constituency 1, and moves every ordinary station into it.
     pub single_constituency: bool,
     /// Adds this many constituencies after the usual two.
@@ -51,7 +51,7 @@ pub struct Plan4 {
 impl Plan4 {
     pub fn new() -> Self {
         Self {
-            founding: Founding { rules: 4, ..founding(4) },
+            founding: ElectionSettings { rules: 4, ..founding(4) },
             single_constituency: false,
             more_constituencies: 0,
             majority: false,

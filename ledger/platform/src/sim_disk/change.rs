@@ -73,7 +73,7 @@ pub(super) enum Fate {
 
 /// An unsynced change to a file.
 #[derive(Debug, Clone)]
-pub(super) struct Waiting {
+pub(super) struct PendingChange {
     pub(super) stamp: u64,
     pub(super) what: FileChange,
 }
@@ -128,7 +128,7 @@ impl FileChange {
 
 /// An unsynced change to a folder's entries.
 #[derive(Debug, Clone)]
-pub(super) struct WaitingName {
+pub(super) struct PendingNameChange {
     pub(super) stamp: u64,
     pub(super) what: NameChange,
 }

@@ -19,12 +19,12 @@ pub(super) type Sector = [u8; SECTOR];
 /// Invariant: bytes at or beyond `len` are zero, as are missing pages and the missing ends of short pages. Pages may be
 /// short because a simulation can have thousands of devices with small files.
 #[derive(Debug, Clone, Default, Hash)]
-pub(super) struct Content {
+pub(super) struct FileContent {
     len: u64,
     pages: BTreeMap<u64, Arc<Vec<u8>>>,
 }
 
-impl Content {
+impl FileContent {
     pub(super) const fn len(&self) -> u64 {
         self.len
     }

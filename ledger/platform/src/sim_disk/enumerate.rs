@@ -18,7 +18,8 @@ pub struct Plan {
     pub cuts_max: usize,
     /// If at most this many sectors, lengths and names are unsynced, every combination of them is tried.
     pub combined_max: u32,
-    /// Otherwise, this many random outcomes are tried. Half of them preserve the order of the changes.
+    /// The number of random outcomes to try if more than `combined_max` changes are unsynced. Half of them preserve the
+    /// order of the changes.
     pub outcomes: u64,
 }
 

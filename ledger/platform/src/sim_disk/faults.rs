@@ -49,7 +49,7 @@ pub struct Delays {
 
 /// Counts of the faults injected so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Injected {
+pub struct InjectedFaults {
     /// Writes that were partly or wholly lost.
     pub lost_writes: u64,
     /// Writes that landed elsewhere.
@@ -60,7 +60,7 @@ pub struct Injected {
     pub failed_syncs: u64,
     /// Reads that returned an error.
     pub failed_reads: u64,
-    /// Bits flipped.
+    /// The number of durable bits that were flipped.
     pub rot: u64,
     /// Operations that failed because the disk was full.
     pub full: u64,
@@ -82,7 +82,7 @@ pub(super) enum Cost {
 #[derive(Debug)]
 pub(super) struct Injector {
     pub(super) plan: Faults,
-    pub(super) injected: Injected,
+    pub(super) injected: InjectedFaults,
     pub(super) dice: SplitMix,
     pub(super) delay: Duration,
 }
@@ -91,7 +91,7 @@ impl Injector {
     pub(super) fn new(seed: u64) -> Self {
         Self {
             plan: Faults::default(),
-            injected: Injected::default(),
+            injected: InjectedFaults::default(),
             dice: SplitMix::new(seed),
             delay: Duration::ZERO,
         }
@@ -103,11 +103,11 @@ impl Injector {
 
     /// Decides whether a fault with this probability occurs at `path`. A zero probability draws no random number, so a
     /// disabled fault does not affect the sequence of the others.
-    pub(super) fn strikes(&mut self, chance: impl Fn(&Faults) -> u32, path: &Path) -> bool {
-        let chance = chance(&self.plan);
+    pub(super) fn strikes(&mut self, probability: impl Fn(&Faults) -> u32, path: &Path) -> bool {
+        let probability = probability(&self.plan);
         let below = &self.plan.only_below;
         let spared = !below.is_empty() && !below.iter().any(|folder| path.starts_with(folder));
-        chance > 0 && !spared && self.below(1_000_000) < u64::from(chance)
+        probability > 0 && !spared && self.below(1_000_000) < u64::from(probability)
     }
 
     /// Adds an operation's latency to the accumulated delay.
@@ -133,7 +133,7 @@ impl Injector {
         if self.strikes(|plan| plan.lost_writes, path) {
             self.injected.lost_writes += 1;
             self.injected.damaged.insert(path.to_owned());
-            return self.lost(offset, count);
+            return self.choose_lost_sectors(offset, count);
         }
         if self.strikes(|plan| plan.misdirected_writes, path)
             && let Some((other, at)) = self.stray(volume, file, offset)
@@ -147,7 +147,7 @@ impl Injector {
     }
 
     /// Chooses which sectors of a write are lost: all of them, or a contiguous range.
-    fn lost(&mut self, offset: u64, count: u64) -> Fate {
+    fn choose_lost_sectors(&mut self, offset: u64, count: u64) -> Fate {
         let from = offset / SECTOR_BYTES;
         let to = (offset + count).div_ceil(SECTOR_BYTES);
         if self.below(2) == 0 {

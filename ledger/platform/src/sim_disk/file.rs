@@ -8,13 +8,13 @@ use super::SimDisk;
 use super::change::{Action, Ino};
 use super::content::SECTOR_BYTES;
 use super::faults::Cost;
-use super::state::State;
+use super::state::DiskState;
 use crate::disk::{Disk, DiskFile, LockGuard, Open};
 
 /// An open file.
 #[derive(Debug)]
 struct SimFile {
-    disk: Arc<Mutex<State>>,
+    disk: Arc<Mutex<DiskState>>,
     ino: Ino,
     epoch: u64,
     writable: bool,
@@ -23,18 +23,18 @@ struct SimFile {
 /// A lock that is released on drop, unless its process has already crashed.
 #[derive(Debug)]
 struct SimLock {
-    disk: Arc<Mutex<State>>,
+    disk: Arc<Mutex<DiskState>>,
     path: PathBuf,
     epoch: u64,
 }
 
-fn locked(disk: &Mutex<State>) -> MutexGuard<'_, State> {
+fn locked(disk: &Mutex<DiskState>) -> MutexGuard<'_, DiskState> {
     disk.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl SimDisk {
-    fn handle(&self, state: &mut State, ino: Ino, writable: bool) -> Box<dyn DiskFile> {
-        state.opened(ino);
+    fn handle(&self, state: &mut DiskState, ino: Ino, writable: bool) -> Box<dyn DiskFile> {
+        state.add_handle(ino);
         Box::new(SimFile { disk: Arc::clone(&self.0), ino, epoch: state.epoch, writable })
     }
 }
@@ -127,26 +127,26 @@ impl Drop for SimLock {
 
 impl Drop for SimFile {
     fn drop(&mut self) {
-        locked(&self.disk).closed(self.ino, self.epoch);
+        locked(&self.disk).remove_handle(self.ino, self.epoch);
     }
 }
 
 impl SimFile {
-    fn enter(&self) -> io::Result<MutexGuard<'_, State>> {
+    fn enter(&self) -> io::Result<MutexGuard<'_, DiskState>> {
         let state = locked(&self.disk);
         if state.epoch == self.epoch { Ok(state) } else { Err(io::Error::other("the process of this handle died")) }
     }
 
-    fn enter_to_write(&self) -> io::Result<MutexGuard<'_, State>> {
+    fn enter_to_write(&self) -> io::Result<MutexGuard<'_, DiskState>> {
         let readable = || io::Error::new(io::ErrorKind::PermissionDenied, "the file is open for reading");
         if self.writable { self.enter() } else { Err(readable()) }
     }
 
-    fn path(&self, state: &State) -> PathBuf {
+    fn path(&self, state: &DiskState) -> PathBuf {
         state.volume.files.get(&self.ino).map(|file| file.path.clone()).unwrap_or_default()
     }
 
-    fn check_sectors(&self, state: &mut State, offset: u64, count: u64) -> io::Result<()> {
+    fn check_sectors(&self, state: &mut DiskState, offset: u64, count: u64) -> io::Result<()> {
         let path = self.path(state);
         let Some(file) = state.volume.files.get_mut(&self.ino) else { return Ok(()) };
         if count > 0 && state.injector.strikes(|plan| plan.failed_reads, &path) {
@@ -191,19 +191,19 @@ impl DiskFile for SimFile {
             }
             return Err(error);
         }
-        let room = state.room(self.ino, offset, count);
-        let fits = &bytes[..usize::try_from(room).unwrap_or(bytes.len())];
+        let available = state.writable_bytes(self.ino, offset, count);
+        let fits = &bytes[..usize::try_from(available).unwrap_or(bytes.len())];
         if state.injector.strikes(|plan| plan.failed_writes, &path) {
             state.injector.injected.failed_writes += 1;
             state.write_part(&path, self.ino, offset, fits);
             return Err(io::Error::other("simulated error of a write"));
         }
         if !fits.is_empty() {
-            let State { injector, volume, .. } = &mut *state;
-            let fate = injector.fate(volume, &path, self.ino, offset, room);
+            let DiskState { injector, volume, .. } = &mut *state;
+            let fate = injector.fate(volume, &path, self.ino, offset, available);
             state.make(path, Action::Write { file: self.ino, offset, bytes: Arc::from(fits), fate });
         }
-        if room < count {
+        if available < count {
             state.injector.injected.full += 1;
             return Err(io::Error::new(io::ErrorKind::StorageFull, "the simulated disk is full"));
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use super::SimDisk;
 use super::change::Action;
-use super::loss::{Judge, Loss};
+use super::loss::{CrashResolver, Loss};
 use super::volume::Volume;
 
 /// One operation that changed the disk.
@@ -70,7 +70,7 @@ pub struct Journal {
 }
 
 impl Journal {
-    /// The operations, in order.
+    /// Returns the operations in the order in which they were performed.
     #[must_use]
     pub fn operations(&self) -> &[Operation] {
         &self.operations
@@ -98,7 +98,7 @@ impl<'a> Replay<'a> {
         self.done
     }
 
-    /// The operation that comes next.
+    /// Returns the next operation without replaying it.
     #[must_use]
     pub fn next(&self) -> Option<&'a Operation> {
         self.journal.operations.get(self.done)
@@ -116,15 +116,15 @@ impl<'a> Replay<'a> {
     /// [`Loss::Chosen`].
     #[must_use]
     pub fn unsynced(&self) -> u32 {
-        let mut judge = Judge::new(Loss::Everything, &[]);
+        let mut resolver = CrashResolver::new(Loss::Everything, &[]);
         for file in self.volume.files.values() {
-            judge.strays(file);
-            judge.file(file);
+            resolver.strays(file);
+            resolver.file(file);
         }
         for folder in self.volume.folders.values() {
-            judge.names(folder);
+            resolver.names(folder);
         }
-        judge.decided()
+        resolver.decided()
     }
 
     /// Returns the disk as it would be after a crash at this point.
@@ -146,6 +146,6 @@ impl<'a> Replay<'a> {
 
     fn after(&self, mut volume: Volume, loss: Loss) -> SimDisk {
         volume.lose(loss);
-        SimDisk::of(volume, self.done as u64)
+        SimDisk::from_volume(volume, self.done as u64)
     }
 }

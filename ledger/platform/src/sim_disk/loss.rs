@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::change::{Fate, FileChange, Ino};
-use super::content::{Content, SECTOR_BYTES};
-use super::volume::{File, Folder};
+use super::content::{FileContent, SECTOR_BYTES};
+use super::volume::{FileInode, FolderInode};
 use crate::entropy::SplitMix;
 
 /// The fate of unsynced writes, lengths and names when the machine or process crashes.
@@ -28,26 +28,26 @@ pub enum Loss {
 }
 
 /// Decides, in a fixed order, which unsynced changes survive one crash.
-pub(super) struct Judge {
+pub(super) struct CrashResolver {
     loss: Loss,
     dice: SplitMix,
-    /// For `Prefix`: the stamp of the change that was in progress.
+    /// For [`Loss::Prefix`], the sequence number of the change that was in progress at the crash.
     under_way: u64,
-    /// For `Chosen`: the number of decisions made so far.
+    /// For [`Loss::Chosen`], the number of decisions made so far.
     decided: u32,
 }
 
-impl Judge {
-    /// Creates a judge. `stamps` must be the stamps of all pending changes, in ascending order.
+impl CrashResolver {
+    /// Creates a resolver. `stamps` must be the sequence numbers of all pending changes, in ascending order.
     pub(super) fn new(loss: Loss, stamps: &[u64]) -> Self {
-        let mut judge = Self::of(loss, 0);
+        let mut resolver = Self::with_change_under_way(loss, 0);
         if !stamps.is_empty() {
-            judge.under_way = stamps[(judge.dice.next() % stamps.len() as u64) as usize];
+            resolver.under_way = stamps[(resolver.dice.next() % stamps.len() as u64) as usize];
         }
-        judge
+        resolver
     }
 
-    pub(super) const fn of(loss: Loss, under_way: u64) -> Self {
+    pub(super) const fn with_change_under_way(loss: Loss, under_way: u64) -> Self {
         let seed = match loss {
             Loss::Arbitrary(seed) | Loss::Prefix(seed) => seed,
             Loss::Nothing | Loss::Everything | Loss::Chosen(_) => 0,
@@ -60,8 +60,8 @@ impl Judge {
         self.decided
     }
 
-    /// Decides how many of the changes with these ascending stamps reached the disk.
-    fn arrived(&mut self, stamps: &[u64]) -> usize {
+    /// Decides how many of these changes reached the disk. `stamps` are their sequence numbers, in ascending order.
+    fn count_persisted(&mut self, stamps: &[u64]) -> usize {
         self.decided += 1;
         match self.loss {
             Loss::Nothing => stamps.len(),
@@ -80,7 +80,7 @@ impl Judge {
     }
 
     /// Returns the file's durable contents after the crash.
-    pub(super) fn file(&mut self, file: &File) -> Content {
+    pub(super) fn file(&mut self, file: &FileInode) -> FileContent {
         let mut content = file.durable.clone();
         if file.waiting.is_empty() {
             return content;
@@ -94,7 +94,7 @@ impl Judge {
         for (number, changes) in touching {
             let stamps: Vec<u64> = changes.iter().map(|at| file.waiting[*at].stamp).collect();
             let mut sector = file.durable.sector(number);
-            for at in &changes[..self.arrived(&stamps)] {
+            for at in &changes[..self.count_persisted(&stamps)] {
                 file.waiting[*at].what.apply(number, &mut sector);
             }
             content.write(&sector, number * SECTOR_BYTES);
@@ -103,7 +103,7 @@ impl Judge {
         content
     }
 
-    fn length(&mut self, file: &File) -> u64 {
+    fn length(&mut self, file: &FileInode) -> u64 {
         let mut lengths = vec![file.durable.len()];
         let mut stamps = Vec::new();
         for waiting in &file.waiting {
@@ -114,15 +114,15 @@ impl Judge {
                 stamps.push(waiting.stamp);
             }
         }
-        if stamps.is_empty() { lengths[0] } else { lengths[self.arrived(&stamps)] }
+        if stamps.is_empty() { lengths[0] } else { lengths[self.count_persisted(&stamps)] }
     }
 
     /// Returns the file's misdirected writes that reached the disk.
-    pub(super) fn strays(&mut self, file: &File) -> Vec<(Ino, u64, Arc<[u8]>)> {
+    pub(super) fn strays(&mut self, file: &FileInode) -> Vec<(Ino, u64, Arc<[u8]>)> {
         let mut landed = Vec::new();
         for waiting in &file.waiting {
             if let FileChange::Write { bytes, fate: Fate::Misdirected { file, offset }, .. } = &waiting.what
-                && self.arrived(&[waiting.stamp]) == 1
+                && self.count_persisted(&[waiting.stamp]) == 1
             {
                 landed.push((*file, *offset, Arc::clone(bytes)));
             }
@@ -131,12 +131,12 @@ impl Judge {
     }
 
     /// Returns the folder's durable entries after the crash.
-    pub(super) fn names(&mut self, folder: &Folder) -> BTreeMap<String, Ino> {
+    pub(super) fn names(&mut self, folder: &FolderInode) -> BTreeMap<String, Ino> {
         let mut names = folder.durable.clone();
         let mut lost: Vec<&str> = Vec::new();
         for waiting in &folder.waiting {
             let touched = waiting.what.names();
-            let kept = self.arrived(&[waiting.stamp]) == 1;
+            let kept = self.count_persisted(&[waiting.stamp]) == 1;
             if kept && !touched.iter().any(|name| lost.contains(name)) {
                 waiting.what.apply(&mut names);
             } else {

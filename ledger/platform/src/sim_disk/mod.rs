@@ -33,14 +33,16 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::sim_disk::*;
 pub use enumerate::{Crash, Plan};
-pub use faults::{Delays, Faults, Injected};
+pub use faults::{Delays, Faults, InjectedFaults};
 pub use journal::{Journal, Operation, Replay};
 pub use loss::Loss;
 pub use slow::SlowInline;
 
 use change::Action;
-use state::State;
+use state::DiskState;
 use volume::Volume;
 
 /// A simulated disk. Clones refer to the same disk.
@@ -48,7 +50,7 @@ use volume::Volume;
 /// The default disk behaves as if every folder existed, for tests that do not care about folders. With
 /// [`SimDisk::new`], folders must be created first.
 #[derive(Debug, Clone)]
-pub struct SimDisk(Arc<Mutex<State>>);
+pub struct SimDisk(Arc<Mutex<DiskState>>);
 
 impl Default for SimDisk {
     fn default() -> Self {
@@ -62,14 +64,14 @@ impl SimDisk {
     /// Creates an empty disk whose random faults are determined by `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
-        Self::of(Volume::default(), seed)
+        Self::from_volume(Volume::default(), seed)
     }
 
-    fn of(volume: Volume, seed: u64) -> Self {
-        Self(Arc::new(Mutex::new(State::new(volume, seed))))
+    fn from_volume(volume: Volume, seed: u64) -> Self {
+        Self(Arc::new(Mutex::new(DiskState::new(volume, seed))))
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, DiskState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -77,7 +79,7 @@ impl SimDisk {
     #[must_use]
     pub fn fork(&self, seed: u64) -> Self {
         let state = self.state();
-        let other = Self::of(state.volume.clone(), seed);
+        let other = Self::from_volume(state.volume.clone(), seed);
         other.state().implicit_folders = state.implicit_folders;
         other
     }
@@ -147,7 +149,7 @@ impl SimDisk {
 
     /// Returns counts of the faults injected so far.
     #[must_use]
-    pub fn injected(&self) -> Injected {
+    pub fn injected(&self) -> InjectedFaults {
         self.state().injector.injected.clone()
     }
 

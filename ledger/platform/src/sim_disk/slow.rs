@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::SimDisk;
-use crate::blocking::{Blocking, BoxFuture};
+use crate::blocking::{BlockingExecutor, BoxFuture};
 
 type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<()> + Send + Sync>;
 
@@ -31,7 +31,7 @@ impl fmt::Debug for SlowInline {
     }
 }
 
-impl Blocking for SlowInline {
+impl BlockingExecutor for SlowInline {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let Self { disk, sleep } = self.clone();
         Box::pin(async move {

@@ -13,7 +13,7 @@ use super::loss::Loss;
 use super::volume::{PathTarget, Volume};
 
 #[derive(Debug)]
-pub(super) struct State {
+pub(super) struct DiskState {
     pub(super) volume: Volume,
     /// Whether folders are created automatically on first use.
     pub(super) implicit_folders: bool,
@@ -31,7 +31,7 @@ pub(super) struct State {
     pub(super) journal: Option<Journal>,
 }
 
-impl State {
+impl DiskState {
     pub(super) fn new(volume: Volume, seed: u64) -> Self {
         Self {
             volume,
@@ -94,7 +94,7 @@ impl State {
     }
 
     /// Returns how many bytes of a write fit, using the file's existing pages and the free ones.
-    pub(super) fn room(&self, file: Ino, offset: u64, count: u64) -> u64 {
+    pub(super) fn writable_bytes(&self, file: Ino, offset: u64, count: u64) -> u64 {
         let Some(extents) = self.volume.files.get(&file).map(|file| &file.extents) else { return count };
         if self.capacity.is_none() {
             return count;
@@ -108,11 +108,11 @@ impl State {
         fits
     }
 
-    pub(super) fn opened(&mut self, file: Ino) {
+    pub(super) fn add_handle(&mut self, file: Ino) {
         *self.handles.entry(file).or_default() += 1;
     }
 
-    pub(super) fn closed(&mut self, file: Ino, epoch: u64) {
+    pub(super) fn remove_handle(&mut self, file: Ino, epoch: u64) {
         if epoch != self.epoch {
             return;
         }

@@ -6,17 +6,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use super::change::{Action, Fate, FileChange, Ino, NameChange, Waiting, WaitingName};
-use super::content::{Content, Extents, PAGE_BYTES, SECTOR_BYTES};
-use super::loss::{Judge, Loss};
+use super::change::{Action, Fate, FileChange, Ino, NameChange, PendingChange, PendingNameChange};
+use super::content::{Extents, FileContent, PAGE_BYTES, SECTOR_BYTES};
+use super::loss::{CrashResolver, Loss};
 
 /// The root folder.
 pub(super) const ROOT: Ino = 0;
 
 #[derive(Debug, Clone)]
 pub(super) struct Volume {
-    pub(super) files: BTreeMap<Ino, File>,
-    pub(super) folders: BTreeMap<Ino, Folder>,
+    pub(super) files: BTreeMap<Ino, FileInode>,
+    pub(super) folders: BTreeMap<Ino, FolderInode>,
     next: Ino,
     stamp: u64,
     /// Whether a file may have lost its last link since the last garbage collection.
@@ -24,10 +24,10 @@ pub(super) struct Volume {
 }
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct File {
-    pub(super) live: Content,
-    pub(super) durable: Content,
-    pub(super) waiting: Vec<Waiting>,
+pub(super) struct FileInode {
+    pub(super) live: FileContent,
+    pub(super) durable: FileContent,
+    pub(super) waiting: Vec<PendingChange>,
     pub(super) extents: Extents,
     /// Sectors that cannot be read until they are written again.
     pub(super) unreadable: BTreeSet<u64>,
@@ -38,10 +38,10 @@ pub(super) struct File {
 }
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct Folder {
+pub(super) struct FolderInode {
     pub(super) live: BTreeMap<String, Ino>,
     pub(super) durable: BTreeMap<String, Ino>,
-    pub(super) waiting: Vec<WaitingName>,
+    pub(super) waiting: Vec<PendingNameChange>,
     pub(super) path: PathBuf,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct PathTarget {
 
 impl Default for Volume {
     fn default() -> Self {
-        let root = Folder { path: "/".into(), ..Folder::default() };
+        let root = FolderInode { path: "/".into(), ..FolderInode::default() };
         Self {
             files: BTreeMap::new(),
             folders: BTreeMap::from([(ROOT, root)]),
@@ -68,7 +68,7 @@ impl Default for Volume {
 }
 
 impl Volume {
-    /// The folder at `path`.
+    /// Returns the inode number of the folder at `path`.
     pub(super) fn folder(&self, path: &Path) -> io::Result<Ino> {
         let mut at = ROOT;
         for name in names(path)? {
@@ -106,7 +106,7 @@ impl Volume {
         match action {
             Action::MakeFolder { parent, name, durable } => {
                 let path = self.path_in(*parent, name);
-                self.folders.insert(self.next, Folder { path, ..Folder::default() });
+                self.folders.insert(self.next, FolderInode { path, ..FolderInode::default() });
                 match self.folders.get_mut(parent).filter(|_| *durable) {
                     Some(parent) => {
                         parent.live.insert(name.clone(), self.next);
@@ -118,7 +118,7 @@ impl Volume {
             }
             Action::Create { folder, name } => {
                 let path = self.path_in(*folder, name);
-                self.files.insert(self.next, File { path, links: 1, ..File::default() });
+                self.files.insert(self.next, FileInode { path, links: 1, ..FileInode::default() });
                 self.link(*folder, name, self.next);
                 self.next += 1;
             }
@@ -141,7 +141,7 @@ impl Volume {
                     let what = FileChange::Write { offset: *offset, bytes: bytes.clone(), fate: *fate };
                     let whole = offset.div_ceil(SECTOR_BYTES)..(offset + bytes.len() as u64) / SECTOR_BYTES;
                     file.unreadable.retain(|sector| !whole.contains(sector));
-                    file.waiting.push(Waiting { stamp, what });
+                    file.waiting.push(PendingChange { stamp, what });
                 }
             }
             Action::SetLen { file, len } => {
@@ -150,14 +150,14 @@ impl Volume {
                     let what = FileChange::SetLen { from: file.live.len(), to: *len };
                     file.live.set_len(*len);
                     file.extents.cut(*len);
-                    file.waiting.push(Waiting { stamp, what });
+                    file.waiting.push(PendingChange { stamp, what });
                 }
             }
             Action::Sync { file } => self.sync(*file),
             Action::FailSync { file, seed } => {
-                let mut judge = Judge::of(Loss::Arbitrary(*seed), self.stamp);
+                let mut resolver = CrashResolver::with_change_under_way(Loss::Arbitrary(*seed), self.stamp);
                 if let Some(file) = self.files.get_mut(file) {
-                    file.durable = judge.file(file);
+                    file.durable = resolver.file(file);
                     file.waiting.clear();
                 }
             }
@@ -169,7 +169,7 @@ impl Volume {
                     }
                 }
             }
-            Action::Evict => self.files.values_mut().for_each(File::evict),
+            Action::Evict => self.files.values_mut().for_each(FileInode::evict),
         }
     }
 
@@ -181,7 +181,7 @@ impl Volume {
         let stamp = self.stamp;
         if let Some(folder) = self.folders.get_mut(&folder) {
             what.apply(&mut folder.live);
-            folder.waiting.push(WaitingName { stamp, what });
+            folder.waiting.push(PendingNameChange { stamp, what });
         }
     }
 
@@ -189,7 +189,7 @@ impl Volume {
         self.change_names(folder, NameChange::Link { name: name.to_owned(), ino });
     }
 
-    fn unlinked(&mut self, folder: Ino, name: &str) {
+    fn drop_link(&mut self, folder: Ino, name: &str) {
         let ino = self.folders.get(&folder).and_then(|folder| folder.live.get(name));
         if let Some(file) = ino.and_then(|ino| self.files.get_mut(ino)) {
             file.links = file.links.saturating_sub(1);
@@ -198,7 +198,7 @@ impl Volume {
     }
 
     fn unlink(&mut self, folder: Ino, name: &str) {
-        self.unlinked(folder, name);
+        self.drop_link(folder, name);
         self.change_names(folder, NameChange::Unlink { name: name.to_owned() });
     }
 
@@ -207,7 +207,7 @@ impl Volume {
         if from == to {
             return;
         }
-        self.unlinked(to.0, &to.1);
+        self.drop_link(to.0, &to.1);
         if from.0 == to.0 {
             self.change_names(from.0, NameChange::Rename { from: from.1.clone(), to: to.1.clone(), ino });
         } else {
@@ -224,7 +224,7 @@ impl Volume {
     fn sync(&mut self, ino: Ino) {
         let Some(file) = self.files.get_mut(&ino) else { return };
         let mut strays = Vec::new();
-        for Waiting { what, .. } in std::mem::take(&mut file.waiting) {
+        for PendingChange { what, .. } in std::mem::take(&mut file.waiting) {
             match what {
                 FileChange::SetLen { to, .. } => file.durable.set_len(to),
                 FileChange::Write { offset, bytes, fate: Fate::Good } => file.durable.write(&bytes, offset),
@@ -252,8 +252,8 @@ impl Volume {
     /// Applies a misdirected write to its wrong location, without changing that file's length.
     pub(super) fn stray(&mut self, ino: Ino, offset: u64, bytes: &[u8]) {
         if let Some(file) = self.files.get_mut(&ino) {
-            let room = file.durable.len().saturating_sub(offset).min(bytes.len() as u64);
-            file.durable.write(&bytes[..room as usize], offset.min(file.durable.len()));
+            let available = file.durable.len().saturating_sub(offset).min(bytes.len() as u64);
+            file.durable.write(&bytes[..available as usize], offset.min(file.durable.len()));
         }
     }
 
@@ -266,11 +266,11 @@ impl Volume {
         let mut stamps: Vec<u64> = self.files.values().flat_map(|file| &file.waiting).map(|one| one.stamp).collect();
         stamps.extend(self.folders.values().flat_map(|folder| &folder.waiting).map(|one| one.stamp));
         stamps.sort_unstable();
-        let mut judge = Judge::new(loss, &stamps);
+        let mut resolver = CrashResolver::new(loss, &stamps);
         let mut strays = Vec::new();
         for file in self.files.values_mut() {
-            strays.extend(judge.strays(file));
-            file.durable = judge.file(file);
+            strays.extend(resolver.strays(file));
+            file.durable = resolver.file(file);
             file.live = file.durable.clone();
             file.waiting.clear();
             file.extents = Extents::default();
@@ -279,9 +279,9 @@ impl Volume {
         for (other, at, bytes) in strays {
             self.stray(other, at, &bytes);
         }
-        self.files.values_mut().for_each(File::evict);
+        self.files.values_mut().for_each(FileInode::evict);
         for folder in self.folders.values_mut() {
-            folder.durable = judge.names(folder);
+            folder.durable = resolver.names(folder);
             folder.live = folder.durable.clone();
             folder.waiting.clear();
         }
@@ -328,7 +328,7 @@ impl Volume {
     }
 }
 
-impl File {
+impl FileInode {
     /// Reloads the live contents from the durable ones, then reapplies the pending changes.
     fn evict(&mut self) {
         self.live = self.durable.clone();

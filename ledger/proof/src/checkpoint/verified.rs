@@ -41,14 +41,14 @@ pub enum CheckpointVerifyError {
         origin: KeyName,
     },
     /// Too few organisations cosigned.
-    #[error("the trust policy is not satisfied; cosigned by: {}", shown(.organisations))]
+    #[error("the trust policy is not satisfied; cosigned by: {}", format_names(.organisations))]
     NoQuorum {
         /// Organisations that did cosign.
         organisations: Vec<Name>,
     },
 }
 
-fn shown(organisations: &[Name]) -> String {
+fn format_names(organisations: &[Name]) -> String {
     match organisations {
         [] => "nobody".to_owned(),
         some => some.iter().map(Name::as_str).collect::<Vec<_>>().join(", "),
@@ -108,8 +108,8 @@ impl UnverifiedCheckpoint {
     ///
     /// # Errors
     /// [`CheckpointVerifyError::Note`] if the text is not valid in a note. This cannot happen with a validated origin.
-    pub fn unsigned(checkpoint: Checkpoint) -> Result<Self, CheckpointVerifyError> {
-        Ok(Self { note: SignedNote::unsigned(checkpoint.to_string())?, checkpoint })
+    pub fn new_unsigned(checkpoint: Checkpoint) -> Result<Self, CheckpointVerifyError> {
+        Ok(Self { note: SignedNote::new_unsigned(checkpoint.to_string())?, checkpoint })
     }
 
     /// Returns the checkpoint that the note claims, without verifying it.
@@ -127,7 +127,7 @@ impl UnverifiedCheckpoint {
     /// Adds a signature. See [`SignedNote::add`].
     ///
     /// # Errors
-    /// The same as [`SignedNote::add`].
+    /// Returns the same errors as [`SignedNote::add`].
     pub fn add(&mut self, signature: NoteSignature) -> Result<bool, NoteError> {
         self.note.add(signature)
     }
@@ -135,7 +135,7 @@ impl UnverifiedCheckpoint {
     /// Copies the signatures from another note with the same text. See [`SignedNote::merge`].
     ///
     /// # Errors
-    /// The same as [`SignedNote::merge`].
+    /// Returns the same errors as [`SignedNote::merge`].
     pub fn merge(&mut self, other: &SignedNote) -> Result<(), NoteError> {
         self.note.merge(other)
     }
@@ -170,12 +170,12 @@ impl UnverifiedCheckpoint {
         let logs: Vec<&VerifierKey> =
             policy.logs().iter().map(|log| &log.key).filter(|key| key.name() == origin).collect();
         let witnesses: Vec<&VerifierKey> = policy.witnesses().iter().map(|witness| &witness.key).collect();
-        let said = self.said_by(&[logs.as_slice(), witnesses.as_slice()].concat())?;
-        let (by_logs, by_witnesses) = said.split_at(logs.len());
-        let signed = logs.iter().zip(by_logs).filter(|(_, said)| said.is_some());
+        let outcomes = self.verify_lines(&[logs.as_slice(), witnesses.as_slice()].concat())?;
+        let (by_logs, by_witnesses) = outcomes.split_at(logs.len());
+        let signed = logs.iter().zip(by_logs).filter(|(_, outcome)| outcome.is_some());
         let logs = signed.map(|(key, _)| (*key).clone()).collect();
-        let cosignature = |(witness, said): (&Witness, &Option<Option<u64>>)| {
-            let time_s = (*said)??;
+        let cosignature = |(witness, outcome): (&Witness, &Option<Option<u64>>)| {
+            let time_s = (*outcome)??;
             let organisation = policy.organisation_of(&witness.name).cloned();
             Some(Cosignature { cosigner: witness.name.clone(), organisation, key: witness.key.clone(), time_s })
         };
@@ -191,16 +191,16 @@ impl UnverifiedCheckpoint {
     /// A line can match several keys: a key hash has only 32 bits, so anyone can generate a key with the same name and
     /// hash as another. The line only has to verify under one of them. If it had to verify under all, registering a
     /// colliding key would invalidate every checkpoint that the other key has signed, including published ones.
-    fn said_by(&self, keys: &[&VerifierKey]) -> Result<Vec<Option<Option<u64>>>, CheckpointVerifyError> {
-        let mut said = vec![None; keys.len()];
+    fn verify_lines(&self, keys: &[&VerifierKey]) -> Result<Vec<Option<Option<u64>>>, CheckpointVerifyError> {
+        let mut outcomes = vec![None; keys.len()];
         for line in self.note.signatures() {
             let mut is_good = false;
             let mut fault = None;
-            for (key, said) in keys.iter().zip(&mut said).filter(|(key, _)| line.claims(key)) {
+            for (key, outcome) in keys.iter().zip(&mut outcomes).filter(|(key, _)| line.claims(key)) {
                 match key.verify(self.note.text(), line) {
                     Ok(time_s) => {
                         is_good = true;
-                        *said = (*said).max(Some(time_s));
+                        *outcome = (*outcome).max(Some(time_s));
                     }
                     Err(error) => fault = Some(error),
                 }
@@ -209,7 +209,7 @@ impl UnverifiedCheckpoint {
                 return Err(CheckpointVerifyError::BadSignature { name: line.name().clone(), error });
             }
         }
-        Ok(said)
+        Ok(outcomes)
     }
 
     /// Verifies the checkpoint, failing closed. This checks the origin, every signature by a policy key, the quorum,

@@ -68,7 +68,7 @@ impl Nodes {
                 let next = self.cluster_epoch().checked_add(1) == Some(*number);
                 if next {
                     self.cluster_epochs.push(ClusterEpoch { leaf, number: *number });
-                    self.go_on_with(voters, learners, leaf);
+                    self.keep_only(voters, learners, leaf);
                 }
                 next
             }
@@ -80,7 +80,7 @@ impl Nodes {
 
 impl Nodes {
     /// Gives the listed nodes their roles and removes all the others.
-    fn go_on_with(&mut self, voters: &[u32], learners: &[u32], leaf: u64) {
+    fn keep_only(&mut self, voters: &[u32], learners: &[u32], leaf: u64) {
         for (id, node) in self.nodes.iter_mut().filter(|(_, node)| node.removed.is_none()) {
             let role = match (voters.contains(id), learners.contains(id)) {
                 (true, _) => NodeRole::Voter,

@@ -113,7 +113,7 @@ impl KeyHash {
         self.0
     }
 
-    fn of(name: &KeyName, type_byte: u8, key: &[u8]) -> Self {
+    fn compute(name: &KeyName, type_byte: u8, key: &[u8]) -> Self {
         let digest =
             Sha256::new().chain_update(name.as_str()).chain_update([b'\n', type_byte]).chain_update(key).finalize();
         let [a, b, c, d, ..]: [u8; 32] = digest.into();
@@ -185,7 +185,7 @@ impl VerifierKey {
         if point.is_weak() || point.to_edwards().compress().as_bytes() != key {
             return Err(VerifierKeyError::BadPoint);
         }
-        let hash = KeyHash::of(&name, role.type_byte(), key);
+        let hash = KeyHash::compute(&name, role.type_byte(), key);
         Ok(Self { name, role, key: point, hash })
     }
 
@@ -237,7 +237,7 @@ impl FromStr for VerifierKey {
         let Some(role) = KeyRole::from_type_byte(type_byte) else {
             return Err(VerifierKeyError::UnknownType { name, found: type_byte });
         };
-        let computed = KeyHash::of(&name, type_byte, &key);
+        let computed = KeyHash::compute(&name, type_byte, &key);
         if computed != stated {
             return Err(VerifierKeyError::WrongHash { name, stated, computed });
         }
@@ -271,7 +271,7 @@ pub(crate) fn ml_dsa_44(text: &str) -> Result<Option<Vec<u8>>, VerifierKeyError>
     if key.len() != ML_DSA_44_BYTES {
         return Ok(None);
     }
-    let computed = KeyHash::of(&name, ML_DSA_44_TYPE, key);
+    let computed = KeyHash::compute(&name, ML_DSA_44_TYPE, key);
     if computed == stated {
         Ok(Some(key.to_vec()))
     } else {

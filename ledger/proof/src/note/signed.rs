@@ -144,7 +144,7 @@ impl SignedNote {
     ///
     /// # Errors
     /// A [`NoteError`] if the text is too long, contains a control character or lacks a final newline.
-    pub fn unsigned(text: String) -> Result<Self, NoteError> {
+    pub fn new_unsigned(text: String) -> Result<Self, NoteError> {
         check_characters(&text)?;
         if !text.ends_with('\n') {
             return Err(NoteError::TextWithoutNewline);

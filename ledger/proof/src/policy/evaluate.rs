@@ -23,7 +23,7 @@ impl Policy {
                 cosigned[place] = true;
             }
         }
-        let witnessed = self.witnessed(|member| match member {
+        let witnessed = self.evaluate_groups(|member| match member {
             Member::Witness(place) => Some(cosigned.get(place) == Some(&true)),
             Member::Group(_) => None,
         });
@@ -57,7 +57,7 @@ impl Policy {
         match self.quorum {
             Quorum::None => true,
             Quorum::Of(member) => {
-                let groups = self.witnessed(given);
+                let groups = self.evaluate_groups(given);
                 given(member).unwrap_or_else(|| groups.has(member, &[]))
             }
         }
@@ -65,7 +65,7 @@ impl Policy {
 
     /// Evaluates all groups in definition order, so that members are evaluated before the groups that contain them. If
     /// `given` returns a value for a member, that value is used. Witnesses without one count as not having cosigned.
-    fn witnessed(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
+    fn evaluate_groups(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
         let mut groups = Groups(Vec::with_capacity(self.groups.len()));
         for (place, group) in self.groups.iter().enumerate() {
             let has = |member: &&Member| given(**member).unwrap_or_else(|| groups.has(**member, &[]));

@@ -52,7 +52,7 @@ pub enum IntersectionError {
     /// Two satisfying sets have too few organisations in common.
     #[error(
         "{} and {} both satisfy the policy and share only {}: with {liars} lying organisation(s) two histories could be \
-         signed; raise the quorum", shown(&.example.set_a), shown(&.example.set_b), shown(&.example.shared)
+         signed; raise the quorum", format_names(&.example.set_a), format_names(&.example.set_b), format_names(&.example.shared)
     )]
     Splits {
         /// The number of dishonest organisations to tolerate, f.
@@ -63,8 +63,8 @@ pub enum IntersectionError {
     /// A quorum of the new policy and a quorum of the old policy have too few organisations in common.
     #[error(
         "{} satisfies the new policy, {} the one before it, and they share only {}: with {liars} lying organisation(s) two \
-         histories could be signed; change the policy in smaller steps", shown(&.example.set_a), shown(&.example.set_b),
-        shown(&.example.shared)
+         histories could be signed; change the policy in smaller steps", format_names(&.example.set_a), format_names(&.example.set_b),
+        format_names(&.example.shared)
     )]
     SplitsFromOld {
         /// The number of dishonest organisations that the old policy tolerates, f.
@@ -81,7 +81,7 @@ pub enum IntersectionError {
     Unsatisfiable,
 }
 
-fn shown(set: &[Name]) -> String {
+fn format_names(set: &[Name]) -> String {
     format!("{{{}}}", set.iter().map(Name::as_str).collect::<Vec<_>>().join(", "))
 }
 
@@ -122,7 +122,7 @@ impl Policy {
     /// Runs [`Policy::check_intersection`] with the [`tolerated_liars`] for this number of organisations.
     ///
     /// # Errors
-    /// The same as [`Policy::check_intersection`].
+    /// Returns the same errors as [`Policy::check_intersection`].
     pub fn check_quorum(&self) -> Result<(), IntersectionError> {
         self.check_intersection(tolerated_liars(self.organisations.len()))
     }
@@ -148,7 +148,7 @@ impl Policy {
         let mut fewest = u32::MAX;
         let mut worst = (0, 0);
         for new in new_sets {
-            let in_old = self.translated(new, old);
+            let in_old = self.translate_set(new, old);
             for old in &old_sets {
                 let shared = (in_old & old).count_ones();
                 if shared < fewest {
@@ -166,7 +166,7 @@ impl Policy {
     }
 
     /// Converts a bit set of this policy's organisations to the bit positions of `other`, dropping any that it lacks.
-    fn translated(&self, set: u32, other: &Self) -> u32 {
+    fn translate_set(&self, set: u32, other: &Self) -> u32 {
         let place = |name: &Name| other.organisations.iter().position(|one| one.name == *name);
         let members = self.organisations.iter().enumerate().filter(|(at, _)| set >> at & 1 == 1);
         members.filter_map(|(_, one)| place(&one.name)).fold(0, |bits, place| bits | 1 << place)

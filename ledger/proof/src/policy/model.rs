@@ -112,12 +112,12 @@ pub struct Group {
 
 /// A policy line with an unsupported key type (ML-DSA-44). The line is preserved, but its signatures never count.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Unread {
+pub(super) struct UnsupportedKey {
     pub(super) key: String,
     pub(super) url: Option<String>,
 }
 
-impl fmt::Display for Unread {
+impl fmt::Display for UnsupportedKey {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.write_str(&self.key)?;
         self.url.iter().try_for_each(|url| write!(out, " {url}"))
@@ -158,9 +158,9 @@ pub struct Policy {
     pub(super) groups: Vec<Group>,
     pub(super) quorum: Quorum,
     pub(super) organisations: Vec<Organisation>,
-    pub(super) unread_logs: Vec<Unread>,
+    pub(super) unread_logs: Vec<UnsupportedKey>,
     /// Witnesses with unsupported keys, indexed by the position of their empty placeholder group.
-    pub(super) unread_witnesses: BTreeMap<usize, Unread>,
+    pub(super) unread_witnesses: BTreeMap<usize, UnsupportedKey>,
 }
 
 impl Policy {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
-use super::model::{Group, Log, Member, Name, Policy, Quorum, Threshold, Unread, Witness};
+use super::model::{Group, Log, Member, Name, Policy, Quorum, Threshold, UnsupportedKey, Witness};
 use crate::note::{KeyRole, VerifierKey, VerifierKeyError, ml_dsa_44};
 
 /// Maximum size of a policy text.
@@ -128,7 +128,7 @@ impl Policy {
     /// Parses the policy in a record, rejecting unsupported key types. Verdicts depend on this behaviour.
     ///
     /// # Errors
-    /// The same as [`Policy::from_bytes`].
+    /// Returns the same errors as [`Policy::from_bytes`].
     pub fn of_record(text: &str) -> Result<Self, PolicyError> {
         Self::read(text, false)
     }
@@ -137,7 +137,7 @@ impl Policy {
         if text.len() > POLICY_BYTES_MAX {
             return Err(PolicyError { line: 1, problem: PolicyProblem::TooLarge(text.len()) });
         }
-        let mut reading = Reading { unread_allowed, ..Reading::default() };
+        let mut reading = PolicyParser { unread_allowed, ..PolicyParser::default() };
         let mut line = 0;
         for content in text.split_inclusive('\n') {
             line += 1;
@@ -157,7 +157,7 @@ impl FromStr for Policy {
 
 /// Parser state: everything defined by the lines read so far.
 #[derive(Default)]
-struct Reading {
+struct PolicyParser {
     logs: Vec<Log>,
     witnesses: Vec<Witness>,
     groups: Vec<Group>,
@@ -167,11 +167,11 @@ struct Reading {
     taken: BTreeSet<Member>,
     /// Whether keys of an unsupported type are allowed.
     unread_allowed: bool,
-    unread_logs: Vec<Unread>,
-    unread_witnesses: BTreeMap<usize, Unread>,
+    unread_logs: Vec<UnsupportedKey>,
+    unread_witnesses: BTreeMap<usize, UnsupportedKey>,
 }
 
-impl Reading {
+impl PolicyParser {
     fn line(&mut self, content: &str) -> Result<(), PolicyProblem> {
         let line = content.strip_suffix('\n').ok_or(PolicyProblem::NoNewline)?;
         if let Some(byte) = line.bytes().find(|byte| byte.is_ascii_control() && *byte != b'\t') {
@@ -275,12 +275,12 @@ impl Reading {
     }
 
     /// Returns the line's key if it is an ML-DSA-44 key and such keys are allowed.
-    fn unread(&mut self, key: &str, url: Option<&str>) -> Result<Option<Unread>, PolicyProblem> {
+    fn unread(&mut self, key: &str, url: Option<&str>) -> Result<Option<UnsupportedKey>, PolicyProblem> {
         let Some(bytes) = ml_dsa_44(key)?.filter(|_| self.unread_allowed) else { return Ok(None) };
         if !self.keys.insert(bytes) {
             return Err(PolicyProblem::DuplicateKey);
         }
-        Ok(Some(Unread { key: key.to_owned(), url: checked_url(url)? }))
+        Ok(Some(UnsupportedKey { key: key.to_owned(), url: checked_url(url)? }))
     }
 
     fn define(&mut self, name: &str, member: Member) -> Result<Name, PolicyProblem> {

@@ -63,9 +63,9 @@ crate::numbered! {
         ShareComplaint = 27,
         /// A holder's step towards opening the totals of hidden cells. Requires rules version 4.
         Release = 28,
-        /// The id of a protocol that waits for the end of the embargo. Requires rules version 4.
+        /// Announces the id of a protocol that cannot be submitted until the embargo ends. Requires rules version 4.
         ProtocolNotice = 29,
-        /// Whether a unit has a working scanner, or is an unused mobile box. Requires rules version 4.
+        /// States whether a unit has a working scanner, or is an unused mobile box. Requires rules version 4.
         UnitSetup = 30,
         /// The voters whom units admitted from other stations, by constituency. Requires rules version 4.
         AdmissionTable = 33,
@@ -129,7 +129,7 @@ pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
     /// Decodes the body from canonical bytes.
     ///
     /// # Errors
-    /// The same as [`codec::decode`].
+    /// Returns the same errors as [`codec::decode`].
     fn from_bytes(bytes: &[u8]) -> Result<Self, CodecError> {
         codec::decode(bytes, super::RECORD_BYTES_MAX)
     }

@@ -17,7 +17,7 @@ use curve25519_dalek::traits::IsIdentity as _;
 /// short c is found for this k.
 pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Option<bool> {
     let Some(r) = CompressedEdwardsY(r).decompress_rfc8032() else { return Some(false) };
-    let Short { c, d, is_negative } = Short::of(k)?;
+    let ShortMultiple { c, d, is_negative } = ShortMultiple::from_challenge(k)?;
     let factor = Scalar::from(c);
     let expected = if is_negative { -Scalar::from(d) } else { Scalar::from(d) };
     if c % 2 == 0 || factor * k != expected {
@@ -29,22 +29,22 @@ pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Op
     Some(EdwardsPoint::vartime_triple_scalar_mul_basepoint(&d, &a, &c, &-r, &(factor * s)).is_identity())
 }
 
-/// c·k = ±d modulo ℓ, with c odd.
-struct Short {
+/// Two half-size integers c and d such that c·k = ±d modulo ℓ, where k is the challenge and c is odd.
+struct ShortMultiple {
     c: u128,
     d: u128,
     is_negative: bool,
 }
 
-impl Short {
+impl ShortMultiple {
     /// Runs Euclid's algorithm on ℓ and k, stopping halfway. Each remainder equals ±(factor · k) modulo ℓ, with
     /// alternating signs. The product of a remainder and the next factor is at most ℓ, so both are short at the
     /// midpoint.
-    fn of(k: &Scalar) -> Option<Self> {
-        let mut order = Wide::from(&-Scalar::ONE);
+    fn from_challenge(k: &Scalar) -> Option<Self> {
+        let mut order = U256::from(&-Scalar::ONE);
         order.0[0] += 1;
         let mut larger = (order, 0_u128);
-        let mut smaller = (Wide::from(k), 1_u128);
+        let mut smaller = (U256::from(k), 1_u128);
         let mut is_negative = false;
         while smaller.0.bits() > 127 {
             while larger.0 >= smaller.0 {
@@ -68,22 +68,22 @@ impl Short {
 
 /// A 256-bit integer, as little-endian 64-bit limbs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Wide([u64; 4]);
+struct U256([u64; 4]);
 
-impl From<&Scalar> for Wide {
+impl From<&Scalar> for U256 {
     fn from(scalar: &Scalar) -> Self {
         let bytes = scalar.as_bytes();
         Self(std::array::from_fn(|at| std::array::from_fn(|byte| bytes[8 * at + byte])).map(u64::from_le_bytes))
     }
 }
 
-impl PartialOrd for Wide {
+impl PartialOrd for U256 {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.0.iter().rev().cmp(other.0.iter().rev()))
     }
 }
 
-impl Wide {
+impl U256 {
     fn bits(&self) -> u32 {
         let at = self.0.iter().rposition(|part| *part != 0);
         at.map_or(0, |at| 64 * (at as u32 + 1) - self.0[at].leading_zeros())
@@ -132,7 +132,7 @@ mod tests {
             let hash = blake3::hash(&seed.to_le_bytes());
             Scalar::from_bytes_mod_order(*hash.as_bytes())
         })) {
-            let Some(Short { c, d, is_negative }) = Short::of(&k) else { continue };
+            let Some(ShortMultiple { c, d, is_negative }) = ShortMultiple::from_challenge(&k) else { continue };
             let product = Scalar::from(c) * k;
             assert_eq!(if is_negative { -product } else { product }, Scalar::from(d), "{k:?}");
             assert_eq!(c % 2, 1, "{k:?}");

@@ -9,7 +9,7 @@ pub const ENTRY_BYTES_MAX: usize = u16::MAX as usize;
 /// An error from encoding or decoding an entry bundle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BundleError {
-    /// More than 256 entries.
+    /// The bundle has more than 256 entries.
     #[error("an entry bundle holds at most 256 entries; there are more, from byte {at} on")]
     TooManyEntries {
         /// The offset at which the 257th entry would start.

@@ -248,15 +248,15 @@ impl TwinFrontier {
     /// Hashes an entry's bytes and appends it to both trees.
     ///
     /// # Errors
-    /// The same as [`TwinFrontier::push`].
+    /// Returns the same errors as [`TwinFrontier::push`].
     pub fn push_entry(&mut self, entry: &[u8]) -> Result<LeafIndex, PositionError> {
-        self.push(LeafHashes::of(entry))
+        self.push(LeafHashes::from_entry(entry))
     }
 
     /// Appends the leaf hashes of several entries.
     ///
     /// # Errors
-    /// The same as [`TwinFrontier::push`]. Leaves appended before the error are kept.
+    /// Returns the same errors as [`TwinFrontier::push`]. Leaves appended before the error are kept.
     pub fn extend(&mut self, leaves: impl IntoIterator<Item = LeafHashes>) -> Result<(), PositionError> {
         leaves.into_iter().try_for_each(|leaf| self.push(leaf).map(drop))
     }

@@ -216,7 +216,7 @@ pub struct LeafHashes {
 impl LeafHashes {
     /// Hashes an entry's bytes, as they are stored and served, for both trees.
     #[must_use]
-    pub fn of(entry: &[u8]) -> Self {
+    pub fn from_entry(entry: &[u8]) -> Self {
         Self { sha256: Sha256Tree::leaf(entry), blake3: Blake3Tree::leaf(entry) }
     }
 }

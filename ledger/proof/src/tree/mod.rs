@@ -30,12 +30,12 @@ mod tile_builder;
 mod tile_reader;
 mod twin;
 
+#[doc(hidden)]
+pub use crate::compat::tree::*;
 pub use bundle::{BundleError, ENTRIES_PER_BUNDLE, ENTRY_BYTES_MAX, decode_bundle, encode_bundle};
 pub use frontier::{Frontier, FrontierError, Roots, TreeHead, TwinFrontier};
 pub use hash::{Blake3Tree, Hash, HashParseError, LeafHashes, Sha256Tree, TreeHash};
 pub use multi::{MultiProof, MultiProofError};
-/// Aliases for the former names.
-pub use multi::{MultiProof as SeveralProof, MultiProofError as SeveralError};
 pub use position::{LeafIndex, POSITION_MAX, PositionError, TreeSize};
 pub use proof::{ConsistencyProof, InclusionProof, PROOF_HASHES_MAX, ProofError};
 pub use prove::{HashReader, ProveError, prove_consistency, prove_inclusion, root_at};

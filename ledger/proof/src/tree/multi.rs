@@ -32,7 +32,7 @@ pub enum MultiProofError {
     /// A leaf is outside the tree, or the computed root is wrong.
     #[error(transparent)]
     Proof(#[from] ProofError),
-    /// Too many or too few hashes.
+    /// The proof has too many or too few hashes.
     #[error("the {0} proof for several leaves has too many or too few hashes")]
     Length(&'static str),
 }
@@ -58,7 +58,7 @@ impl<H: TreeHash> MultiProof<H> {
     /// Any error from `reader`.
     pub fn prove<R: HashReader>(reader: &mut R, leaves: &[LeafIndex], size: TreeSize) -> Result<Self, R::Error> {
         let mut hashes = Vec::new();
-        gather::<H, R>(reader, leaves, 0, size.get(), &mut hashes)?;
+        collect_hashes::<H, R>(reader, leaves, 0, size.get(), &mut hashes)?;
         Ok(Self::new(hashes))
     }
 
@@ -88,7 +88,7 @@ impl<H: TreeHash> MultiProof<H> {
 }
 
 /// Collects the proof's hashes for the range `low..high`. Each step halves the range, so the depth is at most 53.
-fn gather<H: TreeHash, R: HashReader>(
+fn collect_hashes<H: TreeHash, R: HashReader>(
     reader: &mut R,
     leaves: &[LeafIndex],
     low: u64,
@@ -104,8 +104,8 @@ fn gather<H: TreeHash, R: HashReader>(
     }
     let middle = low + split(high - low);
     let (left, right) = leaves.split_at(leaves.partition_point(|leaf| leaf.get() < middle));
-    gather::<H, R>(reader, left, low, middle, hashes)?;
-    gather::<H, R>(reader, right, middle, high, hashes)
+    collect_hashes::<H, R>(reader, left, low, middle, hashes)?;
+    collect_hashes::<H, R>(reader, right, middle, high, hashes)
 }
 
 fn compute<H: TreeHash>(

@@ -230,7 +230,7 @@ pub fn tile_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     join_right_to_left::<H>(&edge)
 }
 
-/// The root over 2^k hashes.
+/// Computes the Merkle root of `hashes`, whose number must be a power of two.
 pub(super) fn complete_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     let mut row = hashes.to_vec();
     while row.len() > 1 {

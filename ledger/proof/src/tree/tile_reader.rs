@@ -13,7 +13,7 @@ use super::prove::{HashReader, ProveError, prove_consistency, prove_inclusion, r
 use super::tile::{TILE_HEIGHT, TILE_WIDTH, TileError, TileKind, TilePath, complete_root, tile_hashes};
 
 /// Maximum number of cached tiles. A single proof reads fewer than twenty.
-const TILES_KEPT_MAX: usize = 64;
+const CACHED_TILES_MAX: usize = 64;
 
 /// An error from reading a hash out of tiles.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -57,7 +57,7 @@ where
         if !self.kept.contains_key(path) {
             let bytes = (self.read)(path).map_err(TileReadError::Read)?;
             let hashes = tile_hashes(path, &bytes)?;
-            if self.kept.len() >= TILES_KEPT_MAX {
+            if self.kept.len() >= CACHED_TILES_MAX {
                 self.kept.clear();
             }
             self.kept.insert(*path, hashes);
@@ -74,7 +74,7 @@ where
 
     fn subtree(&mut self, level: u8, index: u64) -> Result<Hash, Self::Error> {
         let incomplete = || TileReadError::Incomplete { level, index, size: self.size };
-        let place = TileSpan::of(level, index, self.size).ok_or_else(incomplete)?;
+        let place = TileSpan::for_subtree(level, index, self.size).ok_or_else(incomplete)?;
         let part = self.tile(&place.tile)?.get(place.first..place.first + place.count);
         match part {
             Some(hashes) => Ok(complete_root::<H>(hashes)),
@@ -92,7 +92,7 @@ struct TileSpan {
 
 impl TileSpan {
     /// Returns `None` if the subtree is not complete in a tree of the given size.
-    fn of(level: u8, index: u64, size: TreeSize) -> Option<Self> {
+    fn for_subtree(level: u8, index: u64, size: TreeSize) -> Option<Self> {
         let complete = size.get().checked_shr(u32::from(level)).unwrap_or(0);
         if index >= complete {
             return None;
@@ -109,7 +109,7 @@ impl TileSpan {
 /// # Errors
 /// [`ProofError::IndexOutsideTree`] if `index` is not in the tree.
 pub fn tiles_for_inclusion(index: LeafIndex, size: TreeSize) -> Result<BTreeSet<TilePath>, ProofError> {
-    planned(size, |plan| prove_inclusion::<super::Sha256Tree, _>(plan, index, size).map(drop))
+    record_tiles(size, |plan| prove_inclusion::<super::Sha256Tree, _>(plan, index, size).map(drop))
 }
 
 /// Lists the tiles that a consistency proof will read from the tree of size `new`.
@@ -117,36 +117,36 @@ pub fn tiles_for_inclusion(index: LeafIndex, size: TreeSize) -> Result<BTreeSet<
 /// # Errors
 /// [`ProofError::Shrinks`] if `old > new`.
 pub fn tiles_for_consistency(old: TreeSize, new: TreeSize) -> Result<BTreeSet<TilePath>, ProofError> {
-    planned(new, |plan| prove_consistency::<super::Sha256Tree, _>(plan, old, new).map(drop))
+    record_tiles(new, |plan| prove_consistency::<super::Sha256Tree, _>(plan, old, new).map(drop))
 }
 
 /// Lists the tiles needed to compute the root.
 #[must_use]
 pub fn tiles_for_root(size: TreeSize) -> BTreeSet<TilePath> {
-    planned(size, |plan| root_at::<super::Sha256Tree, _>(plan, size).map(drop).map_err(ProveError::Read))
+    record_tiles(size, |plan| root_at::<super::Sha256Tree, _>(plan, size).map(drop).map_err(ProveError::Read))
         .unwrap_or_default()
 }
 
 /// A hash reader that returns dummy hashes and records which tiles a proof would read.
-struct Plan {
+struct TileRecorder {
     size: TreeSize,
     tiles: BTreeSet<TilePath>,
 }
 
-impl HashReader for Plan {
+impl HashReader for TileRecorder {
     type Error = Infallible;
 
     fn subtree(&mut self, level: u8, index: u64) -> Result<Hash, Infallible> {
-        self.tiles.extend(TileSpan::of(level, index, self.size).map(|place| place.tile));
+        self.tiles.extend(TileSpan::for_subtree(level, index, self.size).map(|place| place.tile));
         Ok(Hash::new([0; 32]))
     }
 }
 
-fn planned(
+fn record_tiles(
     size: TreeSize,
-    prove: impl FnOnce(&mut Plan) -> Result<(), ProveError<Infallible>>,
+    prove: impl FnOnce(&mut TileRecorder) -> Result<(), ProveError<Infallible>>,
 ) -> Result<BTreeSet<TilePath>, ProofError> {
-    let mut plan = Plan { size, tiles: BTreeSet::new() };
+    let mut plan = TileRecorder { size, tiles: BTreeSet::new() };
     match prove(&mut plan) {
         Ok(()) => Ok(plan.tiles),
         Err(ProveError::Impossible(error)) => Err(error),

@@ -34,7 +34,7 @@ impl TwinInclusionProof {
     /// # Errors
     /// A [`TwinProofError`] naming the tree whose proof is invalid.
     pub fn verify(&self, entry: &[u8], index: LeafIndex, head: &TreeHead) -> Result<(), TwinProofError> {
-        self.verify_leaf(LeafHashes::of(entry), index, head)
+        self.verify_leaf(LeafHashes::from_entry(entry), index, head)
     }
 
     /// Like `verify`, but takes the entry's leaf hashes.

@@ -41,7 +41,7 @@ fn altered(path: &[Hash]) -> Vec<Vec<Hash>> {
 }
 
 fn no_forged_inclusion_verifies<H: TreeHash>() {
-    let tree = Subtrees::<H>::of(70);
+    let tree = Subtrees::<H>::with_leaves(70);
     let mut reader = tree.reader();
     for now in 1..=70 {
         let root = root_at::<H, _>(&mut reader, size(now)).unwrap();
@@ -67,7 +67,7 @@ fn no_forged_inclusion_verifies<H: TreeHash>() {
 }
 
 fn no_forged_consistency_verifies<H: TreeHash>() {
-    let tree = Subtrees::<H>::of(70);
+    let tree = Subtrees::<H>::with_leaves(70);
     let mut reader = tree.reader();
     for now in 0..=70 {
         let root = root_at::<H, _>(&mut reader, size(now)).unwrap();
@@ -107,7 +107,7 @@ fn no_forged_consistency_verifies_in_either_tree() {
 
 #[test]
 fn a_wrong_length_is_named_with_the_right_one() {
-    let tree = Subtrees::<Sha256Tree>::of(13);
+    let tree = Subtrees::<Sha256Tree>::with_leaves(13);
     let mut reader = tree.reader();
     let root = root_at::<Sha256Tree, _>(&mut reader, size(13)).unwrap();
     for at in 0..13 {
@@ -148,8 +148,8 @@ fn both_trees_have_to_agree() {
         log.push_entry(&entry(number)).unwrap();
         heads.push(log.head());
     }
-    let sha256 = Subtrees::<Sha256Tree>::of(9);
-    let blake3 = Subtrees::<Blake3Tree>::of(9);
+    let sha256 = Subtrees::<Sha256Tree>::with_leaves(9);
+    let blake3 = Subtrees::<Blake3Tree>::with_leaves(9);
     let inclusion = TwinInclusionProof {
         sha256: prove_inclusion(&mut sha256.reader(), index(4), size(9)).unwrap(),
         blake3: prove_inclusion(&mut blake3.reader(), index(4), size(9)).unwrap(),
@@ -162,8 +162,8 @@ fn both_trees_have_to_agree() {
     consistency.verify(&heads[5], &heads[9]).unwrap();
 
     // Simulate a collision in only one hash function: use another entry's leaf hash in one of the two trees.
-    let right = LeafHashes::of(&entry(4));
-    let wrong = LeafHashes::of(&entry(5));
+    let right = LeafHashes::from_entry(&entry(4));
+    let wrong = LeafHashes::from_entry(&entry(5));
     let sha256_broken = LeafHashes { sha256: wrong.sha256, ..right };
     let blake3_broken = LeafHashes { blake3: wrong.blake3, ..right };
     let refused = inclusion.verify_leaf(sha256_broken, index(4), &heads[9]);

@@ -40,7 +40,7 @@ fn rfc_6962_reference_roots() {
 #[test]
 fn blake3_constants_are_pinned() {
     let mut log = TwinFrontier::new();
-    log.extend(ENTRIES.map(LeafHashes::of)).unwrap();
+    log.extend(ENTRIES.map(LeafHashes::from_entry)).unwrap();
     let node = Blake3Tree::node(&Hash::new([1; 32]), &Hash::new([2; 32]));
     let computed = [Blake3Tree::empty(), Blake3Tree::leaf(b""), node, log.roots().blake3];
     assert_eq!(computed.map(|hash| hash.to_string()), PINNED);

@@ -34,7 +34,7 @@ impl<H: TreeHash> Subtrees<H> {
         Self { levels: vec![Vec::new()], hashed_with: std::marker::PhantomData }
     }
 
-    fn of(leaves: u64) -> Self {
+    fn with_leaves(leaves: u64) -> Self {
         let mut tree = Self::new();
         (0..leaves).for_each(|number| tree.push(H::leaf(&entry(number))));
         tree

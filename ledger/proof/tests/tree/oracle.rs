@@ -139,7 +139,7 @@ fn both_agree_with_ct_merkle_at_sizes_up_to_100_000() {
 
 #[test]
 fn tlog_tiles_accepts_our_sha256_proofs() {
-    let tree = Subtrees::<Sha256Tree>::of(300);
+    let tree = Subtrees::<Sha256Tree>::with_leaves(300);
     let theirs = |hash: Hash| tlog_tiles::tlog::Hash(hash.to_bytes());
     let list = |path: &[Hash]| path.iter().copied().map(theirs).collect::<Vec<_>>();
     let mut reader = tree.reader();

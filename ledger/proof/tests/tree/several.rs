@@ -19,7 +19,7 @@ fn prove<H: TreeHash>(tree: &Subtrees<H>, chosen: &BTreeSet<u64>, now: u64) -> M
 #[test]
 fn every_subset_of_small_trees_is_proven_to_the_root_of_ct_merkle() {
     for now in 1..=9_u64 {
-        let tree = Subtrees::<Sha256Tree>::of(now);
+        let tree = Subtrees::<Sha256Tree>::with_leaves(now);
         let mut oracle = MemoryBackedTree::<sha2::Sha256, Vec<u8>>::new();
         (0..now).for_each(|number| oracle.push(entry(number)));
         let root = Hash::new(oracle.root().as_bytes().as_slice().try_into().unwrap());
@@ -68,7 +68,7 @@ proptest! {
         now in 1_u64..400, chosen in prop::collection::btree_set(0_u64..400, 1..40)
     ) {
         let chosen: BTreeSet<u64> = chosen.into_iter().map(|leaf| leaf % now).collect();
-        let tree = Subtrees::<Blake3Tree>::of(now);
+        let tree = Subtrees::<Blake3Tree>::with_leaves(now);
         let root = root_at::<Blake3Tree, _>(&mut tree.reader(), size(now)).unwrap();
         let proof = prove(&tree, &chosen, now);
         prop_assert!(proof.verify(&leaves::<Blake3Tree>(&chosen), size(now), &root).is_ok());

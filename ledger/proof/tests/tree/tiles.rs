@@ -159,7 +159,7 @@ struct Files<H> {
 }
 
 impl<H: TreeHash> Files<H> {
-    fn of(leaves: u64) -> Self {
+    fn with_leaves(leaves: u64) -> Self {
         let mut files = Self { full: BTreeMap::new(), edge: TileBuilder::new() };
         for number in 0..leaves {
             let complete = files.edge.push(H::leaf(&entry(number))).unwrap();
@@ -179,8 +179,8 @@ impl<H: TreeHash> Files<H> {
 
 fn proofs_out_of_tiles<H: TreeHash>() {
     const LEAVES: u64 = 66_100; // three tile levels
-    let files = Files::<H>::of(LEAVES);
-    let plain = Subtrees::<H>::of(LEAVES);
+    let files = Files::<H>::with_leaves(LEAVES);
+    let plain = Subtrees::<H>::with_leaves(LEAVES);
     for now in [1, 2, 255, 256, 257, 300, 511, 512, 65_535, 65_536, 65_537, LEAVES] {
         let now = size(now);
         let asked = RefCell::new(std::collections::BTreeSet::new());
@@ -234,7 +234,7 @@ fn a_builder_restored_from_partial_tiles_goes_on_as_if_never_stopped() {
 
 #[test]
 fn a_tile_above_holds_the_roots_of_the_tiles_below() {
-    let files = Files::<Sha256Tree>::of(65_536);
+    let files = Files::<Sha256Tree>::with_leaves(65_536);
     let above = TilePath::new(TileKind::Hashes(1), 0, TileWidth::Full).unwrap();
     let above = tile_hashes(&above, &files.read(&above).unwrap()).unwrap();
     for (place, hash) in (0..).zip(above) {

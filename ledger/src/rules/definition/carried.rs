@@ -33,7 +33,7 @@ pub struct CarriedKey {
 }
 
 impl CarriedKey {
-    /// Creates an entry of the list.
+    /// Creates a carried key with the given permissions.
     #[must_use]
     pub const fn new(key: PublicKey, class: HolderClass, scope: Scope, kinds: Vec<u16>) -> Self {
         Self { key, class, scope, kinds }
@@ -57,7 +57,7 @@ pub struct CarriedKeys {
     /// The first sequenced time at which the keys are valid in this election, in milliseconds.
     #[n(3)]
     pub valid_from_ms: u64,
-    /// The last such time.
+    /// The last sequenced time at which the keys are valid in this election, in milliseconds.
     #[n(4)]
     pub valid_until_ms: u64,
     /// The keys that were valid at the checkpoint, ascending by public key.
@@ -89,7 +89,7 @@ impl CarriedKeys {
         self.revoked.binary_search(id).is_ok()
     }
 
-    /// Returns a copy with both lists empty.
+    /// Returns a copy in which `keys` and `revoked` are empty.
     pub(super) const fn header(&self) -> Self {
         let mut header = Self::new(self.election, self.size, self.blake3_root);
         header.valid_from_ms = self.valid_from_ms;

@@ -54,10 +54,10 @@ choice! {
 choice! {
     /// When a unit may show its counts (article 39). Totals of hidden cells always wait for the last station.
     EmbargoRule {
-        /// At the time in the genesis record, after the last station has closed.
+        /// Counts may be shown from the time in the genesis record, after the last station has closed.
         #[default]
         LastStation = 1,
-        /// As soon as the unit's own station has closed.
+        /// Counts may be shown as soon as the unit's own station has closed.
         OwnStation = 2,
     }
 }
@@ -65,7 +65,7 @@ choice! {
 choice! {
     /// The effect of votes against all candidates (article 37(3)).
     AgainstAllRule {
-        /// They cannot make the election fail.
+        /// Votes against all candidates cannot make the election fail.
         #[default]
         Ignored = 1,
         /// The election fails if the leading candidate has fewer votes than "against all".
@@ -87,10 +87,10 @@ choice! {
 choice! {
     /// How a tie is decided.
     TieRule {
-        /// By a lot, which a legal act records.
+        /// A tie is decided by drawing lots, and a legal act records the result.
         #[default]
         Lot = 1,
-        /// In favour of the candidate who was registered first.
+        /// A tie goes to the candidate who was registered first.
         EarlierRegistration = 2,
     }
 }
@@ -98,10 +98,10 @@ choice! {
 choice! {
     /// The rule for a constituency whose candidates all have one sex, if the seat rule limits each sex.
     OneSexRule {
-        /// It votes, and some seats stay empty.
+        /// The constituency votes, and some of its seats stay empty.
         #[default]
         Votes = 1,
-        /// It does not vote.
+        /// No vote is held in the constituency.
         DoesNotVote = 2,
     }
 }
@@ -120,10 +120,10 @@ choice! {
 choice! {
     /// The condition for winning the second round.
     WinningRule {
-        /// More votes than any other candidate.
+        /// The winner needs more votes than any other candidate.
         #[default]
         MostVotes = 1,
-        /// More than half of the majority's base. Otherwise the election fails.
+        /// The winner needs more than half of [`LegalChoices::majority_base`]. Otherwise the election fails.
         Majority = 2,
     }
 }
@@ -131,10 +131,10 @@ choice! {
 choice! {
     /// Whether the second round's ballot offers "against all".
     AgainstAllOption {
-        /// It does.
+        /// The ballot offers "against all".
         #[default]
         OnBallot = 1,
-        /// It does not. Count vectors keep the position, with zero votes.
+        /// The ballot does not offer "against all". Count vectors keep the position, with zero votes.
         NotOnBallot = 2,
     }
 }
@@ -142,10 +142,10 @@ choice! {
 choice! {
     /// Whether a lawyer has checked a choice against the law in force.
     Confirmation {
-        /// Nobody has.
+        /// No lawyer has checked the choice.
         #[default]
         Unconfirmed = 0,
-        /// The founders state that a lawyer has.
+        /// The organisations that created the election state that a lawyer has checked the choice.
         Confirmed = 1,
     }
 }
@@ -153,30 +153,30 @@ choice! {
 choice! {
     /// Identifies a legal choice, for citing its source.
     Choice {
-        /// [`LegalChoices::visitors`].
+        /// The choice that is stored in [`LegalChoices::visitors`].
         #[default]
         Visitors = 1,
-        /// [`LegalChoices::visitor_counts`].
+        /// The choice that is stored in [`LegalChoices::visitor_counts`].
         VisitorCounts = 2,
-        /// [`LegalChoices::embargo`].
+        /// The choice that is stored in [`LegalChoices::embargo`].
         Embargo = 3,
-        /// [`LegalChoices::majority_base`].
+        /// The choice that is stored in [`LegalChoices::majority_base`].
         MajorityBase = 4,
-        /// [`LegalChoices::share_base`].
+        /// The choice that is stored in [`LegalChoices::share_base`].
         ShareBase = 5,
-        /// [`LegalChoices::turnout_base`].
+        /// The choice that is stored in [`LegalChoices::turnout_base`].
         TurnoutBase = 6,
-        /// [`LegalChoices::against_all`].
+        /// The choice that is stored in [`LegalChoices::against_all`].
         AgainstAll = 7,
-        /// [`LegalChoices::cancelled`].
+        /// The choice that is stored in [`LegalChoices::cancelled`].
         CancelledVotes = 8,
-        /// [`LegalChoices::ties`].
+        /// The choice that is stored in [`LegalChoices::ties`].
         Ties = 9,
-        /// [`LegalChoices::one_sex`].
+        /// The choice that is stored in [`LegalChoices::one_sex`].
         OneSex = 10,
-        /// [`LegalChoices::second_round`].
+        /// The choice that is stored in [`LegalChoices::second_round`].
         SecondRound = 11,
-        /// [`LegalChoices::deadlines`].
+        /// The choice that is stored in [`LegalChoices::deadlines`].
         Deadlines = 12,
     }
 }
@@ -193,9 +193,9 @@ pub enum Base {
     AllBallots,
     /// The sum of this protocol line, such as the signatures for ballots received. Needs a single constituency.
     Line(String),
-    /// Voters on the roll. Not for turnout, which is always divided by the roll.
+    /// The voters on the roll. This is not allowed for turnout, which is always divided by the roll.
     Roll,
-    /// Voters whom the ledger admitted. Only for turnout.
+    /// The voters whom the ledger admitted. This is only allowed for turnout.
     IdentifiedVoters,
 }
 
@@ -253,7 +253,7 @@ impl CancelledLimit {
     }
 }
 
-/// The rules of a second round. The article that sets them was not found.
+/// The rules of a second round. We have not identified the article of law that sets them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -281,16 +281,17 @@ impl Default for SecondRoundRule {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct Deadlines {
-    /// From the last scheduled closing hour to the Results seal.
+    /// The time allowed from the last scheduled closing hour to the Results seal.
     #[n(0)]
     pub result_ms: u64,
-    /// From the result to its official publication. Publication happens outside the ledger, so this is only displayed.
+    /// The time allowed from the result to its official publication. That happens outside the ledger, so this deadline
+    /// is only displayed.
     #[n(1)]
     pub publication_ms: u64,
-    /// From the last scheduled closing hour to the filing of a complaint.
+    /// The time allowed from the last scheduled closing hour to the filing of a complaint.
     #[n(2)]
     pub complaint_filing_ms: u64,
-    /// From the filing or appeal of a complaint to its decision.
+    /// The time allowed from the filing or appeal of a complaint to its decision.
     #[n(3)]
     pub complaint_decision_ms: u64,
 }
@@ -306,10 +307,10 @@ pub struct ChoiceSource {
     /// The article, or empty if none is known.
     #[n(1)]
     pub article: String,
-    /// Where the rule was read.
+    /// The document in which the rule was found.
     #[n(2)]
     pub source: String,
-    /// Whether a lawyer has checked it.
+    /// Whether a lawyer has checked the choice.
     #[n(3)]
     pub confirmation: Confirmation,
 }

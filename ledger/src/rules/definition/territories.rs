@@ -15,16 +15,16 @@ pub const TERRITORIES_MAX: usize = 1_024;
 #[cbor(array)]
 #[non_exhaustive]
 pub struct Territory {
-    /// Its number. Territories are numbered from 1 without gaps.
+    /// The territory's number. Territories are numbered from 1 without gaps.
     #[n(0)]
     pub number: u32,
     /// For a district, the number of its region, which is lower than its own. For a region, 0.
     #[n(1)]
     pub parent: u32,
-    /// Its name.
+    /// The territory's name.
     #[n(2)]
     pub title: Title,
-    /// Its column and row on a tile map, or empty. Read it with [`Territory::tile_position`].
+    /// The territory's column and row on a tile map, or empty. Read it with [`Territory::tile_position`].
     #[n(3)]
     pub tile: Vec<u8>,
     /// The stations that belong to it directly, ascending. A region's list leaves out its districts' stations.

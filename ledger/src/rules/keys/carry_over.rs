@@ -8,7 +8,7 @@ use crate::state::State;
 use std::sync::Arc;
 
 impl KeyEntry {
-    /// Returns whether Key records register keys of this class. Each round names the other keys afresh.
+    /// Returns whether this key was registered by a Key record. Other keys are never carried over to a second round.
     const fn is_granted(&self) -> bool {
         !matches!(self.class, HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder)
     }

@@ -1,12 +1,12 @@
 //! The holders of the shares: who they are, and the key test that they must pass before the Roll seal.
 
 use super::{RemoteTotals, deny_field};
-use crate::codec::{self, INTEGER_MAX};
+use crate::codec;
 use crate::hidden::{EncryptionKey, HiddenError, HolderSet, KeyProof};
 use crate::ids::{Digest, ElectionId, KeyId, Maybe, PublicKey, RecordId, Signature};
-use crate::record::{Record, Scope};
+use crate::record::Record;
 use crate::rules::denial::{Denial, require};
-use crate::rules::keys::{HolderClass, KeyEntry, SequenceWindow};
+use crate::rules::keys::{HolderClass, KeyEntry};
 use crate::rules::seals::Stage;
 use crate::rules::statements::{Statement, Topic};
 use crate::rules::{Context, Decision, accept, kinds_of};
@@ -227,18 +227,7 @@ fn replace_signing_keys(state: &mut State, holders: &[Holder], leaf: u64) {
         state.revoke(&key.id(), leaf);
     }
     let kinds = kinds_of(HolderClass::ShareHolder, state.rules());
-    let entry = |key: PublicKey| KeyEntry {
-        key,
-        class: HolderClass::ShareHolder,
-        scope: Scope::Election,
-        kinds: kinds.clone(),
-        valid_from_ms: 0,
-        valid_until_ms: INTEGER_MAX,
-        leaf,
-        revoked: None,
-        sequences: SequenceWindow::default(),
-        device_counter: 0,
-    };
+    let entry = |key| KeyEntry::for_whole_election(key, HolderClass::ShareHolder, kinds.clone(), leaf);
     let added = current.into_iter().filter(|key| !earlier.contains(key));
     state.insert_keys(added.map(|key| (key.id(), entry(key))).collect(), leaf);
 }

@@ -45,7 +45,7 @@ pub(crate) struct RemoteTotals {
     proofs: BTreeMap<UnitId, CopyOnWrite<Vec<RecordedProof>>>,
     /// Proposals and releases by constituency.
     #[n(2)]
-    totals: BTreeMap<u32, CopyOnWrite<releases::Total>>,
+    totals: BTreeMap<u32, CopyOnWrite<releases::ReleaseHistory>>,
 }
 
 /// A value that clones of the state share until one of them changes it. A country has 80,000 proven cells.

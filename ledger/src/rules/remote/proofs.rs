@@ -8,7 +8,7 @@
 use super::deny_field;
 use super::holders::RecordedHolders;
 use crate::codec::CodecError;
-use crate::hidden::{EncryptionKey, HolderSet, ProvenCell, ProvenCells, Sharing};
+use crate::hidden::{EncryptionKey, HolderSet, ProvenCell, ProvenCells, ShareCommitments};
 use crate::ids::{Digest, RecordId};
 use crate::record::{Body as _, Record, UnitId};
 use crate::rules::denial::{Denial, require};
@@ -125,7 +125,7 @@ pub(super) struct SharedCell {
     #[n(1)]
     ballots: u32,
     #[n(2)]
-    pub(super) sharing: Sharing,
+    pub(super) sharing: ShareCommitments,
 }
 
 impl RecordedProof {

@@ -5,7 +5,7 @@
 //! then are sums accepted. A record takes one step for any number of constituencies, and is judged as a whole.
 
 use super::sets::ReleaseSet;
-use crate::hidden::{Sharing, SummedShare, interpolate};
+use crate::hidden::{ShareCommitments, SummedShare, interpolate};
 use crate::ids::{Digest, Maybe};
 use crate::record::{Scope, UnitId};
 use crate::rules::denial::{Denial, require};
@@ -44,7 +44,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// A step for one constituency.
+/// The part of a release step that concerns one constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ReleaseItem {
@@ -103,7 +103,7 @@ pub struct TotalRelease {
     pub opened: Option<OpenedTotal>,
     /// The sum of the cells' commitments.
     #[n(5)]
-    sharing: Sharing,
+    sharing: ShareCommitments,
     /// The accepted sums, by holder.
     #[n(6)]
     sums: BTreeMap<u8, SummedShare>,
@@ -133,14 +133,14 @@ pub struct OpenedTotal {
 /// The proposals and releases of one constituency.
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
-pub(super) struct Total {
+pub(super) struct ReleaseHistory {
     #[n(0)]
     pending: Vec<Proposal>,
     #[n(1)]
     releases: Vec<TotalRelease>,
 }
 
-impl Total {
+impl ReleaseHistory {
     pub(super) fn drop_proposals_using(&mut self, unit: UnitId, proof_leaf: u64) {
         self.pending.retain(|proposal| proposal.set.cell(unit).is_none_or(|cell| cell.proof_leaf != proof_leaf));
     }
@@ -206,11 +206,11 @@ impl State {
         if is_over { Ok(()) } else { Err(Refusal::ReleasePremature) }
     }
 
-    fn total(&self, constituency: u32) -> Option<&Total> {
+    fn total(&self, constituency: u32) -> Option<&ReleaseHistory> {
         Some(&self.remote.as_ref()?.totals.get(&constituency)?.0)
     }
 
-    fn total_mut(&mut self, constituency: u32) -> Option<&mut Total> {
+    fn total_mut(&mut self, constituency: u32) -> Option<&mut ReleaseHistory> {
         Some(self.remote.as_mut()?.totals.entry(constituency).or_default().make_mut())
     }
 
@@ -221,7 +221,7 @@ impl State {
 
 /// The holder that signed a Release record, and the threshold that its step counts towards.
 #[derive(Debug, Clone, Copy)]
-struct Signer {
+struct ReleaseSigner {
     holder: u8,
     threshold: u8,
 }
@@ -230,7 +230,7 @@ pub(in crate::rules) fn decide(state: &State, body: &Release, context: &Context<
     let holder = state.check_holder(context.record)?;
     let step = check_shape(state, body)?;
     state.may_release(context.time_ms)?;
-    let signer = Signer { holder, threshold: state.holders().ok_or(Refusal::HoldersMissing)?.threshold };
+    let signer = ReleaseSigner { holder, threshold: state.holders().ok_or(Refusal::HoldersMissing)?.threshold };
     match step {
         ReleaseStep::Propose => decide_proposals(state, &body.items, holder, context.time_ms),
         ReleaseStep::Approve => decide_approvals(state, &body.items, signer),
@@ -273,7 +273,7 @@ fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u
     })
 }
 
-fn decide_approvals(state: &State, items: &[ReleaseItem], signer: Signer) -> Decision {
+fn decide_approvals(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> Decision {
     let mut second_releases = 0;
     for item in items {
         let proposal = state.proposals(item.constituency).iter().find(|proposal| Some(proposal.digest) == item.set.0);
@@ -295,14 +295,15 @@ fn decide_approvals(state: &State, items: &[ReleaseItem], signer: Signer) -> Dec
     })
 }
 
-fn approve(state: &mut State, constituency: u32, digest: Digest, signer: Signer, leaf: u64) {
+fn approve(state: &mut State, constituency: u32, digest: Digest, signer: ReleaseSigner, leaf: u64) {
     let Some(total) = state.total_mut(constituency) else { return };
     let Some(Proposal { set, approvals, .. }) = total.add_approval(signer.holder, digest, signer.threshold) else {
         return;
     };
     let cells = set.cells.iter().filter_map(|cell| state.cell_proof(cell.unit, cell.proof_leaf)?.cell(constituency));
     // Verified cells always add up. If they did not, no sum would match the empty sharing.
-    let sharing = Sharing::sum(signer.threshold, cells.map(|cell| &cell.sharing)).unwrap_or(Sharing(Vec::new()));
+    let sharing = ShareCommitments::sum(signer.threshold, cells.map(|cell| &cell.sharing))
+        .unwrap_or(ShareCommitments(Vec::new()));
     if let Some(total) = state.total_mut(constituency) {
         total.releases.push(TotalRelease {
             set,
@@ -316,7 +317,7 @@ fn approve(state: &mut State, constituency: u32, digest: Digest, signer: Signer,
     }
 }
 
-fn decide_sums(state: &State, items: &[ReleaseItem], signer: Signer) -> Decision {
+fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> Decision {
     let mut checked = Vec::with_capacity(items.len());
     for item in items {
         let release = state.find_release(item).ok_or(Refusal::ReleaseSetUnknown)?;
@@ -343,7 +344,11 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: Signer) -> Decision
 }
 
 /// Returns the total's counts if `sum` is the one that reaches the threshold.
-fn complete_total(release: &TotalRelease, sum: &SummedShare, signer: Signer) -> Result<Option<Vec<u64>>, Refusal> {
+fn complete_total(
+    release: &TotalRelease,
+    sum: &SummedShare,
+    signer: ReleaseSigner,
+) -> Result<Option<Vec<u64>>, Refusal> {
     if release.sums.len() + 1 != usize::from(signer.threshold) {
         return Ok(None);
     }

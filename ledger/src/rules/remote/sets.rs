@@ -98,7 +98,7 @@ impl ReleaseSet {
 
 /// How a set differs from an earlier one.
 #[derive(Debug, Default)]
-struct Difference {
+struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
     /// Whether a unit has different counts in the two sets. The versions may differ by a single ballot, so such a cell
@@ -106,7 +106,7 @@ struct Difference {
     has_corrections: bool,
 }
 
-impl Difference {
+impl SetDifference {
     fn new(earlier: &ReleaseSet, later: &ReleaseSet) -> Self {
         let mut difference = Self::default();
         for pair in earlier.pair_with(later) {
@@ -156,10 +156,10 @@ impl State {
         let mut distinct: Vec<&ReleaseSet> = Vec::new();
         for set in journal.iter().filter(|set| set.constituency == next.constituency) {
             // The same total again discloses nothing new.
-            if Difference::new(set, next).is_empty() {
+            if SetDifference::new(set, next).is_empty() {
                 return Ok(());
             }
-            if !distinct.iter().any(|seen| Difference::new(seen, set).is_empty()) {
+            if !distinct.iter().any(|seen| SetDifference::new(seen, set).is_empty()) {
                 distinct.push(set);
             }
         }
@@ -168,7 +168,7 @@ impl State {
         }
         self.check_set_size(next)?;
         let is_safe = |earlier: &&ReleaseSet| {
-            let Difference { added, removed, has_corrections } = Difference::new(earlier, next);
+            let SetDifference { added, removed, has_corrections } = SetDifference::new(earlier, next);
             let is_safe_group = |group: &[ReleasedCell]| {
                 (group.is_empty() && !has_corrections) || self.is_large_group(next.constituency, group)
             };
@@ -203,7 +203,7 @@ impl State {
 
     /// Returns the first release's set with those changes towards `countable` that disclose no cell.
     fn apply_safe_changes(&self, first: &ReleaseSet, countable: &ReleaseSet) -> Result<ReleaseSet, Refusal> {
-        let difference = Difference::new(first, countable);
+        let difference = SetDifference::new(first, countable);
         let may_add = self.is_large_group(first.constituency, &difference.added);
         let may_remove = self.is_large_group(first.constituency, &difference.removed);
         if !may_add && !may_remove {

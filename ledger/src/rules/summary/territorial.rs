@@ -29,7 +29,7 @@ pub struct TerritorialTable {
     /// The constituency whose counts the summed units show, or 0 for the stations that show none.
     #[n(1)]
     pub constituency: u32,
-    /// The figures. The sources are hand protocols and, for a region, the tables of its districts.
+    /// The table's figures. Its sources are hand protocols and, for a region, the tables of its districts.
     #[n(2)]
     pub table: SummaryTable,
 }
@@ -53,10 +53,10 @@ pub struct TerritorialTableInForce {
     /// The id of its record.
     #[n(0)]
     pub id: RecordId,
-    /// Its leaf.
+    /// The leaf index of the record.
     #[n(1)]
     pub leaf: u64,
-    /// Its body.
+    /// The body of the table's record.
     #[n(2)]
     pub body: TerritorialTable,
 }

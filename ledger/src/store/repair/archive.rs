@@ -7,10 +7,10 @@ use std::path::PathBuf;
 
 use crate::tree::TreeSize;
 
-use super::super::archive::Record;
+use super::super::archive::ArchiveRecord;
 use super::super::error::StoreError;
 use super::super::layout::{ARCHIVE_HEADER_BYTES, Folders, archive_header};
-use super::peers::Asked;
+use super::peers::PeerFetcher;
 use super::swap::Swap;
 use super::{Job, ProvenHead, RepairError, read_around};
 
@@ -20,8 +20,8 @@ const ARCHIVE_BYTES_MAX: u64 = 4 << 30;
 const CORRECTED_BYTES_MAX: usize = 16 << 10;
 
 /// A part of the archive: an intact record or a damaged byte range.
-enum Part<'b> {
-    Whole(Record, &'b str),
+enum ArchivePart<'b> {
+    Whole(ArchiveRecord, &'b str),
     Bad(Range<usize>),
 }
 
@@ -35,27 +35,27 @@ fn read(job: &Job<'_>, folders: &Folders) -> Result<Option<(Vec<u8>, bool)>, Sto
     }
 }
 
-fn parts(bytes: &[u8]) -> Vec<Part<'_>> {
+fn parts(bytes: &[u8]) -> Vec<ArchivePart<'_>> {
     let mut found = Vec::new();
     let mut at = ARCHIVE_HEADER_BYTES as usize;
-    let record = |at: usize| Record::parse(bytes.get(at..)?, at as u64);
+    let record = |at: usize| ArchiveRecord::parse(bytes.get(at..)?, at as u64);
     while at < bytes.len() {
         if let Some((record, note)) = record(at) {
-            found.push(Part::Whole(record, note));
+            found.push(ArchivePart::Whole(record, note));
             at = record.end() as usize;
             continue;
         }
         let next = (at + 1..bytes.len()).find(|next| record(*next).is_some()).unwrap_or(bytes.len());
-        found.push(Part::Bad(at..next));
+        found.push(ArchivePart::Bad(at..next));
         at = next;
     }
     found
 }
 
-fn whole<'p, 'b>(parts: &'p [Part<'b>]) -> impl Iterator<Item = (&'p Record, &'b str)> {
+fn whole<'p, 'b>(parts: &'p [ArchivePart<'b>]) -> impl Iterator<Item = (&'p ArchiveRecord, &'b str)> {
     parts.iter().filter_map(|part| match part {
-        Part::Whole(record, note) => Some((record, *note)),
-        Part::Bad(_) => None,
+        ArchivePart::Whole(record, note) => Some((record, *note)),
+        ArchivePart::Bad(_) => None,
     })
 }
 
@@ -64,7 +64,7 @@ pub(super) fn newest_own(job: &Job<'_>) -> Result<Option<ProvenHead>, RepairErro
     let folders = Folders::new(job.folder);
     let Some((bytes, _)) = read(job, &folders)? else { return Ok(None) };
     let parts = parts(&bytes);
-    let mut notes: Vec<(&Record, &str)> = whole(&parts).collect();
+    let mut notes: Vec<(&ArchiveRecord, &str)> = whole(&parts).collect();
     notes.sort_by_key(|(record, _)| std::cmp::Reverse(record.size));
     Ok(notes.into_iter().find_map(|(_, note)| job.proofs.checkpoint(note).ok()))
 }
@@ -88,9 +88,9 @@ pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, si
 }
 
 /// Appends a record to `out`. Its header is unchanged unless its offset has moved.
-fn put(out: &mut Vec<u8>, record: &Record, note: &str) {
+fn put(out: &mut Vec<u8>, record: &ArchiveRecord, note: &str) {
     let at = out.len() as u64;
-    let record = if record.offset == at { *record } else { Record { offset: at, synced: at, ..*record } };
+    let record = if record.offset == at { *record } else { ArchiveRecord { offset: at, synced: at, ..*record } };
     out.extend_from_slice(&record.to_bytes(note));
 }
 
@@ -98,7 +98,7 @@ fn put(out: &mut Vec<u8>, record: &Record, note: &str) {
 pub(super) fn repair(
     job: &Job<'_>,
     folders: &Folders,
-    asked: &mut Asked<'_>,
+    fetcher: &mut PeerFetcher<'_>,
 ) -> Result<Option<(PathBuf, String)>, RepairError> {
     let Some((bytes, readable)) = read(job, folders)? else { return Ok(None) };
     if bytes.len() < ARCHIVE_HEADER_BYTES as usize {
@@ -106,19 +106,19 @@ pub(super) fn repair(
     }
     let parts = parts(&bytes);
     let mut out = archive_header();
-    if readable && bytes.starts_with(&out) && parts.iter().all(|part| matches!(part, Part::Whole(..))) {
+    if readable && bytes.starts_with(&out) && parts.iter().all(|part| matches!(part, ArchivePart::Whole(..))) {
         return Ok(None);
     }
     let known: BTreeSet<u64> = whole(&parts).map(|(record, _)| record.size).collect();
-    let mut made_again = 0;
+    let mut rebuilt_count = 0;
     let mut dropped_after = None;
     for (place, part) in parts.iter().enumerate() {
         let range = match part {
-            Part::Whole(record, note) => {
+            ArchivePart::Whole(record, note) => {
                 put(&mut out, record, note);
                 continue;
             }
-            Part::Bad(range) => range,
+            ArchivePart::Bad(range) => range,
         };
         let before = parts.get(..place).unwrap_or_default();
         let behind = parts.get(place + 1..).unwrap_or_default();
@@ -130,15 +130,15 @@ pub(super) fn repair(
             break;
         }
         let raw = bytes.get(range.clone()).unwrap_or_default();
-        if let Some((record, note)) = corrected(job, raw, range.start as u64) {
+        if let Some((record, note)) = correct_one_bit(job, raw, range.start as u64) {
             put(&mut out, &record, &note);
-            made_again += 1;
+            rebuilt_count += 1;
             continue;
         }
         let upto = whole(behind).next().map_or(from, |(record, _)| record.size);
-        for (record, note) in from_peers(job, asked, from..upto.saturating_add(1), &known, raw)? {
+        for (record, note) in from_peers(job, fetcher, from..upto.saturating_add(1), &known, raw)? {
             put(&mut out, &record, &note);
-            made_again += 1;
+            rebuilt_count += 1;
         }
     }
     if out == bytes && readable {
@@ -147,13 +147,13 @@ pub(super) fn repair(
     let mut swap = Swap::new(job.disk, folders, job.quarantine);
     swap.stage(&folders.archive(), &out)?;
     swap.commit()?;
-    Ok(Some((folders.archive(), in_words(made_again, dropped_after))))
+    Ok(Some((folders.archive(), describe(rebuilt_count, dropped_after))))
 }
 
 /// Describes the repair for the operator. If the archive's tail was lost, `dropped_after` is the size of the last
 /// checkpoint before it.
-fn in_words(made_again: u64, dropped_after: Option<u64>) -> String {
-    let mut words = match made_again {
+fn describe(rebuilt_count: u64, dropped_after: Option<u64>) -> String {
+    let mut words = match rebuilt_count {
         0 => "written anew".to_owned(),
         1 => "1 published checkpoint made again, its cosignatures verified".to_owned(),
         many => format!("{many} published checkpoints made again, each with its cosignatures verified"),
@@ -167,7 +167,7 @@ fn in_words(made_again: u64, dropped_after: Option<u64>) -> String {
 }
 
 /// Tries to recover a record by flipping one bit, so that both its checksum and its cosignatures verify.
-fn corrected(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(Record, String)> {
+fn correct_one_bit(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(ArchiveRecord, String)> {
     if raw.len() > CORRECTED_BYTES_MAX {
         return None;
     }
@@ -175,7 +175,7 @@ fn corrected(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(Record, String)>
     for bit in 0..8 * bytes.len() {
         let flip = |bytes: &mut [u8]| bytes.iter_mut().skip(bit / 8).take(1).for_each(|byte| *byte ^= 1 << (bit % 8));
         flip(&mut bytes);
-        let found = Record::parse(&bytes, offset)
+        let found = ArchiveRecord::parse(&bytes, offset)
             .filter(|(record, _)| record.end() == offset + raw.len() as u64)
             .filter(|(record, note)| {
                 job.proofs.checkpoint(note).is_ok_and(|proven| proven.head.size.get() == record.size)
@@ -193,11 +193,11 @@ fn corrected(job: &Job<'_>, raw: &[u8], offset: u64) -> Option<(Record, String)>
 /// a time reported by a peer cannot be verified.
 fn from_peers(
     job: &Job<'_>,
-    asked: &mut Asked<'_>,
+    fetcher: &mut PeerFetcher<'_>,
     sizes: Range<u64>,
     known: &BTreeSet<u64>,
     raw: &[u8],
-) -> Result<Vec<(Record, String)>, RepairError> {
+) -> Result<Vec<(ArchiveRecord, String)>, RepairError> {
     let size = |size| TreeSize::new(size).map_err(StoreError::from);
     // The tree size stated in the damaged record, if it is plausible.
     let stated = raw.get(8..16).and_then(|word| Some(u64::from_le_bytes(*word.first_chunk()?)));
@@ -206,11 +206,12 @@ fn from_peers(
     let mut next = sizes.start;
     while next < sizes.end {
         let wanted = stated.filter(|stated| *stated >= next);
-        let some = asked.checkpoints(size(next)?..size(sizes.end)?, wanted, job.proofs)?;
+        let some = fetcher.checkpoints(size(next)?..size(sizes.end)?, wanted, job.proofs)?;
         let Some(last) = some.last().map(|archived| archived.size.get()) else { break };
         for archived in some.into_iter().filter(|archived| !known.contains(&archived.size.get())) {
             let length = archived.note.len() as u32;
-            let record = Record { size: archived.size.get(), time_ms: archived.time_ms, offset: 0, synced: 0, length };
+            let record =
+                ArchiveRecord { size: archived.size.get(), time_ms: archived.time_ms, offset: 0, synced: 0, length };
             found.push((record, archived.note));
         }
         next = last + 1;

@@ -12,7 +12,7 @@ const SYNCED_AT: usize = 48;
 const SUM_AT: usize = 60;
 
 /// Tries to recover a header by flipping one bit, so that it parses and satisfies `belongs`.
-pub(super) fn corrected(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool) -> Option<FrameHeader> {
+pub(super) fn correct_one_bit(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool) -> Option<FrameHeader> {
     let mut bytes: [u8; FRAME_HEADER_BYTES] = *raw.first_chunk()?;
     for bit in 0..8 * FRAME_HEADER_BYTES {
         bytes[bit / 8] ^= 1 << (bit % 8);
@@ -25,7 +25,7 @@ pub(super) fn corrected(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool) -> O
 }
 
 /// The known facts about a frame whose header is lost.
-pub(super) struct Around<'a> {
+pub(super) struct LostHeaderClues<'a> {
     /// The header, complete except for `position` and `synced`, which must be recovered.
     pub(super) header: FrameHeader,
     /// The log position of the previous frame.
@@ -41,23 +41,23 @@ pub(super) struct Around<'a> {
 }
 
 /// Reconstructs the header, and reports whether it is certain to equal the original.
-pub(super) fn found_again(around: &Around<'_>) -> (FrameHeader, bool) {
-    if let Some(header) = around.raw.and_then(|raw| search(around, raw)) {
+pub(super) fn reconstruct(clues: &LostHeaderClues<'_>) -> (FrameHeader, bool) {
+    if let Some(header) = clues.raw.and_then(|raw| search(clues, raw)) {
         return (header, true);
     }
     // Every frame has its own log position, so there is a free position between the two neighbours.
-    let after = around.before.filter(|_| around.behind.is_some()).and_then(next);
-    let position = around.own.or(after).or(around.before).or(around.behind).unwrap_or_default();
-    (FrameHeader { position, synced: around.header.offset, ..around.header }, false)
+    let after = clues.before.filter(|_| clues.behind.is_some()).and_then(next);
+    let position = clues.own.or(after).or(clues.before).or(clues.behind).unwrap_or_default();
+    (FrameHeader { position, synced: clues.header.offset, ..clues.header }, false)
 }
 
-fn search(around: &Around<'_>, raw: &[u8]) -> Option<FrameHeader> {
+fn search(clues: &LostHeaderClues<'_>, raw: &[u8]) -> Option<FrameHeader> {
     let sum = u32_at(raw, SUM_AT)?;
-    let positions = positions(around, raw);
-    let synced: Vec<u32> = u32_at(raw, SYNCED_AT).into_iter().chain(around.ends.iter().copied()).collect();
+    let positions = positions(clues, raw);
+    let synced: Vec<u32> = u32_at(raw, SYNCED_AT).into_iter().chain(clues.ends.iter().copied()).collect();
     for position in positions {
         for synced in &synced {
-            let header = FrameHeader { position, synced: *synced, ..around.header };
+            let header = FrameHeader { position, synced: *synced, ..clues.header };
             if u32_at(&header.to_bytes(), SUM_AT) == Some(sum) {
                 return Some(header);
             }
@@ -66,7 +66,7 @@ fn search(around: &Around<'_>, raw: &[u8]) -> Option<FrameHeader> {
     None
 }
 
-fn positions(around: &Around<'_>, raw: &[u8]) -> Vec<LogPosition> {
+fn positions(clues: &LostHeaderClues<'_>, raw: &[u8]) -> Vec<LogPosition> {
     let word = |at: usize| raw.get(at..at + 8)?.first_chunk::<8>().map(|bytes| u64::from_le_bytes(*bytes));
     let as_read = || {
         let term = word(POSITION_AT)?;
@@ -74,7 +74,7 @@ fn positions(around: &Around<'_>, raw: &[u8]) -> Vec<LogPosition> {
         Some(LogPosition { term, leader, index: word(POSITION_AT + 16)? })
     };
     let until = |behind: LogPosition| Some(LogPosition { index: behind.index.checked_sub(1)?, ..behind });
-    [around.own, as_read(), around.before.and_then(next), around.behind.and_then(until)].into_iter().flatten().collect()
+    [clues.own, as_read(), clues.before.and_then(next), clues.behind.and_then(until)].into_iter().flatten().collect()
 }
 
 fn next(position: LogPosition) -> Option<LogPosition> {

@@ -72,10 +72,13 @@ use crate::trust::Trust;
 use super::error::StoreError;
 use super::fsck::fsck;
 use super::layout::Folders;
-use super::types::{LogPosition, Report};
+use super::types::{FsckReport, LogPosition};
 
-use self::peers::Asked;
-use self::segment::Entries;
+use self::peers::PeerFetcher;
+use self::segment::EntryRepairer;
+
+#[doc(hidden)]
+pub use crate::compat::repair::*;
 
 pub(super) use self::swap::{refuse_unfinished, sweep};
 
@@ -198,8 +201,8 @@ impl Proofs for Trust {
 
 /// A step of a repair, for progress bars.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Step {
-    /// Every byte is read and checked.
+pub enum RepairStep {
+    /// The first pass, which reads and checks every byte of the ledger.
     Checking,
     /// Segment n of m is being checked and, if damaged, rebuilt.
     Segment(u32, u32),
@@ -207,7 +210,7 @@ pub enum Step {
     Fetched(u64),
     /// Both trees are being recomputed. The value is the number of leaves done so far.
     Trees(u64),
-    /// Every byte is read and checked once more.
+    /// The final pass, which checks every byte again after the repair.
     CheckingAgain,
 }
 
@@ -227,7 +230,7 @@ pub struct Job<'a> {
     /// beginning). The error explains why it does not.
     pub can_apply_again: &'a dyn Fn(Option<LogPosition>) -> Result<(), String>,
     /// Called at each step, to report progress.
-    pub progress: &'a dyn Fn(Step),
+    pub progress: &'a dyn Fn(RepairStep),
 }
 
 impl fmt::Debug for Job<'_> {
@@ -258,7 +261,7 @@ impl fmt::Display for Refusal {
 
 /// A summary of a completed repair.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Repaired {
+pub struct RepairSummary {
     /// The checkpoint that the data was verified against, if one was needed.
     pub proven_by: Option<TreeHead>,
     /// The files that were rebuilt, each with a description of what was done.
@@ -274,7 +277,7 @@ pub struct Repaired {
     /// The peer responses that were not used.
     pub refusals: Vec<Refusal>,
     /// The report of the final check, which found no faults.
-    pub report: Report,
+    pub report: FsckReport,
 }
 
 /// The reason why a ledger was not repaired. Nothing has been changed unless the variant says otherwise.
@@ -323,7 +326,7 @@ pub enum RepairError {
     },
     /// The final check still found faults. The repairs that were made are kept.
     #[error("after the repair {} faults are left, the first: {}", .0.faults_total, first(.0))]
-    FaultsLeft(Box<Report>),
+    FaultsLeft(Box<FsckReport>),
 }
 
 fn reasons(refusals: &[Refusal]) -> String {
@@ -357,7 +360,7 @@ fn read_around(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> io::Result<(Vec<u
     Ok((bytes, false))
 }
 
-fn first(report: &Report) -> String {
+fn first(report: &FsckReport) -> String {
     report.faults.first().map(ToString::to_string).unwrap_or_default()
 }
 
@@ -367,39 +370,39 @@ fn first(report: &Report) -> String {
 /// # Errors
 /// [`RepairError::Store`] if the archive cannot be read.
 pub fn newest_proof(job: &Job<'_>) -> Result<(Option<ProvenHead>, Vec<Refusal>), RepairError> {
-    let mut asked = Asked::new(job);
-    let found = published(job, &mut asked)?;
-    Ok((newest(&found), asked.into_refusals()))
+    let mut fetcher = PeerFetcher::new(job);
+    let found = fetch_newest_checkpoints(job, &mut fetcher)?;
+    Ok((newest(&found), fetcher.into_refusals()))
 }
 
 /// The newest verified checkpoint of this node and of each peer.
-fn published(job: &Job<'_>, asked: &mut Asked<'_>) -> Result<Vec<ProvenHead>, RepairError> {
+fn fetch_newest_checkpoints(job: &Job<'_>, fetcher: &mut PeerFetcher<'_>) -> Result<Vec<ProvenHead>, RepairError> {
     let own = archive::newest_own(job)?;
-    Ok(own.into_iter().chain(asked.newest(job.proofs)).collect())
+    Ok(own.into_iter().chain(fetcher.newest(job.proofs)).collect())
 }
 
 fn newest(found: &[ProvenHead]) -> Option<ProvenHead> {
     found.iter().copied().max_by_key(|proven| proven.head.size)
 }
 
-/// Repairs a ledger in place, by running [`examine`] and then [`mend`].
+/// Repairs a ledger in place, by running [`examine`] and then [`repair_faults`].
 ///
 /// # Errors
 /// Any [`RepairError`] from either step.
-pub fn repair(job: &Job<'_>) -> Result<Repaired, RepairError> {
-    mend(job, &examine(job)?)
+pub fn repair(job: &Job<'_>) -> Result<RepairSummary, RepairError> {
+    repair_faults(job, &examine(job)?)
 }
 
 /// Finishes any interrupted repair, then reports all damage. The interruption itself is listed as a fault.
 ///
 /// # Errors
 /// [`RepairError::Store`] if a file operation fails.
-pub fn examine(job: &Job<'_>) -> Result<Report, RepairError> {
+pub fn examine(job: &Job<'_>) -> Result<FsckReport, RepairError> {
     let folders = Folders::new(job.folder);
     let interrupted = refuse_unfinished(job.disk, &folders).err().and_then(|error| error.damage());
     swap::resume(job.disk, &folders, job.quarantine)?;
     sweep(job.disk, &folders)?;
-    (job.progress)(Step::Checking);
+    (job.progress)(RepairStep::Checking);
     let mut found = fsck(job.disk, job.folder)?;
     if let Some(fault) = interrupted {
         found.faults.insert(0, fault);
@@ -412,12 +415,12 @@ pub fn examine(job: &Job<'_>) -> Result<Report, RepairError> {
 ///
 /// # Errors
 /// A [`RepairError`] if the damage cannot be repaired or a file operation fails.
-pub fn mend(job: &Job<'_>, found: &Report) -> Result<Repaired, RepairError> {
+pub fn repair_faults(job: &Job<'_>, found: &FsckReport) -> Result<RepairSummary, RepairError> {
     let folders = Folders::new(job.folder);
-    let mut asked = Asked::new(job);
-    let published = published(job, &mut asked)?;
+    let mut fetcher = PeerFetcher::new(job);
+    let published = fetch_newest_checkpoints(job, &mut fetcher)?;
     let mut work =
-        Work { job, folders, asked, published, files: Vec::new(), bodies_fetched: 0, tiles: 0, cut_to: None };
+        RepairRun { job, folders, fetcher, published, files: Vec::new(), bodies_fetched: 0, tiles: 0, cut_to: None };
     if work.concerns_entries(found) {
         work.entries(false)?;
     }
@@ -433,7 +436,7 @@ pub fn mend(job: &Job<'_>, found: &Report) -> Result<Repaired, RepairError> {
     if found.is_clean() && work.files.is_empty() && work.tiles == 0 {
         return Ok(work.done(found.clone()));
     }
-    (job.progress)(Step::CheckingAgain);
+    (job.progress)(RepairStep::CheckingAgain);
     let report = fsck(job.disk, job.folder)?;
     if !report.is_clean() {
         return Err(RepairError::FaultsLeft(Box::new(report)));
@@ -442,10 +445,10 @@ pub fn mend(job: &Job<'_>, found: &Report) -> Result<Repaired, RepairError> {
 }
 
 /// The state of a repair in progress.
-struct Work<'a> {
+struct RepairRun<'a> {
     job: &'a Job<'a>,
     folders: Folders,
-    asked: Asked<'a>,
+    fetcher: PeerFetcher<'a>,
     published: Vec<ProvenHead>,
     files: Vec<(PathBuf, String)>,
     bodies_fetched: u64,
@@ -453,10 +456,10 @@ struct Work<'a> {
     cut_to: Option<u64>,
 }
 
-impl Work<'_> {
+impl RepairRun<'_> {
     /// Returns whether any fault is in primary rather than derived data. A truncated fault list might hide one, so it
     /// counts too.
-    fn concerns_entries(&self, report: &Report) -> bool {
+    fn concerns_entries(&self, report: &FsckReport) -> bool {
         // A fault for the journal can be ignored, because that repair has now been finished.
         let derived = [self.folders.tiles(), self.folders.checkpoints(), swap::journal(&self.folders)];
         let index = |path: &Path| path.extension().is_some_and(|extension| extension == "idx");
@@ -467,11 +470,11 @@ impl Work<'_> {
     fn entries(&mut self, all: bool) -> Result<(), RepairError> {
         let changed = match newest(&self.published) {
             Some(ProvenHead { head, .. }) => {
-                Entries::new(self.job, &self.folders, &mut self.asked, head, all).and_then(Entries::run)
+                EntryRepairer::new(self.job, &self.folders, &mut self.fetcher, head, all).and_then(EntryRepairer::run)
             }
             None => Err(RepairError::NothingPublished),
         };
-        let changed = changed.map_err(|error| self.asked.not_final(error))?;
+        let changed = changed.map_err(|error| self.fetcher.make_retryable(error))?;
         self.bodies_fetched += changed.bodies_fetched;
         self.cut_to = changed.cut_to.or(self.cut_to);
         self.files.extend(changed.files);
@@ -490,19 +493,19 @@ impl Work<'_> {
     }
 
     fn archive(&mut self) -> Result<(), RepairError> {
-        self.files.extend(archive::repair(self.job, &self.folders, &mut self.asked)?);
+        self.files.extend(archive::repair(self.job, &self.folders, &mut self.fetcher)?);
         Ok(())
     }
 
-    fn done(self, report: Report) -> Repaired {
-        Repaired {
+    fn done(self, report: FsckReport) -> RepairSummary {
+        RepairSummary {
             proven_by: newest(&self.published).map(|proven| proven.head),
             files: self.files,
-            leaves_fetched: self.asked.leaves,
+            leaves_fetched: self.fetcher.leaves,
             bodies_fetched: self.bodies_fetched,
             tiles: self.tiles,
             cut_to: self.cut_to,
-            refusals: self.asked.into_refusals(),
+            refusals: self.fetcher.into_refusals(),
             report,
         }
     }

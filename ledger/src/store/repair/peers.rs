@@ -7,7 +7,7 @@ use std::ops::Range;
 use crate::tree::{LeafIndex, TileKind, TilePath, TreeSize, tile_hashes};
 
 use super::super::types::NOTE_BYTES_MAX;
-use super::{BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, Step, TreeName};
+use super::{BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, TreeName};
 use crate::store::ArchivedCheckpoint;
 use crate::tree::Hash;
 
@@ -17,7 +17,7 @@ const REFUSALS_MAX: usize = 64;
 const CHECKPOINTS_MAX: usize = 4096;
 
 /// The reason why a response cannot be used.
-pub(super) enum Unusable {
+pub(super) enum ResponseError {
     /// The peer did not respond or does not have the data.
     Missing(String),
     /// The response might be valid under governance decisions that this node has not seen.
@@ -27,10 +27,10 @@ pub(super) enum Unusable {
 }
 
 /// The available peers and the outcome of the requests so far.
-pub(super) struct Asked<'a> {
+pub(super) struct PeerFetcher<'a> {
     peers: &'a dyn Peers,
     names: Vec<String>,
-    progress: &'a dyn Fn(Step),
+    progress: &'a dyn Fn(RepairStep),
     liars: BTreeSet<usize>,
     /// The peer that gave the last usable response. It is queried first, so that an unresponsive peer does not cost a
     /// timeout on every request.
@@ -42,7 +42,7 @@ pub(super) struct Asked<'a> {
     pub(super) leaves: u64,
 }
 
-impl<'a> Asked<'a> {
+impl<'a> PeerFetcher<'a> {
     pub(super) fn new(job: &Job<'a>) -> Self {
         let peers = job.peers;
         let progress = job.progress;
@@ -56,20 +56,20 @@ impl<'a> Asked<'a> {
         self.refusals
     }
 
-    fn refuse(&mut self, peer: usize, asked: &str, why: Unusable) -> Refusal {
+    fn refuse(&mut self, peer: usize, request: &str, why: ResponseError) -> Refusal {
         let (forged, what) = match why {
-            Unusable::Missing(what) => (false, what),
-            Unusable::Unjudged(why) => {
+            ResponseError::Missing(what) => (false, what),
+            ResponseError::Unjudged(why) => {
                 let what = "it cannot be judged, since newer decisions of the organisations may be missing here";
                 (false, format!("{what} ({why}); let more of the other nodes run, and repair again"))
             }
-            Unusable::Forged(what) => (true, what),
+            ResponseError::Forged(what) => (true, what),
         };
         if forged {
             self.liars.insert(peer);
         }
         let peer = self.names.get(peer).cloned().unwrap_or_default();
-        let refusal = Refusal { peer, asked: asked.to_owned(), forged, what };
+        let refusal = Refusal { peer, asked: request.to_owned(), forged, what };
         if self.refusals.len() < REFUSALS_MAX && !self.refusals.contains(&refusal) {
             self.refusals.push(refusal.clone());
         }
@@ -79,11 +79,11 @@ impl<'a> Asked<'a> {
     /// Replaces an error that gives up on damaged entries with a retryable one, if an unverifiable checkpoint might
     /// still prove them. Otherwise a node would be rebuilt under a new id merely because it did not know the current
     /// cosigners.
-    pub(super) fn not_final(&self, error: RepairError) -> RepairError {
+    pub(super) fn make_retryable(&self, error: RepairError) -> RepairError {
         match error {
             RepairError::NothingPublished | RepairError::BeyondProof { .. } if !self.unjudged.is_empty() => {
-                let asked = "the published checkpoint that proves the damaged entries".to_owned();
-                RepairError::NoPeer { asked, refusals: self.unjudged.clone() }
+                let request = "the published checkpoint that proves the damaged entries".to_owned();
+                RepairError::NoPeer { asked: request, refusals: self.unjudged.clone() }
             }
             error => error,
         }
@@ -94,14 +94,14 @@ impl<'a> Asked<'a> {
         &mut self,
         what: &str,
         ask: impl Fn(&dyn Peers, usize) -> Result<A, String>,
-        mut check: impl FnMut(A) -> Result<T, Unusable>,
+        mut check: impl FnMut(A) -> Result<T, ResponseError>,
     ) -> Result<T, RepairError> {
         let mut refusals: Vec<Refusal> = self.refusals.iter().filter(|refusal| refusal.forged).cloned().collect();
         for peer in (self.helpful..self.names.len()).chain(0..self.helpful) {
             if self.liars.contains(&peer) {
                 continue;
             }
-            let answer = ask(self.peers, peer).map_err(Unusable::Missing).and_then(&mut check);
+            let answer = ask(self.peers, peer).map_err(ResponseError::Missing).and_then(&mut check);
             match answer {
                 Ok(proven) => {
                     self.helpful = peer;
@@ -120,20 +120,20 @@ impl<'a> Asked<'a> {
         path: &TilePath,
         proves: impl Fn(Vec<Hash>) -> Option<T>,
     ) -> Result<T, RepairError> {
-        let what = format!("{} ({})", named(path), if tree == TreeName::Sha256 { "SHA-256" } else { "BLAKE3" });
+        let what = format!("{} ({})", describe_tile(path), if tree == TreeName::Sha256 { "SHA-256" } else { "BLAKE3" });
         self.ask(
             &what,
             |peers, peer| peers.tile(peer, tree, path),
             |bytes| {
-                let hashes = tile_hashes(path, &bytes).map_err(|error| Unusable::Forged(error.to_string()))?;
-                let false_tile = || Unusable::Forged("it does not hash up to the published root".to_owned());
+                let hashes = tile_hashes(path, &bytes).map_err(|error| ResponseError::Forged(error.to_string()))?;
+                let false_tile = || ResponseError::Forged("it does not hash up to the published root".to_owned());
                 proves(hashes).ok_or_else(false_tile)
             },
         )
     }
 
     /// Fetches tiles that can only be verified as a set, all from the same peer.
-    pub(super) fn tiles_together<T>(
+    pub(super) fn tile_set<T>(
         &mut self,
         tree: TreeName,
         paths: &[TilePath],
@@ -143,7 +143,7 @@ impl<'a> Asked<'a> {
             "the tiles at the right edge of the published tree",
             |peers, peer| paths.iter().map(|path| peers.tile(peer, tree, path)).collect::<Result<Vec<_>, _>>(),
             |tiles| {
-                let false_tiles = || Unusable::Forged("they do not give the published root".to_owned());
+                let false_tiles = || ResponseError::Forged("they do not give the published root".to_owned());
                 proves(&tiles).ok_or_else(false_tiles)
             },
         )
@@ -165,19 +165,22 @@ impl<'a> Asked<'a> {
                 |peers, peer| peers.entries(peer, first, due),
                 |answer| {
                     if answer.is_empty() || answer.len() as u64 > due {
-                        return Err(Unusable::Forged(format!("{} entries where 1 to {due} are due", answer.len())));
+                        return Err(ResponseError::Forged(format!(
+                            "{} entries where 1 to {due} are due",
+                            answer.len()
+                        )));
                     }
                     match (next..).zip(&answer).find(|(leaf, sent)| !is_entry(*leaf, &sent.entry)) {
-                        Some((leaf, _)) => {
-                            Err(Unusable::Forged(format!("the entry at leaf {leaf} does not hash to its leaf hash")))
-                        }
+                        Some((leaf, _)) => Err(ResponseError::Forged(format!(
+                            "the entry at leaf {leaf} does not hash to its leaf hash"
+                        ))),
                         None => Ok(answer),
                     }
                 },
             )?;
             next += some.len() as u64;
             self.leaves += some.len() as u64;
-            (self.progress)(Step::Fetched(self.leaves));
+            (self.progress)(RepairStep::Fetched(self.leaves));
             found.extend(some);
         }
         Ok(found)
@@ -191,8 +194,8 @@ impl<'a> Asked<'a> {
             |peers, peer| peers.entries(peer, first, 1),
             |answer| match answer.into_iter().next().map(|sent| sent.body) {
                 Some(body) if !body.is_empty() && proofs.is_body(claim, &body) => Ok(body),
-                Some(body) if body.is_empty() => Err(Unusable::Missing("it has erased it".to_owned())),
-                _ => Err(Unusable::Forged("the body does not match the digest in the entry".to_owned())),
+                Some(body) if body.is_empty() => Err(ResponseError::Missing("it has erased it".to_owned())),
+                _ => Err(ResponseError::Forged("the body does not match the digest in the entry".to_owned())),
             },
         )
     }
@@ -201,11 +204,15 @@ impl<'a> Asked<'a> {
     pub(super) fn newest(&mut self, proofs: &dyn Proofs) -> Vec<ProvenHead> {
         let mut found = Vec::new();
         for peer in 0..self.names.len() {
-            let answer = self.peers.newest(peer).map_err(Unusable::Missing).and_then(|note| verified(proofs, &note));
+            let answer = self
+                .peers
+                .newest(peer)
+                .map_err(ResponseError::Missing)
+                .and_then(|note| verify_checkpoint(proofs, &note));
             match answer {
                 Ok(proven) => found.push(proven),
                 Err(why) => {
-                    let is_unjudged = matches!(why, Unusable::Unjudged(_));
+                    let is_unjudged = matches!(why, ResponseError::Unjudged(_));
                     let refusal = self.refuse(peer, "its newest published checkpoint", why);
                     self.unjudged.extend(is_unjudged.then_some(refusal));
                 }
@@ -237,13 +244,13 @@ impl<'a> Asked<'a> {
             |peers, peer| peers.checkpoints(peer, sizes.clone()),
             |notes| {
                 if notes.len() > CHECKPOINTS_MAX {
-                    return Err(Unusable::Forged(format!("{} checkpoints at once", notes.len())));
+                    return Err(ResponseError::Forged(format!("{} checkpoints at once", notes.len())));
                 }
                 let mut found = Vec::with_capacity(notes.len());
                 for note in notes {
-                    let proven = verified(proofs, &note)?;
+                    let proven = verify_checkpoint(proofs, &note)?;
                     if !sizes.contains(&proven.head.size) {
-                        return Err(Unusable::Forged(format!("one of size {}", proven.head.size)));
+                        return Err(ResponseError::Forged(format!("one of size {}", proven.head.size)));
                     }
                     let size = proven.head.size;
                     let time_ms = proven.time_ms;
@@ -252,7 +259,7 @@ impl<'a> Asked<'a> {
                 found.sort_by_key(|archived| archived.size);
                 let lacks = |wanted: &u64| !found.iter().any(|archived| archived.size.get() == *wanted);
                 match wanted.filter(lacks) {
-                    Some(wanted) => Err(Unusable::Missing(format!("it has none of size {wanted}"))),
+                    Some(wanted) => Err(ResponseError::Missing(format!("it has none of size {wanted}"))),
                     None => Ok(found),
                 }
             },
@@ -260,19 +267,19 @@ impl<'a> Asked<'a> {
     }
 }
 
-fn verified(proofs: &dyn Proofs, note: &str) -> Result<ProvenHead, Unusable> {
+fn verify_checkpoint(proofs: &dyn Proofs, note: &str) -> Result<ProvenHead, ResponseError> {
     if note.is_empty() {
-        return Err(Unusable::Missing("it has published nothing".to_owned()));
+        return Err(ResponseError::Missing("it has published nothing".to_owned()));
     }
     if note.len() > NOTE_BYTES_MAX {
-        return Err(Unusable::Forged(format!("a note of {} bytes", note.len())));
+        return Err(ResponseError::Forged(format!("a note of {} bytes", note.len())));
     }
-    proofs
-        .checkpoint(note)
-        .map_err(|why| if proofs.may_lack_decisions(note) { Unusable::Unjudged(why) } else { Unusable::Forged(why) })
+    proofs.checkpoint(note).map_err(|why| {
+        if proofs.may_lack_decisions(note) { ResponseError::Unjudged(why) } else { ResponseError::Forged(why) }
+    })
 }
 
-fn named(path: &TilePath) -> String {
+fn describe_tile(path: &TilePath) -> String {
     match path.kind() {
         TileKind::Hashes(level) => format!("tile {} of level {level}", path.index()),
         TileKind::Entries => format!("bundle {}", path.index()),

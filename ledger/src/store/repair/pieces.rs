@@ -1,8 +1,8 @@
 //! Splits a damaged segment into intact frames, frames with only a usable header, and ranges with nothing usable.
 
-use super::super::frame::{FRAME_HEADER_BYTES, FRAME_MAGIC, Frame, FrameHeader};
+use super::super::frame::{EntryFrame, FRAME_HEADER_BYTES, FRAME_MAGIC, FrameHeader};
 use super::super::layout::SEGMENT_HEADER_BYTES;
-use super::header::corrected;
+use super::header::correct_one_bit;
 
 /// One part of a segment. Pieces are contiguous in both bytes and leaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub(super) fn pieces(bytes: &[u8], segment: u32, first_leaf: u64, next_leaf: Opt
         let piece = match FrameHeader::parse(start).filter(belongs) {
             Some(header) if is_whole(start, &header) => Piece::Whole(header),
             Some(header) => Piece::Known(header),
-            None => match corrected(start, belongs) {
+            None => match correct_one_bit(start, belongs) {
                 Some(header) => Piece::Known(header),
                 None => lost(bytes, segment, at, (leaf, next_leaf)),
             },
@@ -82,7 +82,7 @@ pub(super) fn pieces(bytes: &[u8], segment: u32, first_leaf: u64, next_leaf: Opt
 }
 
 fn is_whole(start: &[u8], header: &FrameHeader) -> bool {
-    let frame = start.get(..header.total_bytes()).and_then(Frame::parse);
+    let frame = start.get(..header.total_bytes()).and_then(EntryFrame::parse);
     frame.is_some_and(|frame| frame.entries().is_some() && frame.bodies().is_some())
 }
 

@@ -13,14 +13,14 @@ use crate::tree::{
 
 use super::super::error::StoreError;
 use super::super::tiles::TileFiles;
-use super::peers::Asked;
+use super::peers::PeerFetcher;
 use super::{RepairError, TreeName};
 
 /// Maximum number of cached verified tiles. Reading in leaf order needs one per level.
-const KEPT_MAX: usize = 32;
+const CACHED_TILES_MAX: usize = 32;
 
 /// A source of verified tiles for one tree at a published size.
-pub(super) struct Proven<H> {
+pub(super) struct VerifiedTiles<H> {
     tree: TreeName,
     size: TreeSize,
     own: TileFiles,
@@ -28,13 +28,13 @@ pub(super) struct Proven<H> {
     kept: BTreeMap<TilePath, Vec<Hash>>,
 }
 
-impl<H: TreeHash> Proven<H> {
+impl<H: TreeHash> VerifiedTiles<H> {
     /// Fetches the tree's right edge and verifies it against the root.
     pub(super) fn new(
         tree: TreeName,
         (size, root): (TreeSize, Hash),
         own: TileFiles,
-        asked: &mut Asked<'_>,
+        fetcher: &mut PeerFetcher<'_>,
     ) -> Result<Self, RepairError> {
         let mut paths = Vec::new();
         // Do a dry run with dummy hashes to find out which tiles are at the edge.
@@ -53,22 +53,22 @@ impl<H: TreeHash> Proven<H> {
         let edge = if paths.is_empty() { restore(&[]) } else { None };
         let edge = match edge {
             Some(edge) => edge,
-            None => asked.tiles_together(tree, &paths, restore)?,
+            None => fetcher.tile_set(tree, &paths, restore)?,
         };
         Ok(Self { tree, size, own, edge, kept: BTreeMap::new() })
     }
 
     /// Returns a leaf's verified hash, or `None` if the leaf is beyond the published size.
-    pub(super) fn leaf(&mut self, leaf: u64, asked: &mut Asked<'_>) -> Result<Option<Hash>, RepairError> {
+    pub(super) fn leaf(&mut self, leaf: u64, fetcher: &mut PeerFetcher<'_>) -> Result<Option<Hash>, RepairError> {
         let Some(path) = TilePath::in_tree(TileKind::Hashes(0), leaf / 256, self.size) else { return Ok(None) };
-        Ok(self.tile(path, asked)?.get((leaf % 256) as usize).copied())
+        Ok(self.tile(path, fetcher)?.get((leaf % 256) as usize).copied())
     }
 
     /// Computes the root over the first `size` entries, which must not exceed the published size.
-    pub(super) fn root_at(&mut self, size: TreeSize, asked: &mut Asked<'_>) -> Result<Hash, RepairError> {
+    pub(super) fn root_at(&mut self, size: TreeSize, fetcher: &mut PeerFetcher<'_>) -> Result<Hash, RepairError> {
         let whole = self.size;
         let mut reader = TileHashReader::<H, _>::new(whole, |path: &TilePath| {
-            let hashes = self.tile(*path, asked)?;
+            let hashes = self.tile(*path, fetcher)?;
             Ok::<_, RepairError>(hashes.iter().flat_map(|hash| *hash.as_bytes()).collect())
         });
         root_at::<H, _>(&mut reader, size).map_err(|error| match error {
@@ -77,10 +77,10 @@ impl<H: TreeHash> Proven<H> {
         })
     }
 
-    fn tile(&mut self, path: TilePath, asked: &mut Asked<'_>) -> Result<&[Hash], RepairError> {
+    fn tile(&mut self, path: TilePath, fetcher: &mut PeerFetcher<'_>) -> Result<&[Hash], RepairError> {
         if !self.kept.contains_key(&path) {
-            let found = self.prove(path, asked)?;
-            if self.kept.len() >= KEPT_MAX {
+            let found = self.prove(path, fetcher)?;
+            if self.kept.len() >= CACHED_TILES_MAX {
                 self.kept.clear();
             }
             self.kept.insert(path, found);
@@ -88,7 +88,7 @@ impl<H: TreeHash> Proven<H> {
         Ok(self.kept.get(&path).map_or(&[], Vec::as_slice))
     }
 
-    fn prove(&mut self, path: TilePath, asked: &mut Asked<'_>) -> Result<Vec<Hash>, RepairError> {
+    fn prove(&mut self, path: TilePath, fetcher: &mut PeerFetcher<'_>) -> Result<Vec<Hash>, RepairError> {
         let size = self.size;
         let unprovable = || {
             let what = format!("{path} cannot be proven at size {size}");
@@ -102,13 +102,13 @@ impl<H: TreeHash> Proven<H> {
         let above = TilePath::in_tree(TileKind::Hashes(level + 1), path.index() / 256, self.size);
         let above = above.ok_or_else(unprovable)?;
         // This recurses at most seven levels deep.
-        let expected = self.tile(above, asked)?.get((path.index() % 256) as usize).copied();
+        let expected = self.tile(above, fetcher)?.get((path.index() % 256) as usize).copied();
         let expected = expected.ok_or_else(unprovable)?;
         let proves = |hashes: Vec<Hash>| (tile_root::<H>(&hashes) == expected).then_some(hashes);
         let own = self.own.read_raw(level, path.index()).unwrap_or_default();
         match own.and_then(|(bytes, _)| proves(tile_hashes(&path, &bytes).ok()?)) {
             Some(hashes) => Ok(hashes),
-            None => asked.tile(self.tree, &path, proves),
+            None => fetcher.tile(self.tree, &path, proves),
         }
     }
 }

@@ -10,19 +10,19 @@ use crate::tree::{Blake3Tree, LeafHashes, Roots, Sha256Tree, TreeHead, TreeSize}
 
 use super::super::confidential::{BodyWalk, Erased, class_segments, erased_mark, first_bad_body, read_erased_class};
 use super::super::error::StoreError;
-use super::super::frame::{BodyPlace, FRAME_HEADER_BYTES, Frame, FrameHeader, build_frame};
+use super::super::frame::{BodyPlace, EntryFrame, FRAME_HEADER_BYTES, FrameHeader, build_frame};
 use super::super::layout::{BODIES_HEADER_BYTES, Folders, SEGMENT_HEADER_BYTES, SegmentHeader, segment_number};
 use super::super::mark::{Mark, mark_file, readable_mark};
 use super::super::segments::SegmentIndex;
 use super::super::tiles::TileFiles;
 use super::super::types::{CLASS_MAX, LogPosition, NewEntry};
-use super::bodies::{self, Held};
-use super::header::{Around, found_again};
-use super::peers::Asked;
+use super::bodies::{self, BodyReference};
+use super::header::{LostHeaderClues, reconstruct};
+use super::peers::PeerFetcher;
 use super::pieces::{Piece, next_header, pieces};
-use super::proven::Proven;
+use super::proven::VerifiedTiles;
 use super::swap::Swap;
-use super::{Job, PeerEntry, RepairError, Step, TreeName, archive, read_around};
+use super::{Job, PeerEntry, RepairError, RepairStep, TreeName, archive, read_around};
 
 /// An upper bound on a segment's size, allowing for the rollover limit plus one frame.
 pub(super) const SEGMENT_FILE_BYTES_MAX: u64 = 256 << 20;
@@ -31,22 +31,22 @@ const LEAVES_MAX: u64 = 1024;
 
 /// The outcome of repairing the entries.
 #[derive(Debug, Default)]
-pub(super) struct Changed {
+pub(super) struct EntryRepairs {
     pub(super) files: Vec<(PathBuf, String)>,
     pub(super) bodies_fetched: u64,
     pub(super) cut_to: Option<u64>,
 }
 
 /// Repairs all entry segments in order.
-pub(super) struct Entries<'w, 'a> {
+pub(super) struct EntryRepairer<'w, 'a> {
     job: &'w Job<'a>,
     folders: &'w Folders,
-    asked: &'w mut Asked<'a>,
+    fetcher: &'w mut PeerFetcher<'a>,
     swap: Swap<'w>,
     /// Size of the published tree.
     size: u64,
-    sha256: Proven<Sha256Tree>,
-    blake3: Proven<Blake3Tree>,
+    sha256: VerifiedTiles<Sha256Tree>,
+    blake3: VerifiedTiles<Blake3Tree>,
     /// Whether to compare intact frames with the published leaf hashes too.
     all: bool,
     erased: Erased,
@@ -60,11 +60,11 @@ pub(super) struct Entries<'w, 'a> {
     position: Option<LogPosition>,
     /// The end offset of the previous segment's frames.
     end: u32,
-    changed: Changed,
+    changed: EntryRepairs,
 }
 
 /// The known facts about the segments that follow a given one.
-struct Behind {
+struct LaterSegments {
     /// The first leaf known to be in a later segment, or `None` if nothing in them is readable.
     first_leaf: Option<u64>,
     /// This segment's last log position, if the next segment's header gives it.
@@ -74,36 +74,36 @@ struct Behind {
 }
 
 /// The new contents of a segment under repair.
-struct Draft {
+struct SegmentDraft {
     out: Vec<u8>,
     index: SegmentIndex,
     ends: Vec<u32>,
-    held: Vec<Held>,
+    references: Vec<BodyReference>,
     /// Bodies that were fetched from peers along with their entries.
     bodies: BTreeMap<u64, Vec<u8>>,
-    made_again: u64,
+    rebuilt_count: u64,
     restated: u64,
     cut: bool,
 }
 
-impl<'w, 'a> Entries<'w, 'a> {
+impl<'w, 'a> EntryRepairer<'w, 'a> {
     pub(super) fn new(
         job: &'w Job<'a>,
         folders: &'w Folders,
-        asked: &'w mut Asked<'a>,
+        fetcher: &'w mut PeerFetcher<'a>,
         head: TreeHead,
         all: bool,
     ) -> Result<Self, RepairError> {
         let tiles = folders.tiles();
         let sha256_files = TileFiles::open::<Sha256Tree>(job.disk, &tiles, Open::Read)?;
         let blake3_files = TileFiles::open::<Blake3Tree>(job.disk, &tiles, Open::Read)?;
-        let sha256 = Proven::new(TreeName::Sha256, (head.size, head.roots.sha256), sha256_files, asked)?;
-        let blake3 = Proven::new(TreeName::Blake3, (head.size, head.roots.blake3), blake3_files, asked)?;
+        let sha256 = VerifiedTiles::new(TreeName::Sha256, (head.size, head.roots.sha256), sha256_files, fetcher)?;
+        let blake3 = VerifiedTiles::new(TreeName::Blake3, (head.size, head.roots.blake3), blake3_files, fetcher)?;
         let (mark, unreadable) = readable_mark(job.disk, folders)?;
         Ok(Self {
             job,
             folders,
-            asked,
+            fetcher,
             swap: Swap::new(job.disk, folders, job.quarantine),
             size: head.size.get(),
             sha256,
@@ -116,18 +116,18 @@ impl<'w, 'a> Entries<'w, 'a> {
             next_leaf: 0,
             position: None,
             end: 0,
-            changed: Changed::default(),
+            changed: EntryRepairs::default(),
         })
     }
 
-    pub(super) fn run(mut self) -> Result<Changed, RepairError> {
+    pub(super) fn run(mut self) -> Result<EntryRepairs, RepairError> {
         let count = self.count()?;
         self.read_erased(count - 1)?;
         for number in 0..count {
-            (self.job.progress)(Step::Segment(number + 1, count));
-            let behind = self.behind(number, count)?;
+            (self.job.progress)(RepairStep::Segment(number + 1, count));
+            let behind = self.later_segments(number, count)?;
             if self.segment(number, behind.as_ref())? {
-                self.drop_behind(number, count)?;
+                self.drop_later_data(number, count)?;
                 break;
             }
         }
@@ -187,7 +187,7 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 
     /// Finds where the next segment with a usable header begins. Returns `None` for the last segment.
-    fn behind(&self, number: u32, count: u32) -> Result<Option<Behind>, StoreError> {
+    fn later_segments(&self, number: u32, count: u32) -> Result<Option<LaterSegments>, StoreError> {
         // A file that was copied from elsewhere may refer to leaves before this segment.
         let follows = |first_leaf: u64| first_leaf >= self.next_leaf;
         for later in number + 1..count {
@@ -200,28 +200,32 @@ impl<'w, 'a> Entries<'w, 'a> {
             let header = start.get(..SEGMENT_HEADER_BYTES as usize).and_then(SegmentHeader::parse);
             if let Some(header) = header.filter(|header| header.number == later && follows(header.first_leaf)) {
                 let position = header.position.filter(|_| later == number + 1);
-                return Ok(Some(Behind { first_leaf: Some(header.first_leaf), position, segments: later - number }));
+                return Ok(Some(LaterSegments {
+                    first_leaf: Some(header.first_leaf),
+                    position,
+                    segments: later - number,
+                }));
             }
             let frame = start.get(SEGMENT_HEADER_BYTES as usize..).and_then(FrameHeader::parse);
             let first = |header: &FrameHeader| (header.segment, header.offset) == (later, SEGMENT_HEADER_BYTES);
             if let Some(frame) = frame.filter(first).filter(|frame| follows(frame.first_leaf)) {
                 let first_leaf = Some(frame.first_leaf);
-                return Ok(Some(Behind { first_leaf, position: None, segments: later - number }));
+                return Ok(Some(LaterSegments { first_leaf, position: None, segments: later - number }));
             }
             // Frames may survive after a damaged start. Search only the next segment; later ones get their own turn.
             if later == number + 1 {
                 let fits = |header: &FrameHeader| header.segment == later && follows(header.first_leaf);
                 let left = next_header(&self.read(later)?.0, SEGMENT_HEADER_BYTES as usize, fits);
                 if let Some(left) = left {
-                    return Ok(Some(Behind { first_leaf: Some(left.first_leaf), position: None, segments: 2 }));
+                    return Ok(Some(LaterSegments { first_leaf: Some(left.first_leaf), position: None, segments: 2 }));
                 }
             }
         }
-        Ok((number + 1 < count).then_some(Behind { first_leaf: None, position: None, segments: count - number }))
+        Ok((number + 1 < count).then_some(LaterSegments { first_leaf: None, position: None, segments: count - number }))
     }
 
     /// Splits a segment into pieces, and decides which lost leaves belong in it.
-    fn parts(&self, number: u32, old: &[u8], behind: Option<&Behind>) -> Vec<Piece> {
+    fn parts(&self, number: u32, old: &[u8], behind: Option<&LaterSegments>) -> Vec<Piece> {
         let mut parts = pieces(old, number, self.next_leaf, behind.and_then(|behind| behind.first_leaf));
         let Some(behind) = behind.filter(|behind| behind.segments > 1) else { return parts };
         let Some(Piece::Lost { offset, end, first_leaf, next_leaf: Some(next) }) = parts.last().copied() else {
@@ -239,14 +243,14 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 
     /// Repairs one segment. Returns `true` if the ledger must be truncated within it.
-    fn segment(&mut self, number: u32, behind: Option<&Behind>) -> Result<bool, RepairError> {
+    fn segment(&mut self, number: u32, behind: Option<&LaterSegments>) -> Result<bool, RepairError> {
         let ((old, readable), path) = (self.read(number)?, self.folders.segment(number));
         let mut draft = self.draft(number, &old)?;
         if draft.cut {
             return self.drop_segment(number, &old);
         }
         let parts = self.parts(number, &old, behind);
-        let vouched = self.vouched(number, &parts);
+        let vouched = self.durable_offset(number, &parts);
         let mut rest = None;
         for (place, piece) in parts.iter().enumerate() {
             if draft.cut {
@@ -269,7 +273,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         }
         (self.next_leaf, self.position) = (draft.index.next_leaf(), draft.index.position);
         let bodies =
-            bodies::repair(self.job, self.folders, self.asked, &self.erased, &mut self.swap, &draft.as_bodies())?;
+            bodies::repair(self.job, self.folders, self.fetcher, &self.erased, &mut self.swap, &draft.as_bodies())?;
         self.changed.bodies_fetched += bodies.fetched;
         self.changed.files.extend(bodies.files);
         let end = draft.out.len() as u32;
@@ -282,7 +286,7 @@ impl<'w, 'a> Entries<'w, 'a> {
             self.swap.stage(&path, &draft.out)?;
         }
         if changed {
-            self.changed.files.push((path, draft.in_words()));
+            self.changed.files.push((path, draft.describe()));
         }
         if unmarked {
             self.changed.files.push((self.folders.mark(), "made again".to_owned()));
@@ -295,7 +299,7 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 
     /// Starts a draft with the segment's header, either kept or rebuilt.
-    fn draft(&mut self, number: u32, old: &[u8]) -> Result<Draft, RepairError> {
+    fn draft(&mut self, number: u32, old: &[u8]) -> Result<SegmentDraft, RepairError> {
         let first_leaf = self.next_leaf;
         let position = self.position;
         let fits = |header: &SegmentHeader| {
@@ -316,24 +320,24 @@ impl<'w, 'a> Entries<'w, 'a> {
             self.allow_cut()?;
         }
         let index = SegmentIndex::new(number, self.next_leaf, SEGMENT_HEADER_BYTES, self.position);
-        Ok(Draft {
+        Ok(SegmentDraft {
             out: header.to_bytes(),
             index,
             ends: vec![SEGMENT_HEADER_BYTES],
-            held: Vec::new(),
+            references: Vec::new(),
             bodies: BTreeMap::new(),
-            made_again: 0,
+            rebuilt_count: 0,
             restated: 0,
             cut,
         })
     }
 
     fn roots_at(&mut self, size: TreeSize) -> Result<Roots, RepairError> {
-        Ok(Roots { sha256: self.sha256.root_at(size, self.asked)?, blake3: self.blake3.root_at(size, self.asked)? })
+        Ok(Roots { sha256: self.sha256.root_at(size, self.fetcher)?, blake3: self.blake3.root_at(size, self.fetcher)? })
     }
 
     /// Returns the offset up to which there is evidence that the segment was durable.
-    fn vouched(&self, number: u32, parts: &[Piece]) -> u32 {
+    fn durable_offset(&self, number: u32, parts: &[Piece]) -> u32 {
         let stated = parts.iter().filter_map(Piece::header).map(|header| header.synced).max().unwrap_or(0);
         // A checkpoint is archived once its entries are durable.
         let published = parts.iter().filter(|piece| piece.first_leaf() < self.archived).map(|piece| piece.offset() + 1);
@@ -344,7 +348,7 @@ impl<'w, 'a> Entries<'w, 'a> {
     fn is_complete(&self, piece: &Piece, old: &[u8]) -> Result<bool, StoreError> {
         let Piece::Whole(header) = piece else { return Ok(false) };
         let bytes = old.get(header.offset as usize..).and_then(|rest| rest.get(..header.total_bytes()));
-        let Some(places) = bytes.and_then(Frame::parse).and_then(|frame| frame.bodies()) else { return Ok(false) };
+        let Some(places) = bytes.and_then(EntryFrame::parse).and_then(|frame| frame.bodies()) else { return Ok(false) };
         let kept = |place: &BodyPlace| !self.is_erased(place.class, header.segment);
         let places: Vec<BodyPlace> = places.into_iter().filter(kept).collect();
         match first_bad_body(self.job.disk, self.folders, header.segment, header.first_leaf, &places) {
@@ -361,32 +365,33 @@ impl<'w, 'a> Entries<'w, 'a> {
         piece: &Piece,
         old: &[u8],
         (next, own): (Option<LogPosition>, Option<LogPosition>),
-        draft: &mut Draft,
+        draft: &mut SegmentDraft,
     ) -> Result<(), RepairError> {
         let raw = |header: &FrameHeader| old.get(header.offset as usize..)?.get(..header.total_bytes());
         match *piece {
             Piece::Whole(header) => {
-                let Some((bytes, frame)) = raw(&header).and_then(|bytes| Some((bytes, Frame::parse(bytes)?))) else {
+                let Some((bytes, frame)) = raw(&header).and_then(|bytes| Some((bytes, EntryFrame::parse(bytes)?)))
+                else {
                     return Ok(());
                 };
                 let entries = frame.entries().unwrap_or_default();
                 if self.all && !self.are_published(header.first_leaf, &entries)? {
-                    return self.made_again(header, draft);
+                    return self.rebuild_frame(header, draft);
                 }
                 if header.offset as usize == draft.out.len() {
                     draft.out.extend_from_slice(bytes);
                     return draft.index_frame(header.offset as usize);
                 }
                 let entries = entries.iter().map(|(_, entry)| PeerEntry { entry: entry.to_vec(), body: Vec::new() });
-                self.moved(header, entries.collect(), draft)
+                self.append_frame(header, entries.collect(), draft)
             }
-            Piece::Known(header) => self.made_again(header, draft),
+            Piece::Known(header) => self.rebuild_frame(header, draft),
             Piece::Lost { offset, end, first_leaf, next_leaf } => {
                 let Some(next_leaf) = next_leaf.filter(|next| *next <= self.size) else {
                     return self.end_before_damage(draft);
                 };
                 let gap = old.get(offset as usize..end as usize).filter(|_| draft.out.len() == offset as usize);
-                self.lost(first_leaf..next_leaf, gap.unwrap_or_default(), (next, own), draft)
+                self.rebuild_lost_frames(first_leaf..next_leaf, gap.unwrap_or_default(), (next, own), draft)
             }
         }
     }
@@ -402,9 +407,9 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 
     fn is_published(&mut self, leaf: u64, entry: &[u8]) -> Result<bool, RepairError> {
-        let hashes = LeafHashes::of(entry);
-        let sha256 = self.sha256.leaf(leaf, self.asked)?;
-        let blake3 = self.blake3.leaf(leaf, self.asked)?;
+        let hashes = LeafHashes::from_entry(entry);
+        let sha256 = self.sha256.leaf(leaf, self.fetcher)?;
+        let blake3 = self.blake3.leaf(leaf, self.fetcher)?;
         Ok((sha256, blake3) == (Some(hashes.sha256), Some(hashes.blake3)))
     }
 
@@ -412,27 +417,32 @@ impl<'w, 'a> Entries<'w, 'a> {
     fn fetch(&mut self, leaves: std::ops::Range<u64>) -> Result<Vec<PeerEntry>, RepairError> {
         let mut proven = BTreeMap::new();
         for leaf in leaves.clone() {
-            proven.insert(leaf, (self.sha256.leaf(leaf, self.asked)?, self.blake3.leaf(leaf, self.asked)?));
+            proven.insert(leaf, (self.sha256.leaf(leaf, self.fetcher)?, self.blake3.leaf(leaf, self.fetcher)?));
         }
-        self.asked.entries(leaves, |leaf, entry| {
-            let hashes = LeafHashes::of(entry);
+        self.fetcher.entries(leaves, |leaf, entry| {
+            let hashes = LeafHashes::from_entry(entry);
             proven.get(&leaf) == Some(&(Some(hashes.sha256), Some(hashes.blake3)))
         })
     }
 
     /// Rebuilds a frame whose header is known.
-    fn made_again(&mut self, header: FrameHeader, draft: &mut Draft) -> Result<(), RepairError> {
+    fn rebuild_frame(&mut self, header: FrameHeader, draft: &mut SegmentDraft) -> Result<(), RepairError> {
         let end = header.first_leaf + u64::from(header.count);
         if end > self.size {
             return self.end_before_damage(draft);
         }
         let fetched = self.fetch(header.first_leaf..end)?;
-        draft.made_again += 1;
-        self.moved(header, fetched, draft)
+        draft.rebuilt_count += 1;
+        self.append_frame(header, fetched, draft)
     }
 
     /// Appends a frame to the draft. Its header is unchanged unless its offset has moved.
-    fn moved(&mut self, header: FrameHeader, entries: Vec<PeerEntry>, draft: &mut Draft) -> Result<(), RepairError> {
+    fn append_frame(
+        &mut self,
+        header: FrameHeader,
+        entries: Vec<PeerEntry>,
+        draft: &mut SegmentDraft,
+    ) -> Result<(), RepairError> {
         let at = draft.out.len() as u32;
         let synced = if at == header.offset { header.synced } else { at };
         let header = FrameHeader { synced, offset: at, ..header };
@@ -443,12 +453,12 @@ impl<'w, 'a> Entries<'w, 'a> {
 
     /// Rebuilds the frames for leaves whose headers are all lost. If a single frame fills the gap exactly, the original
     /// was a single frame too, because any further frame would have needed space for its own header.
-    fn lost(
+    fn rebuild_lost_frames(
         &mut self,
         leaves: std::ops::Range<u64>,
         gap: &[u8],
         (behind, own): (Option<LogPosition>, Option<LogPosition>),
-        draft: &mut Draft,
+        draft: &mut SegmentDraft,
     ) -> Result<(), RepairError> {
         let fetched = self.fetch(leaves.clone())?;
         let segment = draft.index.number;
@@ -464,17 +474,17 @@ impl<'w, 'a> Entries<'w, 'a> {
         };
         let before = draft.index.position;
         let one = header(leaves.start, fetched.len(), draft.out.len(), before);
-        draft.made_again += 1;
+        draft.rebuilt_count += 1;
         if leaves.end - leaves.start <= LEAVES_MAX || !gap.is_empty() {
             let bytes = self.lay_out(one, fetched.clone(), draft)?;
             if bytes.len() == gap.len() || fetched.len() as u64 <= LEAVES_MAX {
                 let laid = FrameHeader::parse(&bytes).unwrap_or(one);
                 let raw = Some(gap).filter(|gap| gap.len() == bytes.len());
                 let ends = &draft.ends;
-                let around = Around { header: laid, before, behind, own, ends, raw };
-                let (found, certain) = found_again(&around);
+                let clues = LostHeaderClues { header: laid, before, behind, own, ends, raw };
+                let (found, certain) = reconstruct(&clues);
                 draft.restated += u64::from(!certain);
-                return self.moved(found, fetched, draft);
+                return self.append_frame(found, fetched, draft);
             }
         }
         draft.restated += 1;
@@ -487,7 +497,7 @@ impl<'w, 'a> Entries<'w, 'a> {
             let mut frame = header(first, some.len(), draft.out.len(), before);
             frame.position = own.filter(|_| last).unwrap_or(frame.position);
             first += some.len() as u64;
-            self.moved(frame, some, draft)?;
+            self.append_frame(frame, some, draft)?;
         }
         Ok(())
     }
@@ -497,7 +507,7 @@ impl<'w, 'a> Entries<'w, 'a> {
         &mut self,
         header: FrameHeader,
         entries: Vec<PeerEntry>,
-        draft: &mut Draft,
+        draft: &mut SegmentDraft,
     ) -> Result<Vec<u8>, RepairError> {
         let mut ends = draft.body_ends();
         let mut parts = Vec::with_capacity(entries.len());
@@ -517,7 +527,7 @@ impl<'w, 'a> Entries<'w, 'a> {
             };
             let body = match body {
                 Some(body) => body,
-                None => self.asked.body(leaf, &claim, self.job.proofs)?,
+                None => self.fetcher.body(leaf, &claim, self.job.proofs)?,
             };
             ends.insert(claim.class, end.saturating_add(24 + body.len() as u32));
             draft.bodies.insert(leaf, body.clone());
@@ -546,7 +556,7 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 
     /// Truncates the ledger before the damaged piece.
-    fn end_before_damage(&mut self, draft: &mut Draft) -> Result<(), RepairError> {
+    fn end_before_damage(&mut self, draft: &mut SegmentDraft) -> Result<(), RepairError> {
         (self.next_leaf, self.position) = (draft.index.next_leaf(), draft.index.position);
         self.allow_cut()?;
         draft.cut = true;
@@ -567,7 +577,7 @@ impl<'w, 'a> Entries<'w, 'a> {
 
     /// Removes everything after the truncation point: later segments, and checkpoints for sizes that the ledger no
     /// longer reaches. The originals go to quarantine, and peers have copies.
-    fn drop_behind(&mut self, number: u32, count: u32) -> Result<(), RepairError> {
+    fn drop_later_data(&mut self, number: u32, count: u32) -> Result<(), RepairError> {
         for later in number + 1..count {
             for path in [self.folders.segment(later), self.folders.index(later)] {
                 if self.job.disk.open(&path, Open::Read).is_ok() {
@@ -582,7 +592,7 @@ impl<'w, 'a> Entries<'w, 'a> {
     }
 }
 
-impl Draft {
+impl SegmentDraft {
     fn body_ends(&self) -> BTreeMap<u8, u32> {
         self.index.bodies.iter().map(|(class, bodies)| (*class, bodies.end)).collect()
     }
@@ -590,36 +600,36 @@ impl Draft {
     /// Adds the frame that was just written at `at` to the index.
     fn index_frame(&mut self, at: usize) -> Result<(), RepairError> {
         let bytes = self.out.get(at..).unwrap_or_default();
-        let taken = Frame::parse(bytes).and_then(|frame| Some((frame, frame.entries()?, frame.bodies()?)));
+        let taken = EntryFrame::parse(bytes).and_then(|frame| Some((frame, frame.entries()?, frame.bodies()?)));
         let Some((frame, entries, places)) = taken else {
             let what = "a frame just made does not parse";
             return Err(StoreError::damaged(std::path::Path::new("entries"), at as u64, None, what).into());
         };
         let header = frame.header;
-        let held = |place: &BodyPlace| {
+        let reference = |place: &BodyPlace| {
             let (offset, entry) = entries.get(place.entry as usize)?;
             let leaf = header.first_leaf + u64::from(place.entry);
             let start = *offset as usize + 2;
-            Some(Held { leaf, place: *place, entry: start..start + entry.len() })
+            Some(BodyReference { leaf, place: *place, entry: start..start + entry.len() })
         };
-        self.held.extend(places.iter().filter_map(held));
+        self.references.extend(places.iter().filter_map(reference));
         self.index.extend(&frame, &entries, &places);
         self.ends.push(self.index.end);
         Ok(())
     }
 
-    fn as_bodies(&self) -> bodies::Due<'_> {
-        bodies::Due {
+    fn as_bodies(&self) -> bodies::ExpectedBodies<'_> {
+        bodies::ExpectedBodies {
             number: self.index.number,
             first_leaf: self.index.first_leaf,
             segment: &self.out,
-            held: &self.held,
+            references: &self.references,
             at_hand: &self.bodies,
         }
     }
 
-    fn in_words(&self) -> String {
-        let mut words = match self.made_again {
+    fn describe(&self) -> String {
+        let mut words = match self.rebuilt_count {
             0 => "its header made again".to_owned(),
             1 => "1 frame made again from proven entries".to_owned(),
             many => format!("{many} frames made again from proven entries"),

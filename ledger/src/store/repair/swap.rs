@@ -22,14 +22,14 @@ pub(super) fn journal(folders: &Folders) -> PathBuf {
     folders.root().join("repair")
 }
 
-fn staged(path: &Path) -> PathBuf {
+fn staged_path(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(STAGED);
     PathBuf::from(name)
 }
 
 /// Returns the quarantine path for a ledger file that is being replaced.
-pub(super) fn aside(folders: &Folders, quarantine: &Path, path: &Path) -> Option<PathBuf> {
+pub(super) fn quarantine_path(folders: &Folders, quarantine: &Path, path: &Path) -> Option<PathBuf> {
     Some(quarantine.join("ledger").join(path.strip_prefix(folders.root()).ok()?))
 }
 
@@ -57,7 +57,7 @@ impl<'a> Swap<'a> {
 
     /// Writes a file's new contents next to it.
     pub(super) fn stage(&mut self, path: &Path, bytes: &[u8]) -> Result<(), StoreError> {
-        let new = staged(path);
+        let new = staged_path(path);
         if let Some(folder) = path.parent() {
             self.disk.create_dir_all(folder).map_err(StoreError::io("create", folder))?;
         }
@@ -103,7 +103,7 @@ pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path)
         Err(error) if error.damage().is_some_and(|fault| fault.path == path) => {}
         done => return done,
     }
-    if let Some(aside) = aside(folders, quarantine, &path) {
+    if let Some(aside) = quarantine_path(folders, quarantine, &path) {
         create_parents(disk, quarantine, &aside)?;
         disk.rename(&path, &aside).map_err(StoreError::io("move aside", &path))?;
         sync_parent(disk, &aside)?;
@@ -168,14 +168,14 @@ fn exchange(
     path: &Path,
     replace: bool,
 ) -> Result<(), StoreError> {
-    let new = staged(path);
+    let new = staged_path(path);
     let there = |path: &Path| disk.open(path, Open::Read).is_ok();
     let due = if replace { there(&new) } else { there(path) };
     if !due {
         return Ok(()); // Already done before a crash.
     }
     if there(path)
-        && let Some(aside) = aside(folders, quarantine, path)
+        && let Some(aside) = quarantine_path(folders, quarantine, path)
     {
         create_parents(disk, quarantine, &aside)?;
         disk.rename(path, &aside).map_err(StoreError::io("move aside", path))?;

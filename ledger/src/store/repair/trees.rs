@@ -12,18 +12,18 @@ use super::super::error::StoreError;
 use super::super::layout::{Folders, SEGMENT_HEADER_BYTES, SegmentHeader};
 use super::super::mark::read_mark;
 use super::super::recovery::list_segments;
-use super::super::scan::{Scanned, Tail, read_header, scan_segment};
+use super::super::scan::{ScannedFrame, Tail, read_header, scan_segment};
 use super::super::segments::SegmentIndex;
 use super::super::tiles::TileFiles;
 use super::segment::SEGMENT_FILE_BYTES_MAX;
-use super::swap::{Swap, aside, create_parents};
-use super::{Job, RepairError, Step};
+use super::swap::{Swap, create_parents, quarantine_path};
+use super::{Job, RepairError, RepairStep};
 
 /// The number of leaves between progress reports.
-const LEAVES_A_STEP: u64 = 10_000;
+const LEAVES_PER_STEP: u64 = 10_000;
 
 /// The outcome of recomputing the derived data.
-pub(super) struct Done {
+pub(super) struct TreeRepairs {
     /// Whether the entries hash to the roots of every published head that they reach.
     pub(super) roots_agree: bool,
     pub(super) tiles: u64,
@@ -31,7 +31,7 @@ pub(super) struct Done {
 }
 
 /// Recomputes both trees over all entries, and rewrites any tiles and indexes that differ.
-pub(super) fn rebuild(job: &Job<'_>, folders: &Folders, published: &[TreeHead]) -> Result<Done, RepairError> {
+pub(super) fn rebuild(job: &Job<'_>, folders: &Folders, published: &[TreeHead]) -> Result<TreeRepairs, RepairError> {
     let mut trees = Trees {
         job,
         folders,
@@ -41,7 +41,7 @@ pub(super) fn rebuild(job: &Job<'_>, folders: &Folders, published: &[TreeHead]) 
         frontier: TwinFrontier::new(),
         sha256: TileBuilder::new(),
         blake3: TileBuilder::new(),
-        done: Done { roots_agree: true, tiles: 0, files: Vec::new() },
+        done: TreeRepairs { roots_agree: true, tiles: 0, files: Vec::new() },
         differ: false,
     };
     trees.run()?;
@@ -57,7 +57,7 @@ struct Trees<'w, 'a> {
     frontier: TwinFrontier,
     sha256: TileBuilder<Sha256Tree>,
     blake3: TileBuilder<Blake3Tree>,
-    done: Done,
+    done: TreeRepairs,
     differ: bool,
 }
 
@@ -116,9 +116,9 @@ impl Trees<'_, '_> {
         Ok(())
     }
 
-    fn frame(&mut self, frame: &Scanned<'_>) -> Result<bool, StoreError> {
+    fn frame(&mut self, frame: &ScannedFrame<'_>) -> Result<bool, StoreError> {
         for (_, entry) in frame.entries {
-            let leaf = LeafHashes::of(entry);
+            let leaf = LeafHashes::from_entry(entry);
             self.frontier.push(leaf)?;
             let sha256 = self.sha256.push(leaf.sha256)?;
             let blake3 = self.blake3.push(leaf.blake3)?;
@@ -128,8 +128,8 @@ impl Trees<'_, '_> {
             if self.published.iter().any(|head| head.size == size && *head != self.frontier.head()) {
                 self.differ = true;
             }
-            if size.get().is_multiple_of(LEAVES_A_STEP) {
-                (self.job.progress)(Step::Trees(size.get()));
+            if size.get().is_multiple_of(LEAVES_PER_STEP) {
+                (self.job.progress)(RepairStep::Trees(size.get()));
             }
         }
         Ok(true)
@@ -166,7 +166,7 @@ fn rewrite_tiles(
             continue;
         }
         if let Some((bytes, _)) = old
-            && let Some(mut aside) = aside(folders, job.quarantine, &files.path(level))
+            && let Some(mut aside) = quarantine_path(folders, job.quarantine, &files.path(level))
         {
             debug_assert_eq!(bytes.len(), TILE_BYTES);
             aside.set_extension(format!("tile-{index}"));

@@ -2,13 +2,13 @@
 //! art. 37 and 55; see `docs/reference/legal-choices.md` for what is confirmed).
 
 use super::contest::{Interval, MajorityBase};
-use super::units::{Unit, Units};
+use super::units::{TallyUnit, TallyUnits};
 use crate::definition::{Base, Definition};
 use crate::state::{State, UnitState};
 use crate::tally::{Shares, share, shares_of, without};
 use serde::{Deserialize, Serialize};
 
-/// The kind of figure that a [`ShareBase`] is.
+/// Identifies the figure that a [`ShareBase`] holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -42,7 +42,7 @@ impl BaseKind {
 pub struct ShareBase {
     /// The kind of figure.
     pub kind: BaseKind,
-    /// Its value so far.
+    /// The value of the figure so far.
     pub value: u64,
 }
 
@@ -81,7 +81,7 @@ pub(super) struct Participation {
 }
 
 impl Participation {
-    pub(super) fn of_constituency(units: &Units<'_>, constituency: u32) -> Self {
+    pub(super) fn of_constituency(units: &TallyUnits<'_>, constituency: u32) -> Self {
         let definition = units.state.definition();
         let is_national = definition.constituencies().len() == 1;
         let stations = definition.stations().values();
@@ -152,7 +152,7 @@ pub(super) fn roll_size(state: &State, station: u32) -> u64 {
 ///
 /// A line counts only up to the unit's capacity. Otherwise nothing would bound the line of a missing protocol, and one
 /// station could force a second round by inflating its own.
-pub(super) fn read_line(units: &Units<'_>, unit: &Unit<'_>, base: &Base) -> Interval {
+pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Base) -> Interval {
     let Base::Line(code) = base else { return Interval::default() };
     // A line can be a base only in an election with one constituency.
     let capacity = units.state.capacity(unit.id, 1);
@@ -167,7 +167,7 @@ pub(super) fn read_line(units: &Units<'_>, unit: &Unit<'_>, base: &Base) -> Inte
 }
 
 /// Returns the voters of a constituency whom a unit identified. Visitors are known only after version 4's Voting seal.
-fn identified_for(state: &State, unit: &Unit<'_>, constituency: u32) -> u64 {
+fn identified_for(state: &State, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
     state.admitted_voters(unit.id, constituency).unwrap_or_else(|| {
         let own = unit.recorded.filter(|_| unit.shown == constituency);
         own.map_or(0, |recorded| u64::from(recorded.identified_local))

@@ -1,8 +1,8 @@
 //! Adds up a constituency's counts, and bounds the ballots that they lack or wrongly include.
 
 use super::contest::Interval;
-use super::total::Total;
-use super::units::{Unit, Units, hidden_ballots};
+use super::total::TotalInForce;
+use super::units::{TallyUnit, TallyUnits, hidden_ballots};
 use crate::kinds::{Basis, Constituency};
 use crate::record::UnitId;
 use crate::tally::{Coverage, add};
@@ -36,9 +36,9 @@ impl Bound {
 pub struct Cause {
     /// Why the ballots are uncertain.
     pub reason: Reason,
-    /// Which figure they add to.
+    /// The part of the bound that these ballots add to.
     pub effect: Effect,
-    /// The record that would resolve it.
+    /// The record that would remove this uncertainty.
     pub remedy: Remedy,
     /// The ballots of all these units. For a unit without a usable protocol, this is its capacity.
     pub ballots: u64,
@@ -54,7 +54,7 @@ pub struct Cause {
 pub struct UnitBallots {
     /// The unit.
     pub unit: UnitId,
-    /// Its ballots, or its capacity.
+    /// The unit's ballots, or its capacity if it has no usable protocol.
     pub ballots: u64,
 }
 
@@ -65,15 +65,15 @@ pub struct UnitBallots {
 pub enum Reason {
     /// The unit has no hand protocol.
     ProtocolMissing,
-    /// Its hand protocol breaks a hard relation or exceeds its capacity.
+    /// The unit's hand protocol breaks a hard relation or exceeds the unit's capacity.
     ProtocolBlocked,
     /// A recount was ordered and has not been filed.
     RecountAwaited,
-    /// Its hidden cell has no valid proof, or a holder has shown that its share is bad.
+    /// The unit's hidden cell has no valid proof, or a holder has shown that its share of the cell is invalid.
     CellUnproven,
-    /// Its hidden cell is waiting for a total to be opened.
+    /// The unit's hidden cell will count once a total that includes it is opened.
     NotReleased,
-    /// Its hidden cell cannot be opened, because that would reveal too few ballots or no release is left.
+    /// The unit's hidden cell cannot be opened, because the total would cover too few ballots or no release is left.
     NotReleasable,
     /// The unit was annulled after its cell went into the total.
     AnnulledInTotal,
@@ -106,9 +106,9 @@ impl Reason {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Effect {
-    /// [`Bound::missing`].
+    /// The ballots may be missing from the counts ([`Bound::missing`]).
     Missing,
-    /// [`Bound::excess`].
+    /// The ballots may be wrongly included in the counts ([`Bound::excess`]).
     Excess,
     /// The votes that may have been cancelled. Listed only if the definition limits them.
     Cancelled,
@@ -171,9 +171,9 @@ pub(super) struct Count {
 }
 
 impl Count {
-    pub(super) fn new(units: &Units<'_>, constituency: &Constituency) -> Self {
+    pub(super) fn new(units: &TallyUnits<'_>, constituency: &Constituency) -> Self {
         let number = constituency.number;
-        let total = Total::new(units, number);
+        let total = TotalInForce::new(units, number);
         let mut counts = vec![0; constituency.positions()];
         add(&mut counts, total.counts);
         let mut coverage = Coverage::default();
@@ -194,19 +194,19 @@ impl Count {
 }
 
 struct BoundBuilder<'b, 'a> {
-    units: &'a Units<'a>,
+    units: &'a TallyUnits<'a>,
     constituency: u32,
-    total: &'b Total<'a>,
+    total: &'b TotalInForce<'a>,
     causes: BTreeMap<(Reason, Effect), Vec<UnitBallots>>,
     annulled: Interval,
 }
 
 impl<'b, 'a> BoundBuilder<'b, 'a> {
-    fn new(units: &'a Units<'a>, constituency: u32, total: &'b Total<'a>) -> Self {
+    fn new(units: &'a TallyUnits<'a>, constituency: u32, total: &'b TotalInForce<'a>) -> Self {
         Self { units, constituency, total, causes: BTreeMap::new(), annulled: Interval::default() }
     }
 
-    fn add_unit(&mut self, unit: &Unit<'_>) {
+    fn add_unit(&mut self, unit: &TallyUnit<'_>) {
         let in_total = self.total.cell(unit.id);
         match unit.protocol {
             _ if unit.is_annulled => {
@@ -228,7 +228,7 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
         }
     }
 
-    fn add_cancelled(&mut self, unit: &Unit<'_>) {
+    fn add_cancelled(&mut self, unit: &TallyUnit<'_>) {
         if let Ok(protocol) = unit.protocol {
             self.annulled.add(Interval::exactly(unit.ballots(protocol, self.constituency)));
             return;
@@ -240,7 +240,7 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
         }
     }
 
-    fn push(&mut self, reason: Reason, effect: Effect, unit: &Unit<'_>, ballots: u64) {
+    fn push(&mut self, reason: Reason, effect: Effect, unit: &TallyUnit<'_>, ballots: u64) {
         if ballots > 0 {
             self.causes.entry((reason, effect)).or_default().push(UnitBallots { unit: unit.id, ballots });
         }
@@ -264,7 +264,7 @@ impl<'b, 'a> BoundBuilder<'b, 'a> {
     }
 }
 
-fn remedy_for(reason: Reason, total: &Total<'_>) -> Remedy {
+fn remedy_for(reason: Reason, total: &TotalInForce<'_>) -> Remedy {
     match reason {
         Reason::ProtocolMissing | Reason::AnnulledWithoutProtocol => Remedy::Protocol,
         Reason::ProtocolBlocked => Remedy::Correction,

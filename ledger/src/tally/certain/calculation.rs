@@ -3,16 +3,16 @@
 use super::bases::{Participation, valid_votes};
 use super::bound::Count;
 use super::contest::{BoundedContest, CancellationLimit, Conclusion, Majority, TieBreak};
-use super::units::Units;
+use super::units::TallyUnits;
 use super::{CertainResult, Outcome, ShareBase};
 use crate::definition::{AgainstAllRule, StruckVotes};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
-use crate::tally::Standing;
+use crate::tally::LegalStatus;
 
 /// The inputs of one constituency's [`CertainResult`].
 pub(super) struct Calculation<'a> {
-    units: &'a Units<'a>,
+    units: &'a TallyUnits<'a>,
     constituency: &'a Constituency,
     struck: Vec<u32>,
     without_seat: Vec<u32>,
@@ -21,13 +21,13 @@ pub(super) struct Calculation<'a> {
 }
 
 impl<'a> Calculation<'a> {
-    pub(super) fn new(units: &'a Units<'a>, constituency: &'a Constituency) -> Self {
+    pub(super) fn new(units: &'a TallyUnits<'a>, constituency: &'a Constituency) -> Self {
         let number = constituency.number;
         Self {
             units,
             constituency,
             struck: units.legal.struck(number).collect(),
-            without_seat: Standing::without_seat(units.legal, number),
+            without_seat: LegalStatus::without_seat(units.legal, number),
             count: Count::new(units, constituency),
             participation: Participation::of_constituency(units, number),
         }

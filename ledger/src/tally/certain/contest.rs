@@ -6,7 +6,7 @@
 
 use super::Outcome;
 use crate::kinds::Candidate;
-use crate::tally::{Elected, Seats, seats_with_lots};
+use crate::tally::{ElectedCandidate, Seats, seats_with_lots};
 use std::cmp::{Ordering, Reverse};
 
 /// The least and the greatest value of a figure that is not fully known.
@@ -34,9 +34,10 @@ impl Interval {
 /// How candidates with equal votes are ranked.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum TieBreak<'a> {
-    /// By the lots drawn so far. A lot is drawn for one particular tie, so it says nothing while counts can change.
+    /// Ties are broken by the lots drawn so far. A lot applies to one particular tie, so it is ignored while counts can
+    /// still change.
     Lots(&'a [Vec<u32>]),
-    /// By this order of all ballot positions, which was fixed before the vote.
+    /// Ties are broken by this order of all ballot positions, which was fixed before the vote.
     Order(&'a [u32]),
 }
 
@@ -90,13 +91,13 @@ pub(super) struct BoundedContest<'a> {
     pub(super) cancellation_limit: Option<CancellationLimit>,
 }
 
-/// The outcome and the names that hold in every completion. [`super::CertainResult`] documents the fields.
+/// The outcome and the names that uncounted ballots cannot change. [`super::CertainResult`] documents the fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Conclusion {
     pub(super) outcome: Outcome,
-    pub(super) elected: Vec<Elected>,
+    pub(super) elected: Vec<ElectedCandidate>,
     pub(super) second_round: bool,
-    pub(super) advancing: Vec<Elected>,
+    pub(super) advancing: Vec<ElectedCandidate>,
     pub(super) contenders: Vec<u32>,
 }
 
@@ -124,7 +125,7 @@ impl Conclusion {
     }
 }
 
-/// In how many completions a statement holds.
+/// Whether a statement is true however the uncounted ballots were marked, for only some markings, or for none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Holds {
     Never,
@@ -147,7 +148,7 @@ impl Holds {
 type Runner<'a> = (&'a Candidate, u64);
 
 impl<'a> BoundedContest<'a> {
-    /// Returns what holds in every completion of the counts.
+    /// Returns the outcome and the names that are the same however the uncounted ballots were marked.
     pub(super) fn conclude(&self) -> Conclusion {
         match (self.too_many_cancelled(), self.against_all_leads()) {
             (Holds::Always, _) => Conclusion::new(Outcome::FailedCancelled),
@@ -188,7 +189,7 @@ impl<'a> BoundedContest<'a> {
         }
     }
 
-    /// Names the candidates who take one of `seats` in every completion.
+    /// Names the candidates who win one of `seats` however the uncounted ballots were marked.
     fn allocate(&self, seats: u32, same_sex_max: u32) -> Conclusion {
         let mut elected = Vec::new();
         let mut contenders = Vec::new();
@@ -198,7 +199,7 @@ impl<'a> BoundedContest<'a> {
             let rivals = others().filter(|other| !self.always_outranks(runner, *other));
             let ahead = others().filter(|other| self.always_outranks(*other, runner));
             if votes > self.excess && leaves_a_seat(rivals, candidate, seats, same_sex_max) {
-                elected.push(Elected { position: candidate.position, votes });
+                elected.push(ElectedCandidate { position: candidate.position, votes });
             } else if (votes > 0 || self.missing > 0) && leaves_a_seat(ahead, candidate, seats, same_sex_max) {
                 contenders.push(candidate.position);
             }
@@ -214,7 +215,13 @@ impl<'a> BoundedContest<'a> {
     }
 
     /// Completes an allocation of exact counts that a tie leaves open. `certain` win whichever way the tie is broken.
-    fn apply_lots(&self, mut certain: Vec<Elected>, seats: u32, same_sex_max: u32, lots: &[Vec<u32>]) -> Conclusion {
+    fn apply_lots(
+        &self,
+        mut certain: Vec<ElectedCandidate>,
+        seats: u32,
+        same_sex_max: u32,
+        lots: &[Vec<u32>],
+    ) -> Conclusion {
         let ranked = crate::tally::without(self.counts, self.without_seat);
         let (outcome, drawn, contenders) = match seats_with_lots(self.candidates, &ranked, seats, same_sex_max, lots) {
             Seats::Filled { elected } => (Outcome::Elected, elected, Vec::new()),

@@ -29,13 +29,13 @@ pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
 pub(crate) use what_if::certainly_succeeds;
 pub(super) use what_if::find_flips;
 
-use super::{BasisResult, Coverage, Elected, Seats, SecondRound, Shares};
+use super::{BasisResult, Coverage, ElectedCandidate, Seats, SecondRound, Shares};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
 use calculation::Calculation;
 use contest::Conclusion;
 use serde::{Deserialize, Serialize};
-use units::Units;
+use units::TallyUnits;
 
 /// The state of a constituency's election, as far as it is certain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +52,7 @@ pub enum Outcome {
     Elected,
     /// Nobody has a majority, and everybody who advances is certain.
     SecondRound,
-    /// The counts would name somebody, but uncounted ballots could make the election fail.
+    /// The counts so far give a winner or a second round, but uncounted ballots could make the election fail.
     MayFail,
     /// The election has failed: the leading candidate has fewer votes than "against all".
     FailedAgainstAll,
@@ -107,11 +107,11 @@ pub struct CertainResult {
     /// The outcome.
     pub outcome: Outcome,
     /// The candidates who are certainly elected, in order of votes. Other seats may still be open.
-    pub elected: Vec<Elected>,
+    pub elected: Vec<ElectedCandidate>,
     /// Whether a second round is certain, even if some of its candidates are not.
     pub second_round: bool,
     /// The candidates who are certain to be in the second round, in order of votes.
-    pub advancing: Vec<Elected>,
+    pub advancing: Vec<ElectedCandidate>,
     /// Ballot positions of the candidates who may still take an open seat or place. For [`Outcome::Tied`], these are
     /// the candidates whom the lot must include.
     pub contenders: Vec<u32>,
@@ -199,7 +199,7 @@ pub fn certain_results(state: &State) -> Vec<CertainResult> {
 /// Like [`certain_results`], under the acts in `legal`. The time taken is proportional to the number of cells.
 #[must_use]
 pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    let units = Units::new(state, legal);
+    let units = TallyUnits::new(state, legal);
     state
         .definition()
         .constituencies()
@@ -211,5 +211,5 @@ pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult>
 /// Computes one constituency's certain result under the acts in `legal`.
 #[must_use]
 pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
-    Calculation::new(&Units::new(state, legal), constituency).finish()
+    Calculation::new(&TallyUnits::new(state, legal), constituency).finish()
 }

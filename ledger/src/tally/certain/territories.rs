@@ -5,7 +5,7 @@
 
 use super::bases::{Participation, read_line, roll_size, share_base, valid_votes};
 use super::contest::Interval;
-use super::units::{Unit, Units};
+use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
 use crate::kinds::Basis;
 use crate::state::{Legal, State, UnitState};
@@ -52,7 +52,7 @@ pub fn territory_results(state: &State, legal: &Legal) -> Vec<TerritoryResult> {
     if territories.is_empty() {
         return Vec::new();
     }
-    let units = Units::new(state, legal);
+    let units = TallyUnits::new(state, legal);
     let mut sums: BTreeMap<u32, TerritorySums> = BTreeMap::new();
     for territory in territories {
         for number in [territory.number, territory.parent].into_iter().filter(|number| *number != 0) {
@@ -74,7 +74,7 @@ struct TerritorySums {
 }
 
 impl TerritorySums {
-    fn add_station(&mut self, units: &Units<'_>, station: u32) {
+    fn add_station(&mut self, units: &TallyUnits<'_>, station: u32) {
         let definition = units.state.definition();
         let roll = roll_size(units.state, station);
         self.stations += 1;
@@ -89,7 +89,7 @@ impl TerritorySums {
         }
     }
 
-    fn add_unit(&mut self, units: &Units<'_>, unit: &Unit<'_>) {
+    fn add_unit(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
         let definition = units.state.definition();
         self.participation.identified += unit.recorded.map_or(0, UnitState::identified);
         self.protocols.of += u32::from(!unit.is_annulled && units.state.is_due(unit.id, Basis::Hand));
@@ -105,7 +105,7 @@ impl TerritorySums {
         }
     }
 
-    fn finish(self, units: &Units<'_>, territory: u32) -> TerritoryResult {
+    fn finish(self, units: &TallyUnits<'_>, territory: u32) -> TerritoryResult {
         let definition = units.state.definition();
         let mut valid = 0;
         let mut constituencies = Vec::new();

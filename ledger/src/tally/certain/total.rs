@@ -1,6 +1,6 @@
 //! The latest opened total of a constituency's hidden cells, and each unit's part in it.
 
-use super::units::{Unit, Units, hidden_ballots};
+use super::units::{TallyUnit, TallyUnits, hidden_ballots};
 use super::{Reason, Remedy};
 use crate::kinds::Basis;
 use crate::record::UnitId;
@@ -19,8 +19,8 @@ pub(super) struct CellInTotal {
 }
 
 /// A constituency's opened total. Without one, it has no counts and no cells.
-pub(super) struct Total<'a> {
-    units: &'a Units<'a>,
+pub(super) struct TotalInForce<'a> {
+    units: &'a TallyUnits<'a>,
     constituency: u32,
     pub(super) counts: &'a [u64],
     cells: Cells<'a>,
@@ -33,8 +33,8 @@ enum Cells<'a> {
     Inferred(BTreeMap<UnitId, CellInTotal>),
 }
 
-impl<'a> Total<'a> {
-    pub(super) fn new(units: &'a Units<'a>, constituency: u32) -> Self {
+impl<'a> TotalInForce<'a> {
+    pub(super) fn new(units: &'a TallyUnits<'a>, constituency: u32) -> Self {
         let state = units.state;
         let opened = if state.has_rules_4() {
             state.opened_total(constituency).map(|(set, total)| (&total.counts[..], Cells::Released(set)))
@@ -72,7 +72,7 @@ impl<'a> Total<'a> {
         }
     }
 
-    /// Returns what can take a cell out of the total.
+    /// Returns the remedy that can remove a cell from the total.
     pub(super) fn remedy_for_excess(&self) -> Remedy {
         if self.may_change() { Remedy::Release } else { Remedy::Act }
     }
@@ -80,7 +80,7 @@ impl<'a> Total<'a> {
     /// Returns whether a new total is under way or could be opened. This only selects the wording of a cause.
     fn may_change(&self) -> bool {
         *self.may_change.get_or_init(|| {
-            let Units { state, legal, .. } = *self.units;
+            let TallyUnits { state, legal, .. } = *self.units;
             if !state.has_rules_4() {
                 let refusal = state.remote_cells_to_open(Basis::Hand, self.constituency, legal).err();
                 return !matches!(refusal, Some(Refusal::SmallCell | Refusal::OpeningExists));
@@ -95,7 +95,7 @@ impl<'a> Total<'a> {
 
     /// Returns whether enough hidden ballots for a first release are recorded or may still come.
     fn may_reach_the_minimum(&self) -> bool {
-        let ballots = |unit: &Unit<'_>| match unit.protocol {
+        let ballots = |unit: &TallyUnit<'_>| match unit.protocol {
             Ok(protocol) => hidden_ballots(protocol, self.constituency),
             Err(_) => self.units.capacity(unit, self.constituency),
         };
@@ -108,7 +108,7 @@ impl<'a> Total<'a> {
 ///
 /// A protocol that is older than the opening went into it as it is. The rest of the total came from protocols that
 /// were replaced since. That rest is exact, but its division among their units is an estimate.
-fn infer_cells(units: &Units<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
+fn infer_cells(units: &TallyUnits<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
     let mut cells = BTreeMap::new();
     let mut replaced = Vec::new();
     let mut rest: u64 = opening.counts.iter().sum();

@@ -6,16 +6,16 @@ use crate::record::UnitId;
 use crate::state::{Legal, ProtocolInForce, State, UnitState};
 
 /// All units of the definition, in ascending order. They are classified once for all constituencies.
-pub(super) struct Units<'a> {
+pub(super) struct TallyUnits<'a> {
     pub(super) state: &'a State,
     pub(super) legal: &'a Legal,
-    pub(super) all: Vec<Unit<'a>>,
+    pub(super) all: Vec<TallyUnit<'a>>,
     /// Whether every unit's ballots are bounded. Before the Voting seal, any number of voters may still come.
     pub(super) are_bounded: bool,
 }
 
 /// One unit's part in the hand count.
-pub(super) struct Unit<'a> {
+pub(super) struct TallyUnit<'a> {
     pub(super) id: UnitId,
     /// The constituency whose counts the unit shows, or 0 for none.
     pub(super) shown: u32,
@@ -25,17 +25,18 @@ pub(super) struct Unit<'a> {
     pub(super) recorded: Option<&'a UnitState>,
 }
 
-impl<'a> Units<'a> {
+impl<'a> TallyUnits<'a> {
     pub(super) fn new(state: &'a State, legal: &'a Legal) -> Self {
-        let all: Vec<Unit<'a>> = state.definition().units().map(|id| Unit::new(state, legal, id)).collect();
+        let all: Vec<TallyUnit<'a>> = state.definition().units().map(|id| TallyUnit::new(state, legal, id)).collect();
         // Earlier versions allow a result from paper protocols alone, without any seal.
-        let has_protocol = |unit: &Unit<'_>| unit.is_annulled || unit.protocol.err() != Some(Reason::ProtocolMissing);
+        let has_protocol =
+            |unit: &TallyUnit<'_>| unit.is_annulled || unit.protocol.err() != Some(Reason::ProtocolMissing);
         let is_counted = !state.has_rules_4() && all.iter().all(has_protocol);
         Self { state, legal, all, are_bounded: state.seal(Stage::Voting).is_some() || is_counted }
     }
 
     /// Returns the most ballots that a protocol of `unit` can contribute to a constituency.
-    pub(super) fn capacity(&self, unit: &Unit<'_>, constituency: u32) -> u64 {
+    pub(super) fn capacity(&self, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
         if self.state.has_rules_4() {
             return self.state.capacity(unit.id, constituency).unwrap_or(0);
         }
@@ -44,7 +45,7 @@ impl<'a> Units<'a> {
 
     /// Estimates a capacity under versions 1 to 3: the voters whom the unit identified, plus its offline allowance.
     /// Those versions do not record a visitor's constituency, so each visitor counts for every other one.
-    fn estimate_capacity(&self, unit: &Unit<'_>, constituency: u32) -> u64 {
+    fn estimate_capacity(&self, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
         if !self.state.is_due(unit.id, Basis::Hand) {
             return 0;
         }
@@ -61,7 +62,7 @@ impl<'a> Units<'a> {
     }
 }
 
-impl<'a> Unit<'a> {
+impl<'a> TallyUnit<'a> {
     fn new(state: &'a State, legal: &Legal, id: UnitId) -> Self {
         let recorded = state.unit(id);
         let protocol = match recorded.and_then(|recorded| recorded.protocol(Basis::Hand)) {

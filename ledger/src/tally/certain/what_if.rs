@@ -3,11 +3,11 @@
 use super::bases::{read_line, share_base};
 use super::calculation::{Calculation, tie_break};
 use super::contest::{Conclusion, Interval, TieBreak};
-use super::units::{Unit, Units};
+use super::units::{TallyUnit, TallyUnits};
 use super::{CertainResult, Outcome, certain_result};
 use crate::kinds::Constituency;
 use crate::state::{Legal, State};
-use crate::tally::{Elected, Flip, Succession, successor};
+use crate::tally::{ElectedCandidate, Flip, Succession, successor};
 use itertools::Itertools as _;
 
 /// Returns whether the candidate `named` succeeds to the seat of `vacated` however the uncounted ballots were marked.
@@ -45,16 +45,16 @@ pub(crate) fn certainly_succeeds(
 
 /// Implements [`crate::tally::flips`] under rules version 4, where annulling a place can also make the election fail.
 pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, legal: &Legal) -> Vec<Flip> {
-    let units = Units::new(state, legal);
+    let units = TallyUnits::new(state, legal);
     let mut calculation = Calculation::new(&units, constituency);
     let now = calculation.conclude();
     if !matches!(now.outcome, Outcome::Elected | Outcome::SecondRound) {
         return Vec::new();
     }
-    let shows_counts = |unit: &&Unit<'_>| {
+    let shows_counts = |unit: &&TallyUnit<'_>| {
         unit.shown == constituency.number && unit.protocol.is_ok_and(|protocol| !protocol.counts.is_empty())
     };
-    let showing: Vec<&Unit<'_>> = units.all.iter().filter(shows_counts).collect();
+    let showing: Vec<&TallyUnit<'_>> = units.all.iter().filter(shows_counts).collect();
     let mut flips = Vec::new();
     for station in showing.chunk_by(|first, second| first.id.station == second.id.station) {
         let is_one_change = station.len() > 1 && station.iter().map(|unit| unit.is_annulled).all_equal();
@@ -77,7 +77,7 @@ pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, l
 
 /// Moves the shown counts of some units from the annulled ballots into the count, or the other way if `into_count` is
 /// false.
-fn shift_place(calculation: &mut Calculation<'_>, units: &Units<'_>, place: &[&Unit<'_>], into_count: bool) {
+fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place: &[&TallyUnit<'_>], into_count: bool) {
     let shift = |sum: u64, part: u64, up: bool| if up { sum.saturating_add(part) } else { sum.saturating_sub(part) };
     let shift_both =
         |sum: Interval, part, up| Interval { min: shift(sum.min, part, up), max: shift(sum.max, part, up) };
@@ -88,13 +88,14 @@ fn shift_place(calculation: &mut Calculation<'_>, units: &Units<'_>, place: &[&U
         }
         let ballots = protocol.counts.iter().sum();
         calculation.count.annulled = shift_both(calculation.count.annulled, ballots, !into_count);
-        let line = read_line(units, &Unit { is_annulled: false, ..**unit }, share_base(units.state.definition())).min;
+        let line =
+            read_line(units, &TallyUnit { is_annulled: false, ..**unit }, share_base(units.state.definition())).min;
         calculation.participation.share_line = shift_both(calculation.participation.share_line, line, into_count);
     }
 }
 
 /// Returns the parts of a conclusion that do not depend on the exact votes.
 fn names(conclusion: &Conclusion) -> (Outcome, Vec<u32>, Vec<u32>) {
-    let positions = |named: &[Elected]| named.iter().map(|one| one.position).sorted_unstable().collect();
+    let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).sorted_unstable().collect();
     (conclusion.outcome, positions(&conclusion.elected), positions(&conclusion.advancing))
 }

@@ -2,7 +2,7 @@
 
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, too_large};
-use super::workbook::{Archive, broken};
+use super::workbook::{Archive, parse_error};
 use quick_xml::events::{BytesStart, Event};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufReader, Read};
@@ -21,7 +21,7 @@ pub(super) fn for_each_event(
     let mut buffer = Vec::new();
     loop {
         buffer.clear();
-        match reader.read_event_into(&mut buffer).map_err(broken)? {
+        match reader.read_event_into(&mut buffer).map_err(parse_error)? {
             Event::Eof => return Ok(()),
             event => visit(&event)?,
         }
@@ -44,13 +44,13 @@ pub(super) fn find_part(parts: &Archive<'_>, path: &str) -> Result<usize, TableE
     let path = format!("/{}", path.trim_start_matches(['/', '.']).to_lowercase());
     let matches = |name: &str| format!("/{}", name.replace('\\', "/").to_lowercase()).ends_with(&path);
     let found = parts.file_names().position(|name| name.is_ok_and(|name| matches(&name)));
-    found.ok_or_else(|| broken(format_args!("{path} is missing")))
+    found.ok_or_else(|| parse_error(format_args!("{path} is missing")))
 }
 
 /// Finds the part that the relationship `id` of a workbook points to.
 pub(super) fn related_part(parts: &mut Archive<'_>, relationships: &str, id: &str) -> Result<usize, TableError> {
     let mut target = None;
-    for_each_event(parts.by_index(find_part(parts, relationships)?).map_err(broken)?, |event| {
+    for_each_event(parts.by_index(find_part(parts, relationships)?).map_err(parse_error)?, |event| {
         if let Event::Start(element) = event
             && attribute(element, "Id").as_deref() == Some(id)
         {
@@ -65,7 +65,7 @@ pub(super) fn related_part(parts: &mut Archive<'_>, relationships: &str, id: &st
 pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
     let mut id = String::new();
     let mut awaits_calculation = false;
-    for_each_event(parts.by_index(find_part(parts, "workbook.xml")?).map_err(broken)?, |event| {
+    for_each_event(parts.by_index(find_part(parts, "workbook.xml")?).map_err(parse_error)?, |event| {
         if let Event::Start(element) = event {
             match element.local_name().as_ref() {
                 "sheet" if attribute(element, "name").as_deref() == Some(sheet) => {
@@ -79,7 +79,7 @@ pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
     })?;
     let part = related_part(parts, "_rels/workbook.xml.rels", &id)?;
     let mut scan = XlsxScan::default();
-    for_each_event(parts.by_index(part).map_err(broken)?, |event| scan.visit(event))?;
+    for_each_event(parts.by_index(part).map_err(parse_error)?, |event| scan.visit(event))?;
     // Libraries that cannot compute formulas store 0 for all of them and ask the spreadsheet to recalculate.
     if awaits_calculation && !scan.has_computed_value {
         scan.appearance.uncomputed.extend(scan.zeros);

@@ -5,7 +5,7 @@
 use super::appearance::{SHEET_ROWS_MAX, find_part, related_part};
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, UNPACKED_BYTES_MAX, too_large};
-use super::workbook::{Archive, BOOK_BYTES_MAX, broken};
+use super::workbook::{Archive, BOOK_BYTES_MAX, parse_error};
 use std::io::{BufReader, Cursor, Read};
 
 /// The `fStrikeOut` bit of a font, in both formats.
@@ -38,7 +38,7 @@ mod xls {
     pub(super) const LABEL_SST: usize = 0x00fd;
     pub(super) const ROW: usize = 0x0208;
     pub(super) const BOF: usize = 0x0809;
-    /// `Array` and `ShrFmla`.
+    /// The `.xls` record types `Array` and `ShrFmla`, which hold formulas that several cells share.
     pub(super) const SHARED_FORMULAS: [usize; 2] = [0x0221, 0x04bc];
     /// Records that start with a row, a column and a format, and hold a value.
     pub(super) const CELLS: [usize; 8] = [FORMULA, 0x00bd, 0x00d6, LABEL_SST, 0x0203, 0x0204, 0x0205, 0x027e];
@@ -62,7 +62,12 @@ pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
     let mut container = cfb::CompoundFile::open(Cursor::new(file)).map_err(|_| TableError::OldBook)?;
     let name = ["Workbook", "Book"].into_iter().find(|name| container.is_stream(name)).ok_or(TableError::NoTable)?;
     let mut stream = Vec::new();
-    container.open_stream(name).map_err(broken)?.take(BOOK_BYTES_MAX).read_to_end(&mut stream).map_err(broken)?;
+    container
+        .open_stream(name)
+        .map_err(parse_error)?
+        .take(BOOK_BYTES_MAX)
+        .read_to_end(&mut stream)
+        .map_err(parse_error)?;
     let mut struck_fonts = Vec::new();
     let mut struck_formats = Vec::new();
     let mut starts = Vec::new();
@@ -177,7 +182,7 @@ fn for_each_xlsb_record(
     part: usize,
     mut visit: impl FnMut(usize, &[u8]),
 ) -> Result<(), TableError> {
-    /// Reads an integer of seven bits a byte. Returns `None` at the end of the part.
+    /// Reads a variable-length integer with seven bits per byte. Returns `None` at the end of the part.
     fn variable_integer(part: &mut impl Read) -> Option<usize> {
         let mut value = 0;
         for shift in [0, 7, 14, 21] {
@@ -190,11 +195,11 @@ fn for_each_xlsb_record(
         }
         Some(value)
     }
-    let mut part = BufReader::new(parts.by_index(part).map_err(broken)?);
+    let mut part = BufReader::new(parts.by_index(part).map_err(parse_error)?);
     let mut data = Vec::new();
     while let Some((kind, length)) = variable_integer(&mut part).zip(variable_integer(&mut part)) {
         data.clear();
-        part.by_ref().take(length as u64).read_to_end(&mut data).map_err(broken)?;
+        part.by_ref().take(length as u64).read_to_end(&mut data).map_err(parse_error)?;
         visit(kind, &data);
     }
     Ok(())

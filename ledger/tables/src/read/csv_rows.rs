@@ -20,7 +20,7 @@ const UTF8_MARK: &[u8] = &[0xef, 0xbb, 0xbf];
 const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
 
 /// A streaming reader of the rows of a text table.
-pub(super) struct Cut<R> {
+pub(super) struct CsvRows<R> {
     input: Input<R>,
     parser: Reader,
     /// The separator, as specified or detected.
@@ -35,7 +35,7 @@ pub(super) struct Cut<R> {
     after_return: bool,
     quote: Option<u8>,
     /// The quoting state at the next byte.
-    at: At,
+    at: QuoteState,
     /// The line of the last opening quotation mark.
     opened: u64,
     /// Set if an unclosed quotation mark has swallowed rows: the mark that seemed to close it really opens another
@@ -50,7 +50,7 @@ pub(super) struct Cut<R> {
 
 /// The quoting state within a cell.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum At {
+enum QuoteState {
     Start,
     Bare,
     Quoted,
@@ -70,12 +70,12 @@ pub struct BetterSeparator {
 }
 
 /// The first bytes of a file, which are enough to detect its format, and the reader for the rest.
-pub(super) struct Head<R> {
+pub(super) struct FileHead<R> {
     pub(super) reader: R,
     pub(super) bytes: Vec<u8>,
 }
 
-impl<R: Read> Head<R> {
+impl<R: Read> FileHead<R> {
     pub(super) fn read(mut reader: R) -> io::Result<Self> {
         let mut bytes = Vec::with_capacity(INPUT_BYTES);
         reader.by_ref().take(INPUT_BYTES as u64).read_to_end(&mut bytes)?;
@@ -83,10 +83,10 @@ impl<R: Read> Head<R> {
     }
 }
 
-impl<R: Read> Cut<R> {
+impl<R: Read> CsvRows<R> {
     /// Starts reading, and returns the encoding if `format` or the start of the file already determines it.
-    pub(super) fn new(head: Head<R>, format: &Format) -> Result<(Self, Option<Encoding>), TableError> {
-        let Head { reader, bytes } = head;
+    pub(super) fn new(head: FileHead<R>, format: &Format) -> Result<(Self, Option<Encoding>), TableError> {
+        let FileHead { reader, bytes } = head;
         let mut input = Input::new(reader);
         let mut encoding = format.encoding;
         input.read_bytes = bytes.len() as u64;
@@ -141,7 +141,7 @@ impl<R: Read> Cut<R> {
             line,
             after_return: false,
             quote,
-            at: At::Start,
+            at: QuoteState::Start,
             opened: 0,
             unclosed: false,
             started: false,
@@ -175,19 +175,19 @@ impl<R: Read> Cut<R> {
         for byte in &self.buffer[self.used..self.used + bytes] {
             let ends = *byte == b'\r' || (*byte == b'\n' && !self.after_return);
             self.at = match self.at {
-                At::Start if self.quote == Some(*byte) => {
+                QuoteState::Start if self.quote == Some(*byte) => {
                     self.opened = self.line;
-                    At::Quoted
+                    QuoteState::Quoted
                 }
-                At::Closed if self.quote == Some(*byte) => At::Quoted,
-                At::Quoted if self.quote == Some(*byte) => At::Closed,
-                At::Quoted => At::Quoted,
-                _ if *byte == self.separator || matches!(byte, b'\r' | b'\n') => At::Start,
-                At::Closed => {
+                QuoteState::Closed if self.quote == Some(*byte) => QuoteState::Quoted,
+                QuoteState::Quoted if self.quote == Some(*byte) => QuoteState::Closed,
+                QuoteState::Quoted => QuoteState::Quoted,
+                _ if *byte == self.separator || matches!(byte, b'\r' | b'\n') => QuoteState::Start,
+                QuoteState::Closed => {
                     self.unclosed |= self.line > self.opened && *byte != b' ';
-                    At::Bare
+                    QuoteState::Bare
                 }
-                At::Start | At::Bare => At::Bare,
+                QuoteState::Start | QuoteState::Bare => QuoteState::Bare,
             };
             self.line += u64::from(ends);
             self.after_return = *byte == b'\r';
@@ -239,7 +239,7 @@ impl<R: Read> Cut<R> {
                 ReadRecordResult::End => return Ok(None),
             }
         }
-        too_long |= self.unclosed || (self.at == At::Quoted && self.line > self.opened);
+        too_long |= self.unclosed || (self.at == QuoteState::Quoted && self.line > self.opened);
         // The line ending belongs to the row's last line. The LF of a CR LF may not have been read yet.
         let lines = (self.line - first_line).max(1);
         let is_multiline = lines > 1 || !matches!(self.buffer[..self.used].last(), Some(b'\r' | b'\n'));

@@ -10,7 +10,7 @@ use std::io::Read as _;
 
 /// The size of the shortest cell that has a value, `<c><v>1</v></c>`.
 const CELL_BYTES_MIN: u64 = 15;
-/// How much of a part is searched. Its size has not been measured yet.
+/// The number of bytes to search at the start of a part. This check runs before the part's unpacked size is known.
 const SEARCHED_BYTES_MAX: u64 = 64 << 10;
 
 /// Fails if the named sheet, or else any visible one, declares more cells than the limit and is large enough to hold

@@ -21,7 +21,7 @@ const UNDEFINED_1251: u8 = 0x98;
 impl Encoding {
     /// Guesses the encoding of a row that has non-ASCII bytes. Windows-1251's capitals are box-drawing characters in
     /// the DOS code page, and most DOS letters are rare symbols in Windows-1251.
-    pub(super) fn of(row: &[u8]) -> Self {
+    pub(super) fn guess(row: &[u8]) -> Self {
         let among = |first: u8, last: u8| row.iter().filter(|byte| (first..=last).contains(*byte)).count();
         // Exclude the non-breaking space and dashes, which Windows files have among figures.
         let rare = among(0x80, 0x95) + among(0x98, 0x9f) + among(0xa1, 0xaf);

@@ -27,7 +27,7 @@ pub enum Measure {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Defect {
-    /// Values may have slipped into other columns.
+    /// The row has the wrong number of cells, so its values may be in the wrong columns.
     #[error(
         "the row has {cells} cells, but the heading has {expected}: add the missing cell, or put quotation marks \
          around a value that contains the separator"
@@ -126,7 +126,7 @@ pub enum TableError {
          file of its own"
     )]
     Sheets {
-        /// Their names.
+        /// The names of those sheets.
         names: String,
     },
     /// The workbook has no sheet with the requested name.
@@ -226,7 +226,7 @@ pub enum TableError {
     /// Hidden columns have values, which a reader of the sheet does not see.
     #[error("these columns are hidden but have values: {columns}. Unhide them to keep them, or delete them")]
     HiddenColumns {
-        /// Their letters.
+        /// The letters of the hidden columns.
         columns: String,
     },
     /// Unread columns that could change the result.
@@ -235,7 +235,7 @@ pub enum TableError {
          or confirm each with --ignore-column"
     )]
     Unconfirmed {
-        /// Their headings.
+        /// The headings of the unread columns.
         columns: String,
     },
 }

@@ -60,7 +60,7 @@ struct Pieces<'a> {
 
 impl<'a> Pieces<'a> {
     /// Splits `text`, or returns `None` unless it consists of digit groups with single marks between them.
-    fn of(text: &'a str) -> Option<Self> {
+    fn split(text: &'a str) -> Option<Self> {
         let marks: Vec<char> =
             text.chars().filter(|letter| !letter.is_ascii_digit()).map(mark).collect::<Option<_>>()?;
         let digits: Vec<&str> = text.split(|letter: char| !letter.is_ascii_digit()).collect();
@@ -91,7 +91,7 @@ pub(super) fn nearly_whole(value: f64) -> Option<f64> {
 }
 
 /// Reads `84.99999999999999` or `2.8e-14`, which programs write when they do not round what they computed.
-fn unrounded(text: &str) -> Option<u64> {
+fn parse_unrounded(text: &str) -> Option<u64> {
     let decimals = text.split_once(['.', ',']).map_or(0, |(_, decimals)| decimals.len());
     if (decimals < 10 || text.contains(['E', 'e'])) && !text.contains("e-") && !text.contains("E-") {
         return None;
@@ -102,11 +102,11 @@ fn unrounded(text: &str) -> Option<u64> {
 
 impl Marks {
     /// The marks of a workbook's numeric cell, which never has a thousands separator: 1.512 is a fraction.
-    pub(super) const NUMERIC_CELL: Self = Self::said(None, Some('.'));
+    pub(super) const NUMERIC_CELL: Self = Self::with_separators(None, Some('.'));
 
     /// Creates marks from separators that are known in advance.
     #[must_use]
-    pub const fn said(thousands: Option<char>, decimal: Option<char>) -> Self {
+    pub const fn with_separators(thousands: Option<char>, decimal: Option<char>) -> Self {
         Self { decimal, thousands }
     }
 
@@ -117,7 +117,7 @@ impl Marks {
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
             return;
         }
-        let Some(pieces) = Pieces::of(text.trim_start_matches('-')) else { return };
+        let Some(pieces) = Pieces::split(text.trim_start_matches('-')) else { return };
         let [.., last] = pieces.digits[..] else { return };
         match pieces.marks[..] {
             [one] if matches!(one, '.' | ',') => match Pieces::grouped(&pieces.digits) {
@@ -167,14 +167,14 @@ impl Marks {
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
             return number(&[text]);
         }
-        if let Some(whole) = unrounded(text) {
+        if let Some(whole) = parse_unrounded(text) {
             return Ok(whole);
         }
         if let Some(rest) = text.strip_prefix(['-', '−']) {
             let is_number = !rest.starts_with(['-', '−']) && self.read(rest).is_ok();
             return Err(if is_number { NotWhole::Negative } else { NotWhole::Other });
         }
-        let Some(Pieces { digits, marks }) = Pieces::of(text) else {
+        let Some(Pieces { digits, marks }) = Pieces::split(text) else {
             if let Some(number) = exponent(text) {
                 return number;
             }

@@ -64,13 +64,13 @@ pub struct Heading {
 }
 
 /// The normalised text of one of a table's first rows.
-struct Sketch {
+struct RowText {
     line: u64,
     cells: Vec<String>,
 }
 
-impl Sketch {
-    fn of(row: &Row<'_>) -> Self {
+impl RowText {
+    fn from_row(row: &Row<'_>) -> Self {
         Self { line: row.line, cells: (0..row.width()).map(|place| plain(&row.text(place))).collect() }
     }
 
@@ -79,7 +79,7 @@ impl Sketch {
     }
 
     fn words(&self) -> usize {
-        self.cells.iter().filter(|cell| is_words(cell)).count()
+        self.cells.iter().filter(|cell| is_text(cell)).count()
     }
 
     /// Returns whether the row only numbers the columns (`1;2;3;4`), as official forms do below the names.
@@ -94,7 +94,7 @@ fn filled(cells: &[String]) -> usize {
 }
 
 /// Returns whether a cell is text: neither empty nor something that a spreadsheet could have made from a number.
-fn is_words(cell: &str) -> bool {
+fn is_text(cell: &str) -> bool {
     matches!(Marks::default().read(cell), Err(NotWhole::Other))
 }
 
@@ -108,23 +108,23 @@ impl<R: Read> Table<R> {
     /// Returns a [`TableError`] if the table is unreadable or empty, a required column is missing, or two columns have
     /// the same name.
     pub fn heading(&mut self, columns: &[Column<'_>]) -> Result<Heading, TableError> {
-        self.heading_unless(columns, |cells| cells.iter().filter(|cell| is_words(cell)).count() * 2 <= filled(cells))
+        self.heading_unless(columns, |cells| cells.iter().filter(|cell| is_text(cell)).count() * 2 <= filled(cells))
     }
 
     /// Like [`Self::heading`]. If `columns` is empty, `is_data` decides whether a row is data rather than a heading.
     ///
     /// # Errors
-    /// The same as [`Self::heading`].
+    /// Returns the same errors as [`Self::heading`].
     pub fn heading_unless(
         &mut self,
         columns: &[Column<'_>],
         is_data: impl Fn(&[String]) -> bool,
     ) -> Result<Heading, TableError> {
-        let mut rows: Vec<Sketch> = Vec::new();
+        let mut rows: Vec<RowText> = Vec::new();
         let mut too_long = None;
-        self.look(|row| {
+        self.peek_rows(|row| {
             too_long = Some(row.line).filter(|_| row.too_long);
-            rows.push(Sketch::of(&row));
+            rows.push(RowText::from_row(&row));
             rows.len() < ROWS_MAX && too_long.is_none()
         })?;
         if let (1, Some(line)) = (rows.len(), too_long) {
@@ -133,18 +133,20 @@ impl<R: Read> Table<R> {
         if rows.iter().all(|row| row.filled() == 0) {
             return Err(TableError::Empty);
         }
-        let found = if columns.is_empty() { guessed(&rows, is_data) } else { Some(asked(&rows, columns)?) };
+        let found =
+            if columns.is_empty() { guess_heading(&rows, is_data) } else { Some(find_by_columns(&rows, columns)?) };
         let Some((at, names, places)) = found else { return Ok(Heading::default()) };
         let mut end = at + 1;
         let mut names = names;
         while let Some(row) = rows.get(end).filter(|row| row.numbers_columns() || continues(&names, row)) {
             if !row.numbers_columns() {
-                names = merged(&[&names, &row.cells]);
+                names = merge_rows(&[&names, &row.cells]);
             }
             end += 1;
         }
         // Rows that lend their names to a merged heading are part of it.
-        let is_title = |row: &&Sketch| row.cells.iter().zip(&names).all(|(cell, name)| cell.is_empty() || cell != name);
+        let is_title =
+            |row: &&RowText| row.cells.iter().zip(&names).all(|(cell, name)| cell.is_empty() || cell != name);
         let titles = rows[..at].iter().filter(|row| row.filled() > 0 && !row.numbers_columns()).filter(is_title);
         self.titles = titles.map(|row| (row.line, row.cells.clone())).collect();
         for _ in 0..end {
@@ -155,17 +157,17 @@ impl<R: Read> Table<R> {
     }
 }
 
-type Found = (usize, Vec<String>, Vec<Option<usize>>);
+type HeadingMatch = (usize, Vec<String>, Vec<Option<usize>>);
 
 /// Guesses the heading: the first row with more than half as many values as the fullest row, unless it is data.
-fn guessed(rows: &[Sketch], is_data: impl Fn(&[String]) -> bool) -> Option<Found> {
-    let widest = rows.iter().map(Sketch::filled).max().unwrap_or_default();
+fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Option<HeadingMatch> {
+    let widest = rows.iter().map(RowText::filled).max().unwrap_or_default();
     let at = rows.iter().position(|row| row.filled() * 2 > widest)?;
     (!is_data(&rows[at].cells)).then(|| (at, names_at(rows, at, MERGED_MAX), Vec::new()))
 }
 
 /// Finds the first row that has all required columns, alone or merged with the rows above it.
-fn asked(rows: &[Sketch], columns: &[Column<'_>]) -> Result<Found, TableError> {
+fn find_by_columns(rows: &[RowText], columns: &[Column<'_>]) -> Result<HeadingMatch, TableError> {
     let mut best = (0, 0, 1);
     for at in 0..rows.len() {
         for height in 1..=MERGED_MAX.min(at + 1) {
@@ -183,7 +185,7 @@ fn asked(rows: &[Sketch], columns: &[Column<'_>]) -> Result<Found, TableError> {
     }
     let (_, at, height) = best;
     // If no column matched, report the first row that looks like a heading.
-    let at = if best.0 > 0 { at } else { guessed(rows, |_| false).map_or(0, |(at, ..)| at) };
+    let at = if best.0 > 0 { at } else { guess_heading(rows, |_| false).map_or(0, |(at, ..)| at) };
     let names = names_at(rows, at, height);
     let missing = columns.iter().filter(|column| column.due && matching(&names, column).is_empty());
     Err(TableError::Columns {
@@ -208,13 +210,13 @@ pub fn listed(names: &[String]) -> String {
 
 /// Merges the `height` rows that end at row `at`, taking the lowest non-empty cell as each column's name. Title rows,
 /// which have a single value, are ignored.
-fn names_at(rows: &[Sketch], at: usize, height: usize) -> Vec<String> {
+fn names_at(rows: &[RowText], at: usize, height: usize) -> Vec<String> {
     let above = rows[(at + 1).saturating_sub(height)..at].iter().filter(|row| row.filled() > 1);
     let cells: Vec<&Vec<String>> = above.chain([&rows[at]]).map(|row| &row.cells).collect();
-    merged(&cells)
+    merge_rows(&cells)
 }
 
-fn merged(rows: &[&Vec<String>]) -> Vec<String> {
+fn merge_rows(rows: &[&Vec<String>]) -> Vec<String> {
     let width = rows.iter().map(|row| row.len()).max().unwrap_or_default();
     let name = |place: usize| rows.iter().rev().filter_map(|row| row.get(place)).find(|name| !name.is_empty());
     (0..width).map(|place| name(place).cloned().unwrap_or_default()).collect()
@@ -222,7 +224,7 @@ fn merged(rows: &[&Vec<String>]) -> Vec<String> {
 
 /// Returns whether `row` continues the heading below merged cells. It must contain only words, and only in unnamed
 /// columns or at the start of a group.
-fn continues(names: &[String], row: &Sketch) -> bool {
+fn continues(names: &[String], row: &RowText) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());
     let mut fills = false;
     for (place, _) in row.cells.iter().enumerate().filter(|(_, cell)| !cell.is_empty()) {

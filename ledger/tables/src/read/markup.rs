@@ -10,7 +10,7 @@ use super::grid::{BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
 use super::heading::listed;
 use super::names::{plain, same};
 use super::table::Kind;
-use super::workbook::broken;
+use super::workbook::parse_error;
 use std::collections::BTreeSet;
 
 /// The maximum number of tables in one document, including nested ones.
@@ -67,7 +67,7 @@ pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, Tab
     let mut parser = Parser::default();
     parser.parse(&text)?;
     if parser.open.iter().any(|table| !table.grid.is_empty()) {
-        return Err(broken("the file ends inside the table"));
+        return Err(parse_error("the file ends inside the table"));
     }
     let mut tables = parser.finished;
     // Pages use small tables for titles and layout.
@@ -296,7 +296,7 @@ impl Parser {
             ("table", false) if !is_empty => {
                 self.tables += 1;
                 if self.tables > TABLES_MAX {
-                    return Err(broken(format_args!("more than {TABLES_MAX} tables")));
+                    return Err(parse_error(format_args!("more than {TABLES_MAX} tables")));
                 }
                 let name = self.worksheet.take().unwrap_or_else(|| self.tables.to_string());
                 self.open.push(OpenTable { name, ..OpenTable::default() });

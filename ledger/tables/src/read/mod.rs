@@ -15,7 +15,8 @@
 //!     Column::due("name", &["ФИО", "Аты-жөнү", "Name"]),
 //!     Column::optional("status", &["Статус", "Status"]),
 //! ];
-//! let table = "\u{feff}Список кандидатов;;\r\nОкруг;ФИО;Статус\r\n1;Мисалова Үлгү;\r\n;Үлгүев Көчүрмө;выбыл\r\nВсего: 2;;\r\n";
+//! let table = "\u{feff}Список кандидатов;;\r\nОкруг;ФИО;Статус\r\n\
+//!              1;Мисалова Үлгү;\r\n;Үлгүев Көчүрмө;выбыл\r\nВсего: 2;;\r\n";
 //! let records = Table::open(table.as_bytes(), &Format::default())?.records(&columns)?;
 //! assert_eq!((records.rows.len(), records.totals.as_slice()), (2, [5].as_slice()));
 //! let second = &records.rows[1];

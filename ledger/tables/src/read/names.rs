@@ -5,14 +5,14 @@ use std::borrow::Cow;
 
 /// Returns whether a character is invisible, like a soft hyphen. Exports and web pages leave these in cells, even
 /// inside words.
-fn is_unseen(letter: char) -> bool {
+fn is_invisible(letter: char) -> bool {
     !letter.is_whitespace()
         && (letter.is_control()
             || matches!(letter, '\u{ad}' | '\u{180e}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}' | '\u{feff}'))
 }
 
 fn is_blank(letter: char) -> bool {
-    letter.is_whitespace() || is_unseen(letter)
+    letter.is_whitespace() || is_invisible(letter)
 }
 
 /// Trims whitespace and invisible characters from both ends.
@@ -33,7 +33,7 @@ fn compose_letters(text: &str) -> Cow<'_, str> {
 /// Removes invisible characters and collapses whitespace, including line breaks and narrow spaces, to single spaces.
 #[must_use]
 pub fn plain(text: &str) -> String {
-    let text = compose_letters(text).replace(is_unseen, "");
+    let text = compose_letters(text).replace(is_invisible, "");
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
@@ -95,7 +95,7 @@ const fn alike(letter: char) -> char {
 }
 
 /// Returns whether a text is a spreadsheet's error value, or the `####` of a column that is too narrow.
-pub(super) fn is_failed(text: &str) -> bool {
+pub(super) fn is_error_value(text: &str) -> bool {
     let is_error = |rest: &str| {
         (rest.ends_with(['!', '?']) && !rest.contains(' '))
             || matches!(rest, "N/A" | "Н/Д" | "NV" | "N/D")

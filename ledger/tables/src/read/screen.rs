@@ -17,7 +17,7 @@ use std::io::Read;
 const LINES_LISTED_MAX: usize = 100_000;
 /// The number of cells in an unread column that are searched for words such as "withdrawn".
 const CELLS_SEARCHED_MAX: u32 = 10_000;
-/// Headings of columns that can take a person or a station off any list.
+/// Headings of status columns, whose values may mark a person or a station as removed.
 const STATUS_HEADINGS: &[&str] = &[
     "статус*",
     "состояни*",
@@ -54,11 +54,11 @@ pub struct Usage {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UnreadColumn {
-    /// Its number, from 1.
+    /// The column's number, starting at 1.
     pub number: usize,
-    /// Its heading, which may be empty.
+    /// The column's heading, which may be empty.
     pub name: String,
-    /// Whether a cell in it has a word such as "withdrawn" or "deceased".
+    /// Whether a cell in the column has a word such as "withdrawn" or "deceased".
     pub mentions_removal: bool,
 }
 
@@ -135,7 +135,7 @@ struct StatedTotal {
 }
 
 #[derive(Debug)]
-struct Unread {
+struct UnreadColumnScan {
     place: usize,
     cells_seen: u32,
     mentions_removal: bool,
@@ -152,7 +152,7 @@ pub struct Screen {
     labelled: usize,
     /// Columns of numbers only. A total may add them up instead of counting rows.
     numeric: Vec<bool>,
-    unread: Vec<Unread>,
+    unread: Vec<UnreadColumnScan>,
     totals: Totals,
     stated: Vec<StatedTotal>,
     above_heading: Option<u64>,
@@ -168,7 +168,7 @@ impl Screen {
         let key = usage.required.first().copied().unwrap_or_default();
         let mut widths: Vec<usize> = Vec::new();
         let mut numeric: Vec<bool> = Vec::new();
-        table.look(|row| {
+        table.peek_rows(|row| {
             if Marks::default().read_among_words(&row.text(key)).is_ok() && first_total_cell(&row).is_none() {
                 widths.push(row.width());
                 numeric.resize(numeric.len().max(row.width()), true);
@@ -189,7 +189,7 @@ impl Screen {
             _ => names.len().max(labelled),
         };
         let unread = (0..labelled.min(COLUMNS_MAX)).filter(|place| !read().any(|used| used == place));
-        let unread = unread.map(|place| Unread { place, cells_seen: 0, mentions_removal: false }).collect();
+        let unread = unread.map(|place| UnreadColumnScan { place, cells_seen: 0, mentions_removal: false }).collect();
         let looks_like_data = |cells: &[String]| {
             let filled = cells.iter().filter(|cell| !cell.is_empty()).count();
             let has = |place: &usize| cells.get(*place).is_some_and(|cell| !cell.is_empty());
@@ -215,7 +215,7 @@ impl Screen {
         })
     }
 
-    /// Returns what the row is, and records it if it is left out.
+    /// Returns the row's role, and records the row if it is not imported.
     ///
     /// # Errors
     /// The [`Defect`] of a data row that cannot be trusted.
@@ -265,7 +265,7 @@ impl Screen {
                 defects.push((*line, defect));
             }
         }
-        let column = |unread: &Unread| UnreadColumn {
+        let column = |unread: &UnreadColumnScan| UnreadColumn {
             number: unread.place + 1,
             name: self.names.get(unread.place).cloned().unwrap_or_default(),
             mentions_removal: unread.mentions_removal,

@@ -1,13 +1,13 @@
 //! A uniform view of a table in any file format: rows with line numbers, and cells as text.
 
 use super::appearance::SHEET_ROWS_MAX;
-use super::csv_rows::{BetterSeparator, Cut, Head};
+use super::csv_rows::{BetterSeparator, CsvRows, FileHead};
 use super::encoding::Encoding;
 use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::grid::{Grid, UNCOMPUTED};
 use super::markup::{is_markup, read_markup};
-use super::names::{is_failed, trimmed};
+use super::names::{is_error_value, trimmed};
 use super::workbook::{read_whole, read_workbook};
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -150,7 +150,7 @@ impl<'a> Row<'a> {
         if is_error && text == UNCOMPUTED {
             return Some(Defect::Uncomputed);
         }
-        (is_error || is_failed(&text)).then_some(Defect::ErrorValue { column: place + 1 })
+        (is_error || is_error_value(&text)).then_some(Defect::ErrorValue { column: place + 1 })
     }
 
     /// Returns the encoding of the row's bytes.
@@ -207,7 +207,7 @@ impl OwnedRow {
 
 /// A table reader that yields one row at a time, in bounded memory.
 pub struct Table<R> {
-    source: Source<R>,
+    source: RowSource<R>,
     encoding: Option<Encoding>,
     /// Rows that were read ahead and have not been returned yet.
     ahead: VecDeque<OwnedRow>,
@@ -220,9 +220,9 @@ pub struct Table<R> {
     pub(super) titles: Vec<(u64, Vec<String>)>,
 }
 
-enum Source<R> {
-    Text(Box<Cut<R>>),
-    Book(Box<Grid>),
+enum RowSource<R> {
+    Text(Box<CsvRows<R>>),
+    Workbook(Box<Grid>),
 }
 
 /// Rows at which spreadsheets cut off a longer file: before Excel 2007, and since.
@@ -237,7 +237,7 @@ impl<R: Read> Table<R> {
     /// # Errors
     /// Returns a [`TableError`] if reading fails or the file is not a table in a supported format.
     pub fn open(reader: R, format: &Format) -> Result<Self, TableError> {
-        let head = Head::read(reader).map_err(|error| TableError::Read { line: 0, error })?;
+        let head = FileHead::read(reader).map_err(|error| TableError::Read { line: 0, error })?;
         let is_workbook = head.bytes.starts_with(&[0xd0, 0xcf, 0x11, 0xe0]) || head.bytes.starts_with(b"PK\x03\x04");
         let (source, encoding) = if is_workbook || is_markup(&head.bytes) {
             let bytes = read_whole(head)?;
@@ -246,14 +246,14 @@ impl<R: Read> Table<R> {
             let mut grid = if is_workbook { read_workbook(bytes, sheet)? } else { read_markup(&bytes, sheet)? };
             grid.check_hidden_columns()?;
             grid.read_bytes = read_bytes;
-            (Source::Book(Box::new(grid)), Some(Encoding::Utf8))
+            (RowSource::Workbook(Box::new(grid)), Some(Encoding::Utf8))
         } else if is_document(&head.bytes) {
             return Err(TableError::NoTable);
         } else if let Some(name) = &format.sheet {
             return Err(TableError::NoSheets { name: name.clone() });
         } else {
-            let (cut, encoding) = Cut::new(head, format)?;
-            (Source::Text(Box::new(cut)), encoding)
+            let (rows, encoding) = CsvRows::new(head, format)?;
+            (RowSource::Text(Box::new(rows)), encoding)
         };
         Ok(Self {
             source,
@@ -269,7 +269,7 @@ impl<R: Read> Table<R> {
     /// Continues with the rows of `grid`. All rows of the file must have been read.
     pub(super) fn replace_rows(&mut self, mut grid: Grid) {
         grid.read_bytes = self.read_bytes();
-        self.source = Source::Book(Box::new(grid));
+        self.source = RowSource::Workbook(Box::new(grid));
         self.encoding = Some(Encoding::Utf8);
         self.line = 0;
     }
@@ -290,9 +290,9 @@ impl<R: Read> Table<R> {
     fn read_row(&mut self) -> Result<Option<Row<'_>>, TableError> {
         let line = self.line;
         let row = match &mut self.source {
-            Source::Book(book) => book.next(),
-            Source::Text(cut) => {
-                let row = cut.next(self.encoding.unwrap_or(Encoding::Utf8));
+            RowSource::Workbook(workbook) => workbook.next(),
+            RowSource::Text(rows) => {
+                let row = rows.next(self.encoding.unwrap_or(Encoding::Utf8));
                 row.map_err(|error| TableError::Read { line, error })?
             }
         };
@@ -310,7 +310,7 @@ impl<R: Read> Table<R> {
         self.last_row = (number, may_be_cut);
         // The first non-ASCII character distinguishes the two encodings.
         if self.encoding.is_none() && !row.bytes.is_ascii() {
-            let encoding = Encoding::of(row.bytes);
+            let encoding = Encoding::guess(row.bytes);
             self.encoding = Some(encoding);
             row.encoding = encoding;
         }
@@ -318,12 +318,12 @@ impl<R: Read> Table<R> {
         Ok(Some(row))
     }
 
-    /// Passes the upcoming rows to `look` without consuming them, until it returns `false` or the read-ahead limit is
-    /// reached.
+    /// Passes the upcoming rows to `inspect` without consuming them, until it returns `false` or the read-ahead limit
+    /// is reached.
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading fails.
-    pub fn look(&mut self, mut look: impl FnMut(Row<'_>) -> bool) -> Result<(), TableError> {
+    pub fn peek_rows(&mut self, mut inspect: impl FnMut(Row<'_>) -> bool) -> Result<(), TableError> {
         let line = self.line;
         let mut bytes = 0;
         for number in 0.. {
@@ -336,7 +336,7 @@ impl<R: Read> Table<R> {
             }
             let Some(kept) = self.ahead.get(number) else { break };
             bytes += kept.bytes.len() + size_of::<OwnedRow>() + kept.ends.len() * size_of::<usize>();
-            if !look(kept.row()) {
+            if !inspect(kept.row()) {
                 break;
             }
         }
@@ -354,8 +354,8 @@ impl<R: Read> Table<R> {
     #[must_use]
     pub const fn is_utf16(&self) -> bool {
         match &self.source {
-            Source::Text(cut) => cut.is_utf16(),
-            Source::Book(_) => false,
+            RowSource::Text(rows) => rows.is_utf16(),
+            RowSource::Workbook(_) => false,
         }
     }
 
@@ -363,8 +363,8 @@ impl<R: Read> Table<R> {
     #[must_use]
     pub fn separator(&self) -> Option<u8> {
         match &self.source {
-            Source::Text(cut) => Some(cut.separator),
-            Source::Book(_) => None,
+            RowSource::Text(rows) => Some(rows.separator),
+            RowSource::Workbook(_) => None,
         }
     }
 
@@ -372,8 +372,8 @@ impl<R: Read> Table<R> {
     #[must_use]
     pub fn better_separator(&self) -> Option<BetterSeparator> {
         match &self.source {
-            Source::Text(cut) => cut.better,
-            Source::Book(_) => None,
+            RowSource::Text(rows) => rows.better,
+            RowSource::Workbook(_) => None,
         }
     }
 
@@ -381,8 +381,8 @@ impl<R: Read> Table<R> {
     #[must_use]
     pub fn read_bytes(&self) -> u64 {
         match &self.source {
-            Source::Text(cut) => cut.read_bytes(),
-            Source::Book(book) => book.read_bytes,
+            RowSource::Text(rows) => rows.read_bytes(),
+            RowSource::Workbook(workbook) => workbook.read_bytes,
         }
     }
 

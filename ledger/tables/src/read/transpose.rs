@@ -71,7 +71,7 @@ impl<R: Read> Table<R> {
         let mut titled = 0;
         let mut untitled = 0;
         let mut has_heading = false;
-        self.look(|row| {
+        self.peek_rows(|row| {
             rows += 1;
             match found {
                 None => {

@@ -5,7 +5,7 @@
 
 use super::appearance::{scan_ods, scan_xlsx};
 use super::binary::{scan_xls, scan_xlsb};
-use super::csv_rows::Head;
+use super::csv_rows::FileHead;
 use super::dimensions::check_declared_cells;
 use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNPACKED_BYTES_MAX, too_large};
@@ -27,8 +27,8 @@ const SHEETS_MAX: usize = 64;
 pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
 /// Reads the rest of a file that has to be in memory as a whole.
-pub(super) fn read_whole(head: Head<impl Read>) -> Result<Vec<u8>, TableError> {
-    let Head { reader, mut bytes } = head;
+pub(super) fn read_whole(head: FileHead<impl Read>) -> Result<Vec<u8>, TableError> {
+    let FileHead { reader, mut bytes } = head;
     let rest = BOOK_BYTES_MAX + 1 - bytes.len() as u64;
     reader.take(rest).read_to_end(&mut bytes).map_err(|error| TableError::Read { line: 0, error })?;
     if bytes.len() as u64 > BOOK_BYTES_MAX {
@@ -37,7 +37,7 @@ pub(super) fn read_whole(head: Head<impl Read>) -> Result<Vec<u8>, TableError> {
     Ok(bytes)
 }
 
-pub(super) fn broken(why: impl Display) -> TableError {
+pub(super) fn parse_error(why: impl Display) -> TableError {
     // Keep the message to one short line: it may quote much of a damaged file.
     let why = why.to_string().chars().take(120).map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
     TableError::Book { why }
@@ -51,7 +51,7 @@ pub(super) fn read_workbook(mut bytes: Vec<u8>, sheet: Option<&str>) -> Result<G
             return read_xls(&bytes, sheet);
         }
         align_timestamps(&mut bytes)?;
-        let mut parts = ZipArchive::new(Cursor::new(&bytes[..])).map_err(broken)?;
+        let mut parts = ZipArchive::new(Cursor::new(&bytes[..])).map_err(parse_error)?;
         check_declared_cells(&mut parts, sheet)?;
         measure(&mut parts)?;
         if parts.index_for_name("content.xml").is_some() {
@@ -64,17 +64,17 @@ pub(super) fn read_workbook(mut bytes: Vec<u8>, sheet: Option<&str>) -> Result<G
             Err(TableError::Archive)
         }
     });
-    read.unwrap_or_else(|_| Err(broken("the file is damaged")))
+    read.unwrap_or_else(|_| Err(parse_error("the file is damaged")))
 }
 
 fn read_xlsx(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
-    let mut book = Xlsx::new(Cursor::new(bytes)).map_err(broken)?;
-    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+    let mut workbook = Xlsx::new(Cursor::new(bytes)).map_err(parse_error)?;
+    read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
         let mut grid = Grid::with_appearance(scan_xlsx(parts, name)?);
-        let mut cells = book.worksheet_cells_reader(name).map_err(broken)?;
+        let mut cells = workbook.worksheet_cells_reader(name).map_err(parse_error)?;
         let is_struck = |style: &calamine::Style| style.font.as_ref().is_some_and(|font| font.strikethrough);
         let struck: Vec<bool> = cells.styles().iter().map(is_struck).collect();
-        while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(broken)? {
+        while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(parse_error)? {
             let (row, column) = cell.get_position();
             let value: Data = cell.get_value().clone().into();
             if struck.get(style) == Some(&true) && value != Data::Empty {
@@ -87,11 +87,11 @@ fn read_xlsx(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Resu
 }
 
 fn read_xlsb(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
-    let mut book = Xlsb::new(Cursor::new(bytes)).map_err(broken)?;
-    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+    let mut workbook = Xlsb::new(Cursor::new(bytes)).map_err(parse_error)?;
+    read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
         let mut grid = Grid::with_appearance(scan_xlsb(parts, name)?);
-        let mut cells = book.worksheet_cells_reader(name).map_err(broken)?;
-        while let Some(cell) = cells.next_cell().map_err(broken)? {
+        let mut cells = workbook.worksheet_cells_reader(name).map_err(parse_error)?;
+        while let Some(cell) = cells.next_cell().map_err(parse_error)? {
             let (row, column) = cell.get_position();
             grid.push_value(row, column, &cell.get_value().clone().into())?;
         }
@@ -100,10 +100,13 @@ fn read_xlsb(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Resu
 }
 
 fn read_ods(bytes: &[u8], parts: &mut Archive<'_>, sheet: Option<&str>) -> Result<Grid, TableError> {
-    let mut appearances = scan_ods(parts.by_name("content.xml").map_err(broken)?)?;
-    let mut book = Ods::new(Cursor::new(bytes)).map_err(broken)?;
-    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
-        grid_from_range(&book.worksheet_range(name).map_err(broken)?, appearances.remove(name).unwrap_or_default())
+    let mut appearances = scan_ods(parts.by_name("content.xml").map_err(parse_error)?)?;
+    let mut workbook = Ods::new(Cursor::new(bytes)).map_err(parse_error)?;
+    read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
+        grid_from_range(
+            &workbook.worksheet_range(name).map_err(parse_error)?,
+            appearances.remove(name).unwrap_or_default(),
+        )
     })
 }
 
@@ -116,16 +119,16 @@ fn read_xls(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
     let mut appearances = scan_xls(bytes)?;
     let mut options = XlsOptions::default();
     options.max_cells = BOOK_CELLS_MAX as usize;
-    let mut book = Xls::new_with_options(Cursor::new(bytes), options).map_err(|error| match error {
+    let mut workbook = Xls::new_with_options(Cursor::new(bytes), options).map_err(|error| match error {
         XlsError::Password => TableError::Locked,
         XlsError::CellLimitExceeded { .. } => too_large(BOOK_CELLS_MAX, Measure::Cells),
-        other => broken(other),
+        other => parse_error(other),
     })?;
-    let names = book.sheet_names();
-    only_filled(asked(book.sheets_metadata(), sheet)?, |name| {
+    let names = workbook.sheet_names();
+    read_only_filled_sheet(select_sheets(workbook.sheets_metadata(), sheet)?, |name| {
         let appearance = names.iter().zip(&mut appearances).find(|(other, _)| *other == name);
         let appearance = appearance.map(|(_, appearance)| std::mem::take(appearance)).unwrap_or_default();
-        grid_from_range(&book.worksheet_range(name).map_err(broken)?, appearance)
+        grid_from_range(&workbook.worksheet_range(name).map_err(parse_error)?, appearance)
     })
 }
 
@@ -148,7 +151,7 @@ fn grid_from_range(cells: &Range<Data>, appearance: Appearance) -> Result<Grid, 
 }
 
 /// Returns the named sheet, even if it is hidden, or else all visible sheets. Chart sheets are skipped.
-fn asked(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<String>, TableError> {
+fn select_sheets(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<String>, TableError> {
     let tables = || sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet);
     let names = |visible: bool| {
         let seen = tables().filter(move |sheet| !visible || sheet.visible == SheetVisible::Visible);
@@ -164,8 +167,11 @@ fn asked(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<String>, 
     })
 }
 
-/// Reads each sheet and returns the one that has cells. Joining several would make a table that nobody wrote.
-fn only_filled(names: Vec<String>, mut read: impl FnMut(&str) -> Result<Grid, TableError>) -> Result<Grid, TableError> {
+/// Reads each sheet and returns the only one that has cells. Fails if several do, rather than joining them.
+fn read_only_filled_sheet(
+    names: Vec<String>,
+    mut read: impl FnMut(&str) -> Result<Grid, TableError>,
+) -> Result<Grid, TableError> {
     let mut found: Option<Grid> = None;
     if names.len() > SHEETS_MAX {
         return Err(TableError::Sheets { names: listed(&names) });
@@ -194,7 +200,7 @@ fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
     // Offsets of the time and date in the two headers (APPNOTE 4.3.7 and 4.3.12).
     const LOCAL: u64 = 10;
     const CENTRAL: u64 = 12;
-    let parts = ZipArchive::new(Cursor::new(&*bytes)).map_err(broken)?;
+    let parts = ZipArchive::new(Cursor::new(&*bytes)).map_err(parse_error)?;
     let entries = (0..parts.len()).filter_map(|number| parts.by_index_data(number).ok());
     let offsets: Vec<(u64, u64)> = entries.map(|entry| (entry.header_start(), entry.central_header_start())).collect();
     let field = |start: u64| usize::try_from(start).ok().filter(|start| start.saturating_add(4) <= bytes.len());
@@ -226,15 +232,15 @@ fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
     if manifest.contains(":encryption-data") {
         return Err(TableError::Locked);
     }
-    let mut room = UNPACKED_BYTES_MAX;
+    let mut remaining = UNPACKED_BYTES_MAX;
     for number in 0..parts.len() {
-        let part = parts.by_index(number).map_err(broken)?;
-        let name = part.name().map_err(broken)?.into_owned();
-        let mut part = BufReader::with_capacity(1 << 16, part.take(room + 1));
+        let part = parts.by_index(number).map_err(parse_error)?;
+        let name = part.name().map_err(parse_error)?.into_owned();
+        let mut part = BufReader::with_capacity(1 << 16, part.take(remaining + 1));
         let mut size = 0;
         let mut marks = 0;
         loop {
-            let chunk = part.fill_buf().map_err(broken)?;
+            let chunk = part.fill_buf().map_err(parse_error)?;
             if chunk.is_empty() {
                 break;
             }
@@ -243,7 +249,8 @@ fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
             size += length as u64;
             part.consume(length);
         }
-        room = room.checked_sub(size).ok_or_else(|| too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked))?;
+        remaining =
+            remaining.checked_sub(size).ok_or_else(|| too_large(UNPACKED_BYTES_MAX >> 20, Measure::Unpacked))?;
         // Each shared text of an .xlsb file takes at least seven bytes.
         if name.ends_with("sharedStrings.bin") && size / 7 > MARKS_MAX {
             return Err(too_large(MARKS_MAX, Measure::Texts));

@@ -4,7 +4,7 @@
 //! recognises UTF-8 by the byte order mark. A `sep=;` first line would make it ignore the mark and garble all Cyrillic
 //! text, so none is written.
 
-use super::{Cell, Table, is_changed, is_short, local_time, yes_or_no};
+use super::{Cell, Table, is_short, local_time, would_be_misread, yes_or_no};
 use std::borrow::Cow;
 
 /// The characters that start a formula, including their full-width East Asian forms.
@@ -69,7 +69,7 @@ fn line(file: &mut String, cells: impl Iterator<Item = String>, separator: char,
 
 /// Escapes text that a spreadsheet would otherwise reinterpret.
 fn as_text(text: &str) -> String {
-    if is_changed(text) { format!("'{text}") } else { text.to_owned() }
+    if would_be_misread(text) { format!("'{text}") } else { text.to_owned() }
 }
 
 /// Guards a cell against formula injection by prefixing an apostrophe.

@@ -31,7 +31,7 @@ pub use csv::no_formula;
 pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
 
 use std::borrow::Cow;
-use tamga_platform::calendar::iso_utc;
+use tamga_platform::calendar::BishkekTime;
 use tamga_words::Language;
 
 /// A table to export. Its language applies to the heading and to the words for yes and no.
@@ -48,14 +48,14 @@ pub struct Table {
 pub struct Column {
     key: Cow<'static, str>,
     title: String,
-    group: Group,
+    group: ColumnGroup,
     people: bool,
     programs: bool,
 }
 
 /// The groups of columns, in the order in which formats for people show them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Group {
+enum ColumnGroup {
     Names,
     Figures,
     Proofs,
@@ -169,14 +169,14 @@ impl Column {
     /// Marks the column as identifying the row's subject. Formats for people show it first.
     #[must_use]
     pub fn name(self) -> Self {
-        Self { group: Group::Names, ..self }
+        Self { group: ColumnGroup::Names, ..self }
     }
 
     /// Marks the column as proof of the row's source, such as an id, a root or an entry number. Formats for people show
     /// it last.
     #[must_use]
     pub fn proof(self) -> Self {
-        Self { group: Group::Proofs, ..self }
+        Self { group: ColumnGroup::Proofs, ..self }
     }
 
     /// Omits the column from [`Form::Plain`].
@@ -194,7 +194,7 @@ impl Column {
 
 impl From<String> for Column {
     fn from(title: String) -> Self {
-        Self { key: Cow::Owned(title.clone()), title, group: Group::Figures, people: true, programs: true }
+        Self { key: Cow::Owned(title.clone()), title, group: ColumnGroup::Figures, people: true, programs: true }
     }
 }
 
@@ -297,21 +297,19 @@ const fn yes_or_no(holds: bool, language: Language) -> &'static str {
     if holds { language.say("yes") } else { language.say("no") }
 }
 
-/// Kyrgyzstan has had UTC+6 without summer time since 2005.
-const BISHKEK_MS: u64 = 6 * 3_600_000;
-
 /// Formats a time like `30.11.2025 14:05:12`, in Bishkek time.
 fn local_time(ms: u64) -> String {
-    let iso = iso_utc(ms.saturating_add(BISHKEK_MS));
-    match (iso.get(..4), iso.get(5..7), iso.get(8..10), iso.get(11..19)) {
-        (Some(year), Some(month), Some(day), Some(time)) => format!("{day}.{month}.{year} {time}"),
-        _ => iso,
+    let time = BishkekTime::new(ms);
+    if time.is_in_range() {
+        format!("{} {}", time.dotted_date(), time.hour_minute_second())
+    } else {
+        time.dotted_date()
     }
 }
 
 /// Returns whether a spreadsheet that reads `text` from CSV would misinterpret it as a formula, a date, or a number
 /// that loses digits.
-fn is_changed(text: &str) -> bool {
+fn would_be_misread(text: &str) -> bool {
     let shown = text.trim_start_matches(is_blank);
     if shown.len() > 1 && shown.starts_with(csv::BEGINNINGS) || text.starts_with(['\'', '\t', '\r', '\n']) {
         return true;

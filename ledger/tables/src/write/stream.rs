@@ -14,8 +14,9 @@ use rust_xlsxwriter::utility::column_number_to_name;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipWriter};
 
-use super::workbook::{ROWS_MEASURED, WIDTHS, cut, sheet_name};
-use super::{BISHKEK_MS, COLUMNS_MAX, Cell, Form, ROWS_MAX, Table, WriteError, is_changed, is_short, yes_or_no};
+use super::workbook::{ROWS_MEASURED, WIDTHS, sheet_name, truncate};
+use super::{COLUMNS_MAX, Cell, Form, ROWS_MAX, Table, WriteError, is_short, would_be_misread, yes_or_no};
+use tamga_platform::calendar::BISHKEK_OFFSET_MS;
 
 const DECLARATION: &str = r#"<?xml version="1.0" encoding="UTF-8" standalone="yes"?>"#;
 const SPREADSHEET: &str = "http://schemas.openxmlformats.org/spreadsheetml/2006/main";
@@ -57,7 +58,7 @@ impl Table {
     /// Like [`write`](Self::write), with further rows that are produced on demand and never held all at once.
     ///
     /// # Errors
-    /// As [`write`](Self::write).
+    /// Returns the same errors as [`write`](Self::write).
     pub fn write_streaming(
         mut self,
         form: Form,
@@ -179,20 +180,22 @@ fn write_cell(out: &mut impl Write, at: (&str, usize), cell: &Cell, table: &Tabl
     let (style, value) = match cell {
         Cell::Empty => return Ok(()),
         Cell::Text(text) | Cell::Code(_, text) => {
-            return write_text(out, at, if is_changed(text) { Style::Text } else { Style::General }, text);
+            return write_text(out, at, if would_be_misread(text) { Style::Text } else { Style::General }, text);
         }
         Cell::Flag(holds) => return write_text(out, at, Style::General, yes_or_no(*holds, table.language)),
         Cell::Number(number) if !is_short(*number) => return write_text(out, at, Style::Text, &number.to_string()),
         // Below 2^53, so nothing is lost.
         Cell::Number(number) => (Style::General, *number as f64),
         Cell::Share(share) => (Style::Share, f64::from(*share) / 10_000.0),
-        Cell::Time(ms) => (Style::Time, UNIX_EPOCH_DAYS + (ms.saturating_add(BISHKEK_MS) / 1_000) as f64 / 86_400.0),
+        Cell::Time(ms) => {
+            (Style::Time, UNIX_EPOCH_DAYS + (ms.saturating_add(BISHKEK_OFFSET_MS) / 1_000) as f64 / 86_400.0)
+        }
     };
     write!(out, r#"<c r="{}{}" s="{}"><v>{value}</v></c>"#, at.0, at.1, style as u8)
 }
 
 fn write_text(out: &mut impl Write, (letter, row): (&str, usize), style: Style, text: &str) -> io::Result<()> {
-    let text = escape(&cut(text));
+    let text = escape(&truncate(text));
     write!(
         out,
         r#"<c r="{letter}{row}" s="{}" t="inlineStr"><is><t xml:space="preserve">{text}</t></is></c>"#,

@@ -1,7 +1,8 @@
 //! Writes tables as one `.xlsx` file. The output is reproducible, because the file does not record when it was written.
 
-use super::{BISHKEK_MS, Cell, Column, Table, WriteError, is_changed, is_short, local_time, yes_or_no};
+use super::{Cell, Column, Table, WriteError, is_short, local_time, would_be_misread, yes_or_no};
 use rust_xlsxwriter::{DocProperties, ExcelDateTime, Format, Workbook, Worksheet, XlsxError};
+use tamga_platform::calendar::BISHKEK_OFFSET_MS;
 
 /// The maximum number of rows in a sheet, excluding the heading.
 pub const ROWS_MAX: usize = 1_048_575;
@@ -68,17 +69,17 @@ fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
     let as_time = Format::new().set_num_format("dd.mm.yyyy hh:mm:ss");
     let columns = table.for_people();
     for (column, (place, Column { title, .. })) in (0_u16..).zip(&columns) {
-        sheet.write_string_with_format(0, column, cut(title), &heading)?;
+        sheet.write_string_with_format(0, column, truncate(title), &heading)?;
         // A heading may take two lines.
         let mut width = title.chars().count().div_ceil(2);
         for (row, cells) in (1_u32..).zip(&table.rows) {
             let length = match cells.get(*place).unwrap_or(&Cell::Empty) {
                 Cell::Empty => continue,
                 Cell::Text(text) | Cell::Code(_, text) => {
-                    if is_changed(text) {
-                        sheet.write_string_with_format(row, column, cut(text), &as_text)?;
+                    if would_be_misread(text) {
+                        sheet.write_string_with_format(row, column, truncate(text), &as_text)?;
                     } else {
-                        sheet.write_string(row, column, cut(text))?;
+                        sheet.write_string(row, column, truncate(text))?;
                     }
                     text.chars().count()
                 }
@@ -100,7 +101,7 @@ fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
                     0
                 }
                 Cell::Time(ms) => {
-                    let seconds = i64::try_from(ms.saturating_add(BISHKEK_MS) / 1_000).unwrap_or(i64::MAX);
+                    let seconds = i64::try_from(ms.saturating_add(BISHKEK_OFFSET_MS) / 1_000).unwrap_or(i64::MAX);
                     match ExcelDateTime::from_timestamp(seconds) {
                         Ok(time) => sheet.write_datetime_with_format(row, column, &time, &as_time)?,
                         Err(_) => sheet.write_string(row, column, local_time(*ms))?,
@@ -122,7 +123,7 @@ fn fill(sheet: &mut Worksheet, table: &Table) -> Result<(), XlsxError> {
 }
 
 /// Truncates `text` to the length that a cell can hold.
-pub(super) fn cut(text: &str) -> String {
+pub(super) fn truncate(text: &str) -> String {
     let length = |text: &str| text.encode_utf16().count();
     if text.len() <= CELL_MAX || length(text) <= CELL_MAX {
         return text.to_owned();

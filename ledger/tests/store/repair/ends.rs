@@ -14,7 +14,7 @@ fn damage_behind_the_checkpoint_cuts_or_refuses() {
             let mut damaged = sound.clone();
             damaged[last].1[offset + place] ^= 0x10;
             let disk = disk_with(&damaged);
-            let others = Others::of(&sound, &[Manner::Honest]);
+            let others = Others::new(&sound, &[Manner::Honest]);
             if place < 64 {
                 // A flipped bit in the frame's header also leaves its entries unproven.
                 let done = repair_with(&as_disk(&disk), &others, Err("purged".to_owned()));
@@ -101,7 +101,7 @@ fn a_last_segment_that_ends_too_early_is_cut_or_refused() {
             damaged.retain(|(path, _)| with_mark || !path.ends_with("entries/synced"));
             assert!(matches!(open(&disk_with(&damaged), SMALL_SEGMENTS), Err(StoreError::Damaged(_))), "{what}");
             let disk = disk_with(&damaged);
-            let others = Others::of(&sound, &[Manner::Honest]);
+            let others = Others::new(&sound, &[Manner::Honest]);
             let refused = repair_with(&as_disk(&disk), &others, Err("the log begins behind it".to_owned()));
             let Err(RepairError::BeyondProof { leaf: at, .. }) = refused else { panic!("{what}: {refused:?}") };
             assert_eq!(at, leaf, "{what}");
@@ -119,7 +119,7 @@ fn a_last_segment_that_ends_too_early_is_cut_or_refused() {
 fn a_lost_end_of_the_archive_is_not_called_made_again() {
     let sound = ledger();
     let archive = find(&sound, "checkpoints/archive.log");
-    let published = Others::of(&sound, &[]).store.checkpoints(size(0)..size(LEAVES), usize::MAX).unwrap();
+    let published = Others::new(&sound, &[]).store.checkpoints(size(0)..size(LEAVES), usize::MAX).unwrap();
     let [.., before, newest] = published.as_slice() else { panic!("{published:?}") };
     let repaired_at = |places: &[usize]| {
         let mut damaged = sound.clone();

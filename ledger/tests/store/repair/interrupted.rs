@@ -17,7 +17,7 @@ fn a_repair_that_is_interrupted_anywhere_can_be_run_again() {
         let file = find(&damaged, end);
         damaged[file].1[at] ^= 1;
     }
-    let others = Others::of(&sound, &[Manner::Honest]);
+    let others = Others::new(&sound, &[Manner::Honest]);
     for lose_power in [false, true] {
         let mut changes = 0;
         loop {
@@ -76,7 +76,7 @@ fn a_ledger_with_an_unfinished_repair_does_not_open() {
 
     // The interrupted repair's journal is unreadable, so this repair starts from scratch.
     let sound = ledger();
-    let others = Others::of(&sound, &[Manner::Honest]);
+    let others = Others::new(&sound, &[Manner::Honest]);
     repair_with(&as_disk(&disk), &others, Err("the log is not asked".to_owned())).unwrap();
     assert_twins(&sound, &disk, "an unreadable journal");
     let kept = files(&disk, Path::new(QUARANTINE));
@@ -93,7 +93,7 @@ fn a_repair_goes_on_without_the_journal_of_the_one_before() {
         let (offset, total, _) = frames(&damaged[file].1)[3];
         damaged[file].1[offset + total / 2] ^= 1;
     }
-    let others = Others::of(&sound, &[Manner::Honest]);
+    let others = Others::new(&sound, &[Manner::Honest]);
     let journal = Path::new("/ledger/repair");
     let mut changes = 0;
     let mut lost = 0;

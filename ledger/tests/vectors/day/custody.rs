@@ -8,7 +8,7 @@ use tamga_ledger::ids::{KeyId, Maybe};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 
-fn piece(item: Item, serial: &str, event: CustodyEvent) -> Custody {
+fn piece(item: EquipmentKind, serial: &str, event: CustodyEvent) -> Custody {
     Custody {
         item: item as u8,
         serial: serial.to_owned(),
@@ -42,8 +42,9 @@ pub fn run(day: &mut Day) {
     day.record("custodians", Scope::Election, &[&commission], &KeyRegistration { grants }, &clean());
 
     let both: [&SigningKey; 2] = [&first, &second];
-    let store =
-        Custody { place: "Бишкек - склад 1".to_owned(), ..piece(Item::Scanner, "АСУ-8", On::Enter) };
+    let store = Custody {
+        place: "Бишкек - склад 1".to_owned(), ..piece(EquipmentKind::Scanner, "АСУ-8", On::Enter)
+    };
     let depot = Scope::Election;
     day.record("a piece entered by one custodian", depot, &[&first], &store, &refused(141));
     day.record("by a registry", depot, &[&registry_key(), &first], &store, &refused(100));
@@ -51,14 +52,14 @@ pub fn run(day: &mut Day) {
         "a piece that nobody knows is stored",
         depot,
         &both,
-        &piece(Item::Scanner, "X", On::Store),
+        &piece(EquipmentKind::Scanner, "X", On::Store),
         &refused(230),
     );
     day.record("a scanner", depot, &both, &store, &clean());
     day.record("the same scanner again", depot, &both, &store, &refused(231));
     let mut on = |what: &str, scope: Scope, signers: &[&SigningKey], event: On, seals: &[&str], due: &Due| {
         let seals = seals.iter().map(|seal| (*seal).to_owned()).collect();
-        let body = Custody { seals, ..piece(Item::Scanner, "АСУ-8", event) };
+        let body = Custody { seals, ..piece(EquipmentKind::Scanner, "АСУ-8", event) };
         day.record(what, scope, signers, &body, due);
     };
     on("sealed without a seal", depot, &both, On::Seal, &[], &refused(107));
@@ -70,31 +71,31 @@ pub fn run(day: &mut Day) {
     on("deployed, never checked", Scope::Unit(unit(3)), &both, On::Deploy, &[], &flagged(&[43]));
     on("back", depot, &both, On::TakeBack, &[], &clean());
 
-    let half = Custody { checks: 0b101, ..piece(Item::Scanner, "АСУ-8", On::Check) };
+    let half = Custody { checks: 0b101, ..piece(EquipmentKind::Scanner, "АСУ-8", On::Check) };
     day.record("half of the checklist", depot, &both, &half, &flagged(&[43]));
     let whole = Custody { checks: CHECKS_ALL, ..half.clone() };
     day.record("the whole checklist", depot, &both, &whole, &clean());
     let beyond = Custody { checks: CHECKS_ALL + 1, ..half };
     day.record("a point that the checklist does not have", depot, &both, &beyond, &refused(107));
-    let scanner = piece(Item::Scanner, "АСУ-8", On::HandOver);
+    let scanner = piece(EquipmentKind::Scanner, "АСУ-8", On::HandOver);
     let a = id(&first);
     let b = id(&second);
     day.record("handed over to nobody", depot, &both, &scanner, &refused(107));
     day.record("handed over", depot, &both, &handed(scanner.clone(), a, b), &clean());
     day.record("handed over by who has it no more", depot, &both, &handed(scanner, a, b), &flagged(&[41]));
-    let other = piece(Item::Printer, "АСУ-8", On::Store);
+    let other = piece(EquipmentKind::Printer, "АСУ-8", On::Store);
     day.record("a printer of the scanner's number", depot, &both, &other, &refused(107));
 
-    let lost = Custody { key: Maybe(Some(id(&device))), ..piece(Item::Device, "D-9", On::Enter) };
+    let lost = Custody { key: Maybe(Some(id(&device))), ..piece(EquipmentKind::Device, "D-9", On::Enter) };
     let unknown = Custody { key: Maybe(Some(id(&key(799)))), ..lost.clone() };
     day.record("a device with an unknown key", Scope::Unit(unit(4)), &both, &unknown, &refused(107));
     day.record("a device with its key", Scope::Unit(unit(4)), &both, &lost, &clean());
-    let lose = piece(Item::Device, "D-9", On::Lose);
+    let lose = piece(EquipmentKind::Device, "D-9", On::Lose);
     day.record("the device is lost", Scope::Unit(unit(4)), &both, &lose, &flagged(&[44]));
     let signers = [&commission, &first];
     day.record("the commission revokes its key", Scope::Unit(unit(4)), &signers, &lose, &flagged(&[42]));
     let revoked = day.world.state.key(&id(&device)).is_some_and(|key| key.revoked.is_some());
     assert!(revoked);
-    day.record("found", depot, &both, &piece(Item::Device, "D-9", On::Find), &clean());
-    day.record("retired", depot, &both, &piece(Item::Device, "D-9", On::Retire), &clean());
+    day.record("found", depot, &both, &piece(EquipmentKind::Device, "D-9", On::Find), &clean());
+    day.record("retired", depot, &both, &piece(EquipmentKind::Device, "D-9", On::Retire), &clean());
 }

@@ -144,11 +144,11 @@ fn epochs(day: &mut Day, all: &[u32]) {
     day.world.time_ms += 1_500;
     let remove = |node| Governance::NodeRemove { node, reason: RemovalReason::Lost as u8 };
     decide(day, "a decision under the new policy", all, &remove(2), &clean());
-    anew(day, all);
+    start_cluster_epoch(day, all);
 }
 
 /// Starts a new cluster epoch, which changes only the set of nodes.
-fn anew(day: &mut Day, all: &[u32]) {
+fn start_cluster_epoch(day: &mut Day, all: &[u32]) {
     let beginning = |day: &Day, ahead: u32, voters: &[u32], learners: &[u32]| {
         let head = day.world.state.head();
         Governance::ClusterEpoch {

@@ -1,6 +1,7 @@
-//! A whole small ledger: three organisations, two constituencies, four stations, from the genesis record to the archive.
+//! A whole small ledger: three organisations, two constituencies, four stations, from the genesis record to the
+//! archive.
 //!
-//! | file | what |
+//! | file | covers |
 //! |---|---|
 //! | `founding` | definition, keys, roll |
 //! | `governing` | decisions of the organisations |
@@ -9,12 +10,12 @@
 //! | `counting` | batches, openings, protocols, seals |
 //! | `papers` | corrections, observers' copies, summary tables |
 //! | `acts` | legal acts, cases |
-//! | `refusing` | what never becomes a leaf |
-//! | `second` | another ledger, of five organisations: what this one cannot show |
+//! | `refusing` | submissions that never become a leaf |
+//! | `second` | a ledger with five organisations, for cases that this one cannot show |
 //! | `version2/` | ledgers of versions 2 and 3 of the rules |
 //! | `version4/` | a ledger of version 4 |
 //!
-//! Each step names what it shows. The order matters: every verdict is a function of what stands before it.
+//! Each step names the case that it covers. The order matters, because every verdict depends on the earlier entries.
 
 mod acts;
 mod counting;
@@ -44,7 +45,7 @@ use tamga_ledger::verdict::Verdict;
 pub struct Day {
     pub world: World,
     founded: Election,
-    /// What each leaf shows.
+    /// A description of the case that each leaf covers.
     what: Vec<String>,
     submissions: Vec<Submission>,
     /// The time of each leaf's batch.
@@ -56,7 +57,7 @@ pub struct Day {
 }
 
 impl Day {
-    /// The day from its first record to its last.
+    /// Builds the whole election day, from its first record to its last.
     pub fn whole() -> Self {
         let mut day = Self::begun(3);
         founding::run(&mut day);
@@ -76,7 +77,7 @@ impl Day {
         day
     }
 
-    /// The genesis record of so many organisations.
+    /// Creates a ledger that contains only a genesis record with this many organisations.
     fn begun(organisations: u32) -> Self {
         Self::founded(kit::election_of(organisations))
     }
@@ -98,7 +99,7 @@ impl Day {
         }
     }
 
-    /// What a verifier trusts who has the genesis record.
+    /// Returns the trust state of a verifier who has only the genesis record.
     pub fn trust(&self) -> Trust {
         Trust::from_submission(self.submissions[0].clone(), None).unwrap()
     }
@@ -110,8 +111,8 @@ impl Day {
             other => panic!("{what}: {other:?}"),
         };
         let found = match &leaf.verdict {
-            Verdict::Accepted(flags) if matches!(due, Due::Told(_)) => {
-                Due::Told(flags.iter().map(|flag| (flag.code, flag.detail)).collect())
+            Verdict::Accepted(flags) if matches!(due, Due::Detailed(_)) => {
+                Due::Detailed(flags.iter().map(|flag| (flag.code, flag.detail)).collect())
             }
             Verdict::Accepted(flags) => Due::Flags(flags.iter().map(|flag| flag.code).collect()),
             Verdict::Refused(refusal) => Due::Code(refusal.number()),
@@ -130,7 +131,7 @@ impl Day {
         self.altered(what, scope, keys, body, |_| {}, due)
     }
 
-    /// As `record`, with a change to the header before it is signed.
+    /// Like `record`, but changes the header before it is signed.
     pub fn altered<B: Body>(
         &mut self,
         what: &str,
@@ -151,8 +152,8 @@ impl Day {
         self.record(what, Scope::Unit(kit::unit(station)), &[&keys[0], &keys[1]], body, due)
     }
 
-    /// Something that never becomes a leaf: its bytes, and why.
-    pub fn rejected(&mut self, what: &str, bytes: &[u8], due: &str) {
+    /// Asserts that these bytes never become a leaf, and records them with the reason.
+    pub fn expect_rejection(&mut self, what: &str, bytes: &[u8], due: &str) {
         let rejection = authenticate(bytes, &self.world.state.election_id(), &self.world.state).expect_err(what);
         if rejection.slug() != due {
             self.surprises.push(format!("{what}: {}, and not {due}: {rejection}", rejection.slug()));
@@ -194,7 +195,7 @@ impl Day {
     fn entry(&self, leaf: usize) -> Value {
         let made = &self.world.leaves[leaf];
         let entry = Entry::from_bytes(&made.entry).unwrap();
-        let hashes = LeafHashes::of(&made.entry);
+        let hashes = LeafHashes::from_entry(&made.entry);
         let head = &self.heads[leaf];
         let flags: Vec<[u64; 2]> =
             made.verdict.flags().iter().map(|flag| [u64::from(flag.code), flag.detail]).collect();
@@ -207,7 +208,7 @@ impl Day {
             "sha256_leaf": hashes.sha256.to_string(), "blake3_leaf": hashes.blake3.to_string(),
             "sha256_root": head.roots.sha256.to_string(), "blake3_root": head.roots.blake3.to_string(),
         });
-        // Under version 1 the entry's time says as much.
+        // Under version 1, the entry's time already gives this information.
         if self.founded.rules_version > 1 {
             case["batch_time_ms"] = self.times[leaf].into();
         }
@@ -221,7 +222,7 @@ pub enum Due {
     /// Accepted, with these flags.
     Flags(Vec<u16>),
     /// Accepted, with these flags and details.
-    Told(Vec<(u16, u64)>),
+    Detailed(Vec<(u16, u64)>),
     /// Refused.
     Code(u16),
 }
@@ -234,8 +235,8 @@ pub fn flagged(codes: &[u16]) -> Due {
     Due::Flags(codes.to_vec())
 }
 
-pub fn told(flags: &[(u16, u64)]) -> Due {
-    Due::Told(flags.to_vec())
+pub fn with_details(flags: &[(u16, u64)]) -> Due {
+    Due::Detailed(flags.to_vec())
 }
 
 pub const fn refused(code: u16) -> Due {

@@ -58,7 +58,7 @@ fn copies(day: &mut Day) {
     let grant = day.world.grant(&observer, HolderClass::Observer, Scope::Election, &[Kind::Countersign, Kind::Case]);
     let body = KeyRegistration { grants: vec![grant] };
     day.record("an observer's key", Scope::Election, &[&commission], &body, &clean());
-    let copy = |target, finding: Finding, lines: &[(&str, u64)], counts: &[u64]| Countersign {
+    let copy = |target, finding: CountersignFinding, lines: &[(&str, u64)], counts: &[u64]| Countersign {
         target: Maybe(target),
         finding: finding as u8,
         lines: lines.iter().map(|(code, value)| LineValue { code: (*code).to_owned(), value: *value }).collect(),
@@ -68,21 +68,25 @@ fn copies(day: &mut Day) {
     let place = Scope::Unit(unit(1));
     let own = in_force(day, 1);
     let mut say = |what: &str, body: &Countersign, due: &super::Due| day.record(what, place, &[&observer], body, due);
-    say("assent to nothing", &copy(None, Finding::Assent, &[], &[]), &refused(107));
-    say("assent", &copy(Some(own), Finding::Assent, &[], &[]), &clean());
-    say("a copy with the same figures", &copy(Some(own), Finding::Copy, &[("1", 30)], &[8, 2, 1, 1, 0]), &clean());
-    let other = copy(None, Finding::Copy, &[("1", 31), ("2", 12)], &[7, 3, 1, 1, 0]);
+    say("assent to nothing", &copy(None, CountersignFinding::Assent, &[], &[]), &refused(107));
+    say("assent", &copy(Some(own), CountersignFinding::Assent, &[], &[]), &clean());
+    say(
+        "a copy with the same figures",
+        &copy(Some(own), CountersignFinding::Copy, &[("1", 30)], &[8, 2, 1, 1, 0]),
+        &clean(),
+    );
+    let other = copy(None, CountersignFinding::Copy, &[("1", 31), ("2", 12)], &[7, 3, 1, 1, 0]);
     say("a copy with other figures", &other, &flagged(&[34]));
-    say("a copy of few papers: a stub", &copy(None, Finding::Copy, &[], &[1, 0, 0, 0, 0]), &refused(171));
+    say("a copy of few papers: a stub", &copy(None, CountersignFinding::Copy, &[], &[1, 0, 0, 0, 0]), &refused(171));
     let opening = RecordId(*b"no record with this id is there.");
-    say("assent to what is not there", &copy(Some(opening), Finding::Assent, &[], &[]), &refused(107));
-    say("a copy was refused", &copy(None, Finding::CopyRefused, &[], &[]), &clean());
+    say("assent to what is not there", &copy(Some(opening), CountersignFinding::Assent, &[], &[]), &refused(107));
+    say("a copy was refused", &copy(None, CountersignFinding::CopyRefused, &[], &[]), &clean());
     let first = day.world.leaves[0].id;
     day.record(
         "assent to another record",
         place,
         &[&record_key(3)],
-        &copy(Some(first), Finding::Assent, &[], &[]),
+        &copy(Some(first), CountersignFinding::Assent, &[], &[]),
         &flagged(&[33]),
     );
 }

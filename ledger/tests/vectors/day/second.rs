@@ -184,7 +184,7 @@ fn countersign(day: &mut Day) {
     let say = |day: &mut Day, what: &str, station: u32, due: &super::Due| {
         let body = Countersign {
             target: Maybe(None),
-            finding: Finding::NotPosted as u8,
+            finding: CountersignFinding::NotPosted as u8,
             lines: vec![],
             counts: vec![],
             photo: Maybe(None),

@@ -54,16 +54,16 @@ fn call() -> impl Strategy<Value = Call> {
 }
 
 /// One disk with its open files.
-struct Side {
+struct DiskUnderTest {
     disk: Box<dyn Disk>,
     root: PathBuf,
     slots: BTreeMap<usize, Box<dyn DiskFile>>,
 }
 
 /// The result of a call: bytes or names, or an error kind.
-type Answer = Result<Vec<u8>, ErrorKind>;
+type CallResult = Result<Vec<u8>, ErrorKind>;
 
-impl Side {
+impl DiskUnderTest {
     fn path(&self, path: usize) -> PathBuf {
         self.root.join(PATHS[path])
     }
@@ -72,7 +72,7 @@ impl Side {
         self.root.join(FOLDERS[folder])
     }
 
-    fn call(&mut self, call: &Call) -> Answer {
+    fn call(&mut self, call: &Call) -> CallResult {
         let none = |()| Vec::new();
         let slot = |slot: &usize| self.slots.get(slot).ok_or(std::io::Error::from(ErrorKind::Other));
         let answer = match call {
@@ -108,7 +108,7 @@ impl Side {
 }
 
 /// Returns whether the two disks must agree on this call. They may differ on things that Tamga never does.
-fn in_contract(call: &Call, answers: (&Answer, &Answer)) -> bool {
+fn in_contract(call: &Call, answers: (&CallResult, &CallResult)) -> bool {
     let both_refuse = answers.0.is_err() && answers.1.is_err();
     match call {
         // This syncs a file's path as if it were a folder.
@@ -127,8 +127,8 @@ proptest! {
         let folder = tempfile::tempdir().unwrap();
         let simulated = SimDisk::new(3);
         simulated.create_dir_all(Path::new("/root")).unwrap();
-        let mut real = Side { disk: Box::new(OsDisk), root: folder.path().into(), slots: BTreeMap::new() };
-        let mut model = Side { disk: Box::new(simulated), root: "/root".into(), slots: BTreeMap::new() };
+        let mut real = DiskUnderTest { disk: Box::new(OsDisk), root: folder.path().into(), slots: BTreeMap::new() };
+        let mut model = DiskUnderTest { disk: Box::new(simulated), root: "/root".into(), slots: BTreeMap::new() };
         for call in &calls {
             let answers = (real.call(call), model.call(call));
             if in_contract(call, (&answers.0, &answers.1)) {

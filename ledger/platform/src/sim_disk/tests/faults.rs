@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::blocking::{Blocking, BlockingExt as _};
+use crate::blocking::{BlockingExecutor, BlockingExt as _};
 use crate::sim_disk::{Delays, SlowInline};
 
 const ALWAYS: u32 = 1_000_000;
@@ -154,7 +154,7 @@ fn a_slow_disk_is_waited_for_after_the_work() {
         notes.lock().unwrap().push(time);
         Box::pin(std::future::ready(()))
     });
-    let blocking: &dyn Blocking = &blocking;
+    let blocking: &dyn BlockingExecutor = &blocking;
     let mut work = blocking.run(move || file.sync_data());
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     let std::task::Poll::Ready(done) = work.as_mut().poll(&mut context) else { panic!("nothing to wait for") };

@@ -9,9 +9,9 @@ fn every_crash_of_a_replacement_leaves_the_old_bytes_or_the_new_ones() {
     disk.record();
     disk.replace(Path::new(FILE), b"new!").unwrap();
     let journal = disk.journal();
-    let told: Vec<String> = journal.operations().iter().map(ToString::to_string).collect();
+    let descriptions: Vec<String> = journal.operations().iter().map(ToString::to_string).collect();
     assert_eq!(
-        told,
+        descriptions,
         [
             "create /d/file.new",
             "set length 0 of /d/file.new",
@@ -31,7 +31,7 @@ fn every_crash_of_a_replacement_leaves_the_old_bytes_or_the_new_ones() {
             let bytes = read(&disk, FILE);
             assert!(bytes == b"old" || bytes == b"new!", "after {} operations: {bytes:?}", replay.done());
             crashes += 1;
-            if replay.done() == told.len() {
+            if replay.done() == descriptions.len() {
                 assert_eq!(bytes, b"new!");
             }
         }

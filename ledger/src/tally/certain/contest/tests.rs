@@ -32,7 +32,7 @@ fn contest<'a>(candidates: &'a [Candidate], counts: &'a [u64]) -> BoundedContest
     }
 }
 
-fn positions(named: &[Elected]) -> BTreeSet<u32> {
+fn positions(named: &[ElectedCandidate]) -> BTreeSet<u32> {
     named.iter().map(|one| one.position).collect()
 }
 

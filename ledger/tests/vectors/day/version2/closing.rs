@@ -3,7 +3,7 @@
 use super::voting::identify;
 use super::{CLOSES_MS, act, counters, report};
 use crate::day::counting::{cells, hand_protocol, opening};
-use crate::day::{Day, Due, clean, refused, told};
+use crate::day::{Day, Due, clean, refused, with_details};
 use crate::kit::*;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe};
@@ -57,7 +57,7 @@ fn goes_on(day: &mut Day) {
     day.world.time_ms = CLOSES_MS - 2;
     let mut close = report(Phase::Close, 0, Counters { signatures: 7, ..counters(5, 0) });
     close.protocol_digest = Maybe(Some(Digest([9; 32])));
-    day.members("closed two milliseconds too early", 1, &close, &told(&[(8, 0)]));
+    day.members("closed two milliseconds too early", 1, &close, &with_details(&[(8, 0)]));
     day.world.time_ms = CLOSES_MS - 1;
     identify(day, "a voter in front of a closed door", 1, 1, voter(1, 7), &refused(150));
     phase(
@@ -66,7 +66,7 @@ fn goes_on(day: &mut Day) {
         1,
         Phase::Resume,
         Counters::default(),
-        &told(&[(49, 0)]),
+        &with_details(&[(49, 0)]),
     );
     identify(day, "the same voter", 1, 1, voter(1, 7), &clean());
     let mut machine = hand_protocol(1, [30, 5, 0, 0], &[], &[]);
@@ -75,7 +75,7 @@ fn goes_on(day: &mut Day) {
     batch(day, "the last batch was not the last", 1, 2, [[1, 0, 0, 0, 0], [0; 5]], true, &clean());
     batch(day, "and this one was", 1, 3, [[0; 5]; 2], true, &refused(161));
     day.world.time_ms = CLOSES_MS;
-    phase(day, "closed at the hour, a signature fewer", 1, Phase::Close, counters(6, 0), &told(&[(29, 0)]));
+    phase(day, "closed at the hour, a signature fewer", 1, Phase::Close, counters(6, 0), &with_details(&[(29, 0)]));
     phase(day, "nothing goes on from the hour on", 1, Phase::Resume, Counters::default(), &refused(140));
 }
 
@@ -93,11 +93,11 @@ fn by_commission(day: &mut Day) {
     close("closed for no reason", 3, 0, &commission, &refused(107));
     close("closed for a reason that there is not", 3, 7, &commission, &refused(107));
     close("a unit that never opened is closed", 5, 1, &commission, &refused(140));
-    close("the commission closes a unit", 3, 1, &commission, &told(&[(8, 0), (30, 0), (48, 1)]));
+    close("the commission closes a unit", 3, 1, &commission, &with_details(&[(8, 0), (30, 0), (48, 1)]));
     close("the commission closes it again", 3, 1, &commission, &refused(140));
-    phase(day, "the connection is back", 3, Phase::Resume, Counters::default(), &told(&[(49, 0)]));
+    phase(day, "the connection is back", 3, Phase::Resume, Counters::default(), &with_details(&[(49, 0)]));
     let body = UnitClosure { reason: 6 };
-    let due = told(&[(8, 0), (30, 0), (48, 6)]);
+    let due = with_details(&[(8, 0), (30, 0), (48, 6)]);
     day.record("closed again, for another reason", Scope::Unit(unit(3)), &[&commission], &body, &due);
     let counted = hand_protocol(3, [30, 3, 0, 3], &[1, 2, 0, 0, 0], &[(1, [0; 5])]);
     day.members("counted by hand", 3, &counted, &clean());
@@ -108,17 +108,24 @@ fn by_commission(day: &mut Day) {
 fn suspended(day: &mut Day) {
     batch(day, "remote papers", 4, 1, [[1, 1, 0, 0, 0], [0, 3, 0, 0, 0]], false, &clean());
     phase(day, "voting is suspended", 4, Phase::Suspend, Counters::default(), &clean());
-    phase(day, "closed while suspended", 4, Phase::Close, counters(0, 5), &told(&[(8, 0)]));
+    phase(day, "closed while suspended", 4, Phase::Close, counters(0, 5), &with_details(&[(8, 0)]));
     let mut resume = report(Phase::Resume, 0, Counters::default());
     resume.seals = vec!["A-2".to_owned()];
-    day.members("goes on under other seals", 4, &resume, &told(&[(31, 0), (49, 0)]));
+    day.members("goes on under other seals", 4, &resume, &with_details(&[(31, 0), (49, 0)]));
 }
 
 /// Station 2 opens its total before its closing hour.
 fn opened(day: &mut Day) {
     batch(day, "papers of station 2", 2, 1, [[2, 1, 1, 0, 0], [0; 5]], true, &clean());
     day.world.time_ms = LONGER_MS - 1;
-    phase(day, "closed a millisecond before the longer hour", 2, Phase::Close, counters(4, 0), &told(&[(8, 0)]));
+    phase(
+        day,
+        "closed a millisecond before the longer hour",
+        2,
+        Phase::Close,
+        counters(4, 0),
+        &with_details(&[(8, 0)]),
+    );
     let own = opening(1, [2, 1, 1, 0, 0], &[(2, 1)], Basis::Machine);
     day.members("station 2 opens its total", 2, &own, &clean());
     phase(day, "nothing goes on once a total is open", 2, Phase::Resume, Counters::default(), &refused(140));
@@ -151,13 +158,13 @@ fn too_early(day: &mut Day) -> Seal {
     day.record("the week more is cancelled", Scope::Election, &[&commission], &cancel, &clean());
     day.world.time_ms = LAST_MS - 1_001;
     batch(day, "no more remote papers", 4, 2, [[0; 5]; 2], true, &clean());
-    phase(day, "station 4 closes", 4, Phase::Close, counters(0, 5), &told(&[(8, 0)]));
+    phase(day, "station 4 closes", 4, Phase::Close, counters(0, 5), &with_details(&[(8, 0)]));
     day.world.time_ms = LAST_MS - 1;
     let head = over_head(day);
     let early = sealed(day, &head, &[5, 6]);
     let what = "voting is over, a millisecond before the last hour";
     day.record(what, Scope::Election, &[&commission], &early, &refused(191));
-    phase(day, "station 4 goes on for a millisecond", 4, Phase::Resume, Counters::default(), &told(&[(49, 0)]));
+    phase(day, "station 4 goes on for a millisecond", 4, Phase::Resume, Counters::default(), &with_details(&[(49, 0)]));
     over_head(day)
 }
 
@@ -170,7 +177,7 @@ fn seal(day: &mut Day, head: &Seal) {
     say(day, "voting is over while a unit is open", &right, &refused(191));
     phase(day, "station 4 closes at its hour", 4, Phase::Close, counters(0, 5), &clean());
     say(day, "voting is over while a last batch is missing", &right, &refused(191));
-    batch(day, "the last batch, after the close", 4, 3, [[0; 5]; 2], true, &told(&[(14, 0)]));
+    batch(day, "the last batch, after the close", 4, 3, [[0; 5]; 2], true, &with_details(&[(14, 0)]));
 
     day.record("no unit is named", Scope::Election, &[&commission], &right.seal, &refused(195));
     for (what, stations, due) in [
@@ -194,6 +201,6 @@ fn seal(day: &mut Day, head: &Seal) {
     say(day, "other voters admitted, and a unit not named", &VotingSeal { units: vec![], ..other }, &refused(195));
     let unknown = Seal { size: right.seal.size + 1, ..right.seal.clone() };
     say(day, "of a size that was never cut", &VotingSeal { seal: unknown, units: vec![] }, &refused(190));
-    say(day, "voting is over; two units never opened", &right, &told(&[(50, 2)]));
+    say(day, "voting is over; two units never opened", &right, &with_details(&[(50, 2)]));
     say(day, "voting is over twice", &right, &refused(105));
 }

@@ -3,7 +3,7 @@
 use super::{act, statement};
 use crate::day::counting::{correct, hand_protocol, opening};
 use crate::day::founding::seal;
-use crate::day::{Day, Due, clean, flagged, refused, told};
+use crate::day::{Day, Due, clean, flagged, refused, with_details};
 use crate::kit::*;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
@@ -67,7 +67,7 @@ fn hand(day: &mut Day, version_3: bool) {
     let remote = [(1, [1, 1, 0, 0, 0]), (2, [0, 3, 0, 0, 0])];
     say("counted by hand in station 4", 4, [0; 4], &[], &remote, &clean());
     let paper = [(1, [1, 1, 0, 0, 0]), (2, NONE)];
-    say("a station that voted on paper alone", 6, [0; 4], &[], &paper, &told(&[(17, 0)]));
+    say("a station that voted on paper alone", 6, [0; 4], &[], &paper, &with_details(&[(17, 0)]));
 
     table(day, "a table to which station 5 owes nothing", [1, 2, 0, 0, 0], &clean());
     let cells = [(1, 1), (2, 1), (4, 1), (6, 1)];
@@ -79,8 +79,8 @@ fn hand(day: &mut Day, version_3: bool) {
     let late = [(1, NONE), (2, [0, 1, 0, 0, 0])];
     say("a paper for a total that is open already", &late, &refused(174));
     let more = [(1, [0, 1, 0, 0, 0]), (2, NONE)];
-    say("a paper for a total that is not open yet", &more, &told(&[(17, 0)]));
-    table(day, "a table that lacks station 5, which has a protocol now", [1, 2, 0, 0, 0], &told(&[(40, 1)]));
+    say("a paper for a total that is not open yet", &more, &with_details(&[(17, 0)]));
+    table(day, "a table that lacks station 5, which has a protocol now", [1, 2, 0, 0, 0], &with_details(&[(40, 1)]));
     let what = "cast elsewhere for constituency 1, by hand";
     if version_3 {
         table(day, "a table that might show the papers of station 5: a stub", [1, 3, 0, 0, 0], &refused(171));
@@ -158,7 +158,7 @@ fn kept(day: &mut Day) {
     let refusals = RefusalSummary { node: 1, from_ms: 1, until_ms: 2, rows };
     day.record("refusals after the archive", all, &[&promise_key(1)], &refusals, &refused(105));
     let scanner = Custody {
-        item: Item::Scanner as u8,
+        item: EquipmentKind::Scanner as u8,
         serial: "S-1".to_owned(),
         event: CustodyEvent::Enter as u8,
         from: Maybe(None),

@@ -33,13 +33,13 @@ pub fn ledgers() -> Value {
         ("one seat", ledger(2, vec![majority(1), rule, one_seat.clone()], &[clean(), clean(), clean()])),
         ("one seat, and no seat rule", ledger(2, vec![one_seat, majority(1)], &[clean(), refused(107)])),
     ];
-    let told = |(what, day): (&str, Day)| {
+    let to_vector = |(what, day): (&str, Day)| {
         assert!(day.surprises.is_empty(), "{what}: {:#?}", day.surprises);
         let mut vectors = day.vectors();
         vectors["what"] = what.into();
         vectors
     };
-    json!({"ledgers": ledgers.map(told)})
+    json!({"ledgers": ledgers.map(to_vector)})
 }
 
 fn constituencies(seats: u32) -> DefinitionPart {
@@ -87,5 +87,5 @@ fn unknown(day: &mut Day) {
 fn reject<B: Body>(day: &mut Day, what: &str, scope: Scope, body: &B, due: &str) {
     let commission = record_key(1);
     let signed = day.world.draft(scope, &[&commission], body).sign(&[&commission]).unwrap();
-    day.rejected(what, &Submission::public(signed).to_bytes(), due);
+    day.expect_rejection(what, &Submission::public(signed).to_bytes(), due);
 }

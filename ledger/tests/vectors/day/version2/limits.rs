@@ -2,7 +2,7 @@
 
 use super::{PLACES, election_2, parts_with};
 use crate::day::founding::seal;
-use crate::day::{Day, clean, refused, told};
+use crate::day::{Day, clean, refused, with_details};
 use crate::kit::*;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe, RollLeaf};
@@ -59,5 +59,5 @@ fn rolls(day: &mut Day) {
         total: SEVERAL,
     };
     day.record("one is struck off", Scope::Station(3), &[&registry_key()], &one_less, &clean());
-    seal(day, "as many as may be", Stage::Roll, &told(&[(47, u64::from(SEVERAL))]));
+    seal(day, "as many as may be", Stage::Roll, &with_details(&[(47, u64::from(SEVERAL))]));
 }

@@ -6,7 +6,7 @@
 use super::{CLOSES_MS, OPENS_MS, act, election_2, parts_with, report};
 use crate::day::counting::{hand_protocol, opening};
 use crate::day::founding::seal;
-use crate::day::{Day, Due, clean, flagged, refused, told};
+use crate::day::{Day, Due, clean, flagged, refused, with_details};
 use crate::kit::*;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{Digest, Maybe};
@@ -71,7 +71,7 @@ fn remote(day: &mut Day) {
         day.members(what, REMOTE, &report(phase, 0, Counters::default()), due);
     };
     phase(day, "the remote station opens", Phase::Open, &clean());
-    phase(day, "it closes too early", Phase::Close, &told(&[(8, 0)]));
+    phase(day, "it closes too early", Phase::Close, &with_details(&[(8, 0)]));
     for (number, (own, _)) in (1..).zip(COUNTS) {
         let others = (1..REMOTE).filter(|other| *other != number).map(|other| (other, [0; 5])).collect::<Vec<_>>();
         let valid = own[..4].iter().sum();
@@ -79,8 +79,8 @@ fn remote(day: &mut Day) {
     }
     let cells: Vec<(u32, [u64; 5])> = (1..).zip(COUNTS).map(|(number, (_, remote))| (number, remote)).collect();
     typed(day, REMOTE, [0; 4], &[], &cells);
-    phase(day, "it goes on", Phase::Resume, &told(&[(49, 0)]));
-    phase(day, "it closes again", Phase::Close, &told(&[(8, 0)]));
+    phase(day, "it goes on", Phase::Resume, &with_details(&[(49, 0)]));
+    phase(day, "it closes again", Phase::Close, &with_details(&[(8, 0)]));
     for number in 7..REMOTE {
         let stations: Vec<(u32, u32)> = (1..=REMOTE).filter(|other| *other != number).map(|other| (other, 1)).collect();
         let body = opening(number, COUNTS[number as usize - 1].1, &stations, Basis::Hand);
@@ -96,7 +96,7 @@ fn typed(day: &mut Day, station: u32, lines: [u64; 4], counts: &[u64], cells: &[
     let hand = hand_protocol(station, lines, counts, cells);
     let body = Protocol { basis: 3, scan: Maybe(Some(Digest([5; 32]))), ..hand };
     let what = format!("the protocol of station {station}, typed in");
-    day.record(&what, Scope::Unit(unit(station)), &[&record_key(1)], &body, &told(&[(17, 0), (35, 0)]));
+    day.record(&what, Scope::Unit(unit(station)), &[&record_key(1)], &body, &with_details(&[(17, 0), (35, 0)]));
 }
 
 fn elect(day: &mut Day, what: &str, constituency: u32, positions: &[u32], due: &Due) {

@@ -1,5 +1,5 @@
-//! Ledgers under rules versions 2 and 3 (docs/reference/RULES.md §16, §17). The expected verdicts were derived from that text
-//! before any implementation judged the records.
+//! Ledgers under rules versions 2 and 3 (docs/reference/RULES.md §16, §17). The expected verdicts were derived from
+//! that text before any implementation judged the records.
 //!
 //! | file | covers |
 //! |---|---|

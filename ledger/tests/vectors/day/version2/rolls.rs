@@ -2,7 +2,7 @@
 
 use super::report;
 use crate::day::founding::seal;
-use crate::day::{Day, Due, clean, refused, told};
+use crate::day::{Day, Due, clean, refused, with_details};
 use crate::kit::*;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::*;
@@ -31,7 +31,7 @@ pub fn run(day: &mut Day) {
     day.members("a unit opens before the roll is sealed", 1, &open, &refused(142));
     let resume = report(Phase::Resume, VOTERS, Counters::default());
     day.members("a unit goes on that never opened", 1, &resume, &refused(140));
-    seal(day, "the roll is sealed, two voters being on several", Stage::Roll, &told(&[(47, 2)]));
+    seal(day, "the roll is sealed, two voters being on several", Stage::Roll, &with_details(&[(47, 2)]));
     late(day);
 }
 
@@ -60,8 +60,8 @@ fn late(day: &mut Day) {
     say("nobody is added", 1, &amend(2, &[], &[], 8), &refused(107));
     say("added late, a total that is not right", 1, &amend(2, &[], &new[..1], 8), &refused(107));
     say("added late, from another roll", 1, &amend(2, &[], &[voter(2, 0)], 9), &refused(131));
-    say("left out before, added late", 1, &amend(2, &[], &new[..1], 9), &told(&[(46, 1)]));
-    say("two whom a court put onto the roll", 1, &amend(4, &[], &new[1..], 11), &told(&[(46, 2)]));
-    say("one more in station 2", 2, &amend(2, &[], &[voter(2, 50)], VOTERS + 2), &told(&[(46, 1)]));
-    say("one more in station 3", 3, &amend(2, &[], &[voter(3, 50)], VOTERS + 3), &told(&[(46, 1)]));
+    say("left out before, added late", 1, &amend(2, &[], &new[..1], 9), &with_details(&[(46, 1)]));
+    say("two whom a court put onto the roll", 1, &amend(4, &[], &new[1..], 11), &with_details(&[(46, 2)]));
+    say("one more in station 2", 2, &amend(2, &[], &[voter(2, 50)], VOTERS + 2), &with_details(&[(46, 1)]));
+    say("one more in station 3", 3, &amend(2, &[], &[voter(3, 50)], VOTERS + 3), &with_details(&[(46, 1)]));
 }

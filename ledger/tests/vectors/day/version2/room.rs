@@ -28,7 +28,7 @@ fn authors(day: &mut Day, rules: u32) {
     day.record("an observer", Scope::Election, &[&record_key(1)], &KeyRegistration { grants }, &clean());
     let remark = Countersign {
         target: Maybe(None),
-        finding: Finding::NotPosted as u8,
+        finding: CountersignFinding::NotPosted as u8,
         lines: vec![],
         counts: vec![],
         photo: Maybe(None),

@@ -3,7 +3,7 @@
 use super::rolls::VOTERS;
 use super::{OPENS_MS, report, statement};
 use crate::day::counting::cells;
-use crate::day::{Day, Due, clean, flagged, refused, told};
+use crate::day::{Day, Due, clean, flagged, refused, with_details};
 use crate::kit::*;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::*;
@@ -26,11 +26,11 @@ fn open(day: &mut Day) {
     let phase = |list_total| report(Phase::Open, list_total, Counters::default());
     day.world.time_ms = OPENS_MS - 1;
     let what = "opened a millisecond too early, with a list printed before three were added";
-    day.members(what, 1, &phase(VOTERS), &told(&[(8, 0)]));
-    identify(day, "a voter a millisecond too early", 1, 1, voter(1, 0), &told(&[(8, 0)]));
+    day.members(what, 1, &phase(VOTERS), &with_details(&[(8, 0)]));
+    identify(day, "a voter a millisecond too early", 1, 1, voter(1, 0), &with_details(&[(8, 0)]));
     day.world.time_ms = OPENS_MS;
     day.members("opened at the hour, with the whole list", 2, &phase(VOTERS + 2), &clean());
-    day.members("opened with a list that lacks others", 3, &phase(VOTERS + 1), &told(&[(1, 0)]));
+    day.members("opened with a list that lacks others", 3, &phase(VOTERS + 1), &with_details(&[(1, 0)]));
     day.members("the remote station opens", 4, &phase(0), &clean());
     identify(day, "a voter at the hour", 1, 1, voter(1, 1), &clean());
 }
@@ -63,7 +63,7 @@ fn several(day: &mut Day) {
     identify(day, "the same voter by the second roll", 1, 1, voter(1, 6), &refused(156));
     let offline = day.world.identification_with(2, 2, voter(1, 6), 0, vec![]);
     let counter = last_counter(day, 2);
-    let due = told(&[(9, 0), (10, first), (12, counter)]);
+    let due = with_details(&[(9, 0), (10, first), (12, counter)]);
     day.expect("the same voter by the third roll, offline", offline, &due);
     identify(day, "who was added late", 1, 1, voter(1, 50), &clean());
     identify(day, "who is on no roll", 1, 1, voter(1, 60), &refused(155));
@@ -81,7 +81,7 @@ fn last_counter(day: &Day, station: u32) -> u64 {
 fn never(day: &mut Day) {
     let remark = Countersign {
         target: Maybe(None),
-        finding: Finding::NotPosted as u8,
+        finding: CountersignFinding::NotPosted as u8,
         lines: vec![],
         counts: vec![],
         photo: Maybe(None),

@@ -1,6 +1,6 @@
 //! Protocols, capacities, cell proofs and complaints about shares.
 
-use super::super::{Day, Due, clean, flagged, refused, told};
+use super::super::{Day, Due, clean, flagged, refused, with_details};
 use super::CELLS;
 use super::founding::territorial_key;
 use crate::kit::remote::{Hidden, holder_key};
@@ -65,7 +65,12 @@ fn shown_counts(day: &mut Day) {
 
 fn capacity(day: &mut Day) {
     let moved = [(1, [0, 0, 1, 0, 0]), (2, [0, 0, 5, 0, 0])];
-    day.members("a protocol above capacity", 12, &protocol_4(12, &[], &moved), &told(&[(57, 1), (58, 2), (59, 2)]));
+    day.members(
+        "a protocol above capacity",
+        12,
+        &protocol_4(12, &[], &moved),
+        &with_details(&[(57, 1), (58, 2), (59, 2)]),
+    );
     let raise = legal_act("capacity", Issuer::Central, ActEffect::RaiseCapacity { constituency: 2, ballots: 5 });
     day.organisations("the commission alone raises a capacity", &[1], Scope::Unit(unit(12)), &raise, &refused(280));
     day.organisations("two organisations raise it", &[1, 2], Scope::Unit(unit(12)), &raise, &clean());
@@ -91,8 +96,12 @@ fn transcription(day: &mut Day) {
     let both = day.world.sign_proof(unit(13), &[record_key(1), record_key(2)], &proven);
     let mut altered = both.clone();
     altered.confidential[0] ^= 1;
-    day.rejected("a proof with altered shares", &altered.to_bytes(), "confidential-digest");
-    day.rejected("a proof without shares", &Submission::public(both.signed.clone()).to_bytes(), "confidential-digest");
+    day.expect_rejection("a proof with altered shares", &altered.to_bytes(), "confidential-digest");
+    day.expect_rejection(
+        "a proof without shares",
+        &Submission::public(both.signed.clone()).to_bytes(),
+        "confidential-digest",
+    );
     day.expect("two organisations sign its proof", both, &clean());
 }
 
@@ -130,7 +139,7 @@ fn bad_share(day: &mut Day) {
     let complaint = day.world.complaint(2, unit(10));
     let holder = holder_key(2);
     day.record("a complaint about another unit", Scope::Unit(unit(4)), &[&holder], &complaint, &refused(245));
-    day.record("holder 2 complains", scope, &[&holder], &complaint, &told(&[(51, leaf)]));
+    day.record("holder 2 complains", scope, &[&holder], &complaint, &with_details(&[(51, leaf)]));
     day.record("the same complaint again", scope, &[&holder], &complaint, &refused(247));
     day.prove("the station replaces its proof", 10, &cells, &clean());
 }

@@ -70,7 +70,7 @@ fn first_round() -> (CarriedKeys, CarriedRevocation) {
     let revocation = KeyRevocation { keys: vec![id(&carried_key())], reason: RotationReason::ALL[0] as u8 };
     let leaf = first.organisations("its revocation", &[1], Scope::Election, &revocation, &clean());
     assert!(first.surprises.is_empty(), "{:#?}", first.surprises);
-    let receipt = crate::notes::Publisher::of(&first).receipt(leaf, &publish(&first.trust(), &first.world, 3));
+    let receipt = crate::notes::Publisher::new(&first).receipt(leaf, &publish(&first.trust(), &first.world, 3));
     let genesis = first.world.leaves[0].entry.clone();
     let history = History { steps: Vec::new() }.to_bytes();
     (carried, CarriedRevocation { revocation, genesis, history, receipt: receipt.to_bytes() })

@@ -1,6 +1,6 @@
 //! A ledger of rules version 4 (docs/reference/): a whole day that shows every kind, code and flag of that version.
 //!
-//! | file | what |
+//! | file | covers |
 //! |---|---|
 //! | `founding` | definition, keys carried over from a first round, territories, scanners, holders |
 //! | `voting` | a clock that steps back, a failed scanner, the admission table, the Voting seal |

@@ -1,6 +1,6 @@
 //! Both releases of a total, and the last two seals.
 
-use super::super::{Day, clean, flagged, refused, told};
+use super::super::{Day, clean, flagged, refused, with_details};
 use super::CELLS;
 use super::founding::{DAY_MS, replace_holder_key};
 use crate::kit::remote::proposal;
@@ -78,7 +78,7 @@ fn second_release(day: &mut Day) {
     day.holder("a proposal for both totals, which keeps the annulled cell", 1, &proposal(&[1, 2]), &clean());
     let approval = day.world.approval(&[1, 2]);
     day.holder("an approval of both", 1, &approval, &clean());
-    day.record("one of them is a second release", Scope::Election, &[&new_key], &approval, &told(&[(52, 1)]));
+    day.record("one of them is a second release", Scope::Election, &[&new_key], &approval, &with_details(&[(52, 1)]));
     day.holder("the sums of both", 1, &day.world.sums(1, &[1, 2]), &clean());
     day.record("both totals are opened", Scope::Election, &[&new_key], &day.world.sums(3, &[1, 2]), &clean());
     day.holder("a third release", 1, &proposal(&[1]), &refused(250));

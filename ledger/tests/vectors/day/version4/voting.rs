@@ -1,6 +1,6 @@
 //! From the opening of the units to the Voting seal.
 
-use super::super::{Day, clean, flagged, refused, told};
+use super::super::{Day, clean, flagged, refused, with_details};
 use super::{CELLS, QUORUM, REMOTE_STATIONS};
 use crate::kit::version_2::CLOSES_MS;
 use crate::kit::version_4::{members, protocol_4};
@@ -36,7 +36,7 @@ fn correct_clock(day: &mut Day) {
     day.expect("a voter while the clock is ahead", late, &flagged(&[8]));
     day.world.time_ms = daytime_ms;
     let next = day.world.identification(1, 1, voter(1, 1));
-    let leaf = day.expect("the time steps back", next, &told(&[(8, 0), (64, CLOSES_MS + 3_600_000)]));
+    let leaf = day.expect("the time steps back", next, &with_details(&[(8, 0), (64, CLOSES_MS + 3_600_000)]));
     let other = Governance::ClockCorrection { leaf: leaf - 1 };
     day.organisations("a correction of another leaf", &QUORUM, Scope::Election, &other, &refused(265));
     let correction = Governance::ClockCorrection { leaf };
@@ -89,9 +89,9 @@ fn early_protocols(day: &mut Day) {
     day.members("a protocol that shows no counts", 4, &protocol_4(4, &[], &CELLS), &clean());
     day.prove("its proof, before the Voting seal", 4, &CELLS, &clean());
     let one_moved = protocol_4(10, &[], &[(1, [2, 1, 1, 0, 1]), (2, [0, 1, 0, 0, 0])]);
-    day.members("one ballot is counted for another constituency", 10, &one_moved, &told(&[(57, 1)]));
+    day.members("one ballot is counted for another constituency", 10, &one_moved, &with_details(&[(57, 1)]));
     let all_moved = protocol_4(11, &[], &[(1, [0; 5]), (2, [0, 0, 6, 0, 0])]);
-    day.members("all ballots are counted for one constituency", 11, &all_moved, &told(&[(57, 1)]));
+    day.members("all ballots are counted for one constituency", 11, &all_moved, &with_details(&[(57, 1)]));
 }
 
 fn seal(day: &mut Day) {
@@ -104,6 +104,6 @@ fn seal(day: &mut Day) {
     }
     day.seal_4("a quorum seals the voting during the grace period", &QUORUM, Stage::Voting, &refused(260));
     day.world.time_ms = GRACE_END_MS;
-    let flags = told(&[(50, 1), (60, 2), (61, 1), (63, 0)]);
+    let flags = with_details(&[(50, 1), (60, 2), (61, 1), (63, 0)]);
     day.seal_4("a quorum seals the voting without the commission", &QUORUM, Stage::Voting, &flags);
 }
