@@ -6,7 +6,7 @@ mod enumerate;
 mod failing;
 mod life;
 mod repair;
-mod room;
+mod disk_space;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

@@ -18,7 +18,7 @@ use super::SiteState;
 use super::entries::verdict_name;
 use super::problem::Problem;
 use crate::core::DraftFailed;
-use crate::site::{field_hint, flag_text, refusal_text};
+use super::site::{field_hint, flag_text, refusal_text};
 
 /// The route for drafts.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";

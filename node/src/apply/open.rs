@@ -13,12 +13,13 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 
 use super::compaction::Snapshot;
-use super::index::{load_view, open_index};
-use super::lock::Lock;
+use super::view_cache::{load_view, open_index};
+use crate::shared::lock::Lock;
 use super::replay::{Replay, Replayed};
-use super::shelving::Shelver;
+use super::disk_index::Shelver;
 use super::state_cache::{self, Saver, Unusable};
-use crate::core::{CoreError, CoreSeams, CoreSetup, Published};
+use crate::shared::answer::{CoreError, Published};
+use crate::shared::settings::{CoreSeams, CoreSetup};
 use crate::publish::Publisher;
 use crate::view::{ViewStore, Views};
 

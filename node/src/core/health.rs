@@ -23,7 +23,7 @@ use tamga_platform::disk::Open;
 use tamga_platform::planted;
 use tokio::time::{sleep, timeout};
 
-use super::context::Context;
+use crate::shared::context::Context;
 use crate::roster::members::Members;
 
 /// How often the signs are checked.

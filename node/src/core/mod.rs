@@ -57,7 +57,7 @@ use tokio::sync::watch;
 
 use self::parts::Parts;
 pub use crate::apply::catchup::ServeError;
-pub use crate::apply::damage::LedgerDamage;
+pub use crate::shared::damage::LedgerDamage;
 pub use crate::intake::drafts::{DraftFailed, Drafted};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply,
@@ -65,8 +65,8 @@ use crate::proto::{
 };
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
-pub use crate::supervisor::FailedTask;
-use crate::supervisor::Supervisor;
+pub use crate::shared::supervisor::FailedTask;
+use crate::shared::supervisor::Supervisor;
 pub use answer::{
     Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, NodeLine, NodeStatus, Published,
     ReceiptError,

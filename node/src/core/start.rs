@@ -19,12 +19,12 @@ use super::parts::{self, Background, Parts};
 use super::{Core, CoreError, CoreSeams, CoreSetup, tasks};
 use crate::apply::judge::Machine;
 use crate::apply::open::open_ledger;
-use crate::apply::verify::PrepareAhead;
+use crate::apply::observer::PrepareAhead;
 use crate::maintenance::startable::{check_log_covers_ledger, check_own_files, log_gone_error};
 use crate::roster::addresses::{Addresses, FindingDialer};
 use crate::roster::epoch::{self, NewEpoch};
 use crate::roster::incarnation::begin_log;
-use crate::supervisor::Supervisor;
+use crate::shared::supervisor::Supervisor;
 
 pub(super) async fn start(setup: CoreSetup, seams: CoreSeams, supervisor: Supervisor) -> Result<Core, CoreError> {
     let lock = lock_folder(&seams, &setup.data_dir)?;

@@ -12,14 +12,14 @@ use tamga_consensus::{Consensus, Member};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
-use super::context::Context;
+use crate::shared::context::Context;
 use super::parts::{Background, Parts};
-use crate::apply::index::keep_index;
+use crate::apply::view_cache::keep_index;
 use crate::intake::admission::Intake;
-use crate::intake::outbox::Writer;
+use crate::shared::outbox::Writer;
 use crate::publish::Checkpoints;
 use crate::server::Stop;
-use crate::supervisor::{Ending, Supervisor};
+use crate::shared::supervisor::{Ending, Supervisor};
 
 /// The delay between attempts to learn the cluster's commit position.
 const CATCH_UP_RETRY: Duration = Duration::from_millis(100);

@@ -28,8 +28,8 @@ use tamga_platform::disk::Disk;
 
 pub(crate) use self::accuse::Suspects;
 pub(crate) use self::compare::Batches;
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
 use crate::roster::members::Members;
 
 /// Maximum number of files that a process writes per accused key, and per kind for files that accuse no key. A flood

@@ -36,18 +36,18 @@ use tamga_platform::planted;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::outbox::{Outbox, Put};
+use crate::shared::outbox::{Outbox, Put};
 use super::proofs::{ProofOutcome, ProofQueue};
 use super::refusals::RefusalCounts;
-use super::space::Room;
-use crate::apply::ledger::{Ledger, RecordStatus};
-use crate::apply::proofs::is_cell_proof;
-use crate::apply::verify::{Verifier, digest};
-use crate::core::Answer;
-use crate::core::context::Context;
+use crate::shared::disk_space::Room;
+use crate::shared::ledger::{Ledger, RecordStatus};
+use crate::shared::proofs::is_cell_proof;
+use crate::shared::verify::{Verifier, digest};
+use crate::shared::answer::Answer;
+use crate::shared::context::Context;
 use crate::evidence::Evidence;
-use crate::leader::clocks::TimeKeeper;
-use crate::leader::sequencer::Queue;
+use crate::shared::clock::TimeKeeper;
+use crate::leader::queue::Queue;
 use crate::roster::members::Members;
 
 /// Submissions up to this size are checked inline. They have only a few signatures, which take a fraction of a

@@ -20,10 +20,10 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::Semaphore;
 
 use super::numbers::Numbers;
-use crate::apply::ledger::Ledger;
-use crate::core::BarrierError;
-use crate::core::context::Context;
-use crate::leader::clocks::TimeKeeper;
+use crate::shared::ledger::Ledger;
+use crate::shared::answer::BarrierError;
+use crate::shared::context::Context;
+use crate::shared::clock::TimeKeeper;
 use crate::roster::members::Members;
 
 /// A node's answer to a query about a draft.

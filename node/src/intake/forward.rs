@@ -14,12 +14,12 @@ use tamga_ledger::ids::RecordId;
 use tamga_platform::planted;
 use tokio::time::{Instant, sleep};
 
-use super::outbox::Outbox;
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
-use crate::gathering::Gathering;
+use crate::shared::outbox::Outbox;
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
+use crate::shared::linger::Gathering;
 use crate::leader::relay::Relay;
-use crate::leader::sequencer::Queue;
+use crate::leader::queue::Queue;
 
 /// The maximum number of records in one `Forward` call.
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;

@@ -12,7 +12,7 @@ use tamga_ledger::inquiry::{INQUIRY_BYTES_MAX, Inquiry, InquiryError};
 use tamga_platform::blocking::BlockingExt as _;
 
 use super::admission::Intake;
-use crate::core::{BarrierError, InquiryFailed};
+use crate::shared::answer::{BarrierError, InquiryFailed};
 
 impl Intake {
     /// Returns the signed answer to an inquiry. The voter's tag and the answer never appear in logs or metrics.

@@ -12,9 +12,9 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::random_bytes;
 
 use super::admission::Intake;
-use crate::apply::ledger::Ledger;
-use crate::core::Answer;
-use crate::core::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::answer::Answer;
+use crate::shared::context::Context;
 use crate::roster::members::Members;
 
 /// The highest sequence number that this process has used. It is tracked here because a record reaches the ledger some

@@ -13,7 +13,7 @@ use tamga_ledger::sign::Signer as _;
 use tokio::time::sleep;
 
 use super::own_records::OwnRecords;
-use crate::core::Answer;
+use crate::shared::answer::Answer;
 
 /// How often to retry writing the statement.
 const LOOK: Duration = Duration::from_secs(1);

@@ -21,8 +21,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::admission::{Intake, OUTBOX_POLL};
-use crate::apply::verify::digest;
-use crate::core::Answer;
+use crate::shared::verify::digest;
+use crate::shared::answer::Answer;
 
 /// The number of proofs that may wait or be verified. With their parsed copies they take at most 16 MiB.
 const QUEUED_MAX: usize = 24;

@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{REFUSAL_ROWS_MAX, RefusalCount, RefusalSummary};
 use tokio::time::sleep;
 
 use super::own_records::OwnRecords;
-use crate::core::Answer;
+use crate::shared::answer::Answer;
 
 /// Maximum number of (author, code) pairs counted separately. Further pairs are counted without an author.
 const REFUSALS_MAX: usize = 10_000;

@@ -24,10 +24,10 @@ use tamga_ledger::batch::Item;
 use tamga_platform::planted;
 use tokio::time::sleep;
 
-use super::sequencer::Queue;
-use crate::apply::verify::Verifier;
-use crate::core::context::Context;
-use crate::intake::forward::FORWARD_RECORDS_MAX;
+use super::queue::Queue;
+use crate::shared::verify::Verifier;
+use crate::shared::context::Context;
+use crate::roster::peers::FORWARD_RECORDS_MAX;
 use crate::proto::{RelayReply, RelayRequest};
 use crate::roster::members::Members;
 

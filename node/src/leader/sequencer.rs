@@ -20,16 +20,16 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::clocks::TimeKeeper;
+use crate::shared::clock::TimeKeeper;
 use super::proofs::ForwardedProofs;
 use super::relay::Relay;
-use crate::apply::ledger::Ledger;
-use crate::apply::proofs::is_cell_proof;
-use crate::apply::verify::{Checked, Verifier, digest};
-use crate::core::context::Context;
-use crate::gathering::Gathering;
-use crate::intake::forward::FORWARD_RECORDS_MAX;
-use crate::intake::totals::TotalScreen;
+use crate::shared::ledger::Ledger;
+use crate::shared::proofs::is_cell_proof;
+use crate::shared::verify::{Checked, Verifier, digest};
+use crate::shared::context::Context;
+use crate::shared::linger::Gathering;
+use crate::roster::peers::FORWARD_RECORDS_MAX;
+use super::totals::TotalScreen;
 use crate::roster::epoch::Epoch;
 
 /// The delay after a failed proposal or read.

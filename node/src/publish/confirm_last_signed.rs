@@ -29,7 +29,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::Checkpoints;
-use super::memory::Shown;
+use super::last_signed::Shown;
 use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 
 /// The maximum size of a note accepted from a peer.

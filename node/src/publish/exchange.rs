@@ -8,7 +8,7 @@ use tamga_ledger::policy::Policy;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 
-use super::candidates::Permission;
+use super::pending::Permission;
 use super::sign::join;
 use super::{Checkpoints, Inner};
 

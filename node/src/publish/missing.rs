@@ -7,7 +7,7 @@ use tamga_ledger::note::SignedNote;
 use tamga_ledger::policy::Policy;
 
 use super::{CheckpointSigner, Inner};
-use crate::core::MissingCosigner;
+use crate::shared::answer::MissingCosigner;
 
 impl CheckpointSigner {
     /// Updates the list of missing organisations after the newest pending checkpoint or its signatures changed.

@@ -49,19 +49,19 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use self::backdating::SignedTime;
-use self::candidates::{Candidate, Candidates, Permission};
-pub(crate) use self::clocks::{PeerContact, record_skew};
-pub(crate) use self::memory::{Memory, check_last_signed, cosigned_sizes};
+use self::pending::{Candidate, Candidates, Permission};
+pub(crate) use self::contact::{PeerContact, record_skew};
+pub(crate) use self::last_signed::{Memory, check_last_signed, cosigned_sizes};
 pub(crate) use self::publisher::Publisher;
 pub(crate) use self::sign::CheckpointSigner;
 use crate::apply::catchup::CatchUp;
-use crate::apply::ledger::Ledger;
-use crate::apply::lock::Lock;
-use crate::core::MissingCosigner;
-use crate::core::context::Context;
-use crate::core::setup::NodeSigner;
+use crate::shared::ledger::Ledger;
+use crate::shared::lock::Lock;
+use crate::shared::answer::MissingCosigner;
+use crate::shared::context::Context;
+use crate::shared::settings::NodeSigner;
 use crate::evidence::Evidence;
-use crate::leader::clocks::wait_for_peer_clock;
+use crate::shared::clock::wait_for_peer_clock;
 use crate::roster::members::Members;
 use crate::view::View;
 

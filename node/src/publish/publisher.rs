@@ -18,11 +18,11 @@ use tamga_platform::planted;
 use tokio::time::{Instant, timeout_at};
 
 use super::{CheckpointSigner, Cosigning, Inner};
-use crate::apply::ledger::Ledger;
-use crate::core::Published;
-use crate::core::ReceiptError;
-use crate::core::context::Context;
-use crate::leader::clocks::corrected_ms;
+use crate::shared::ledger::Ledger;
+use crate::shared::answer::Published;
+use crate::shared::answer::ReceiptError;
+use crate::shared::context::Context;
+use crate::shared::clock::corrected_ms;
 use crate::roster::members::Members;
 use crate::view::View;
 

@@ -10,14 +10,14 @@ use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 
-use super::memory::{Memory, Signed};
+use super::last_signed::{Memory, Signed};
 use super::{Cosigning, Inner};
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
-use crate::core::setup::NodeSigner;
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
+use crate::shared::settings::NodeSigner;
 use crate::evidence::Evidence;
-use crate::intake::outbox::Outbox;
-use crate::leader::clocks::corrected_ms;
+use crate::shared::outbox::Outbox;
+use crate::shared::clock::corrected_ms;
 use crate::roster::members::Members;
 
 /// Signs checkpoints with this node's keys. A cosignature is recorded in the last-signed state before it is made.

@@ -19,9 +19,9 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::incarnation::Incarnation;
 use super::members::Members;
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
-use crate::intake::space::Room;
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
+use crate::shared::disk_space::Room;
 use crate::proto::{AnnounceReply, AnnounceRequest, NodeAddress, Standing};
 
 /// How often this node announces itself.

@@ -24,7 +24,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 
 use super::Governed;
-use crate::core::CoreError;
+use crate::shared::answer::CoreError;
 
 /// The file in the data folder that holds the decision for this node's epoch.
 pub(crate) const EPOCH_FILE: &str = "cluster-epoch";

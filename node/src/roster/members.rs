@@ -20,11 +20,11 @@ use tokio::sync::Notify;
 use super::addresses::Addresses;
 use super::peer_status::PeerStatuses;
 use super::peers::Peers;
-use super::trusted::Trusted;
+use super::trust_policy::Trusted;
 use super::{Governed, RosterNow};
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
-use crate::core::setup::NodeSigner;
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
+use crate::shared::settings::NodeSigner;
 
 /// Limits on the number and total size of the decisions in one reply. A caller that needs more asks again.
 const DECISIONS_MAX: usize = 256;

@@ -18,7 +18,7 @@ use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
 
 use super::Roster;
-use crate::apply::catchup::PART_MESSAGE_BYTES;
+use super::peers::PART_MESSAGE_BYTES;
 use crate::proto::numbers_client::NumbersClient;
 use crate::proto::peer_client::PeerClient;
 use crate::proto::relay_client::RelayClient;

@@ -25,9 +25,9 @@ use tokio::time::{Instant, sleep};
 
 use super::epoch::Epoch;
 use super::members::Members;
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
-use crate::intake::space::Room;
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
+use crate::shared::disk_space::Room;
 
 /// How often the leader compares the membership with the decisions.
 const TICK: Duration = Duration::from_millis(250);

@@ -15,7 +15,7 @@ use crate::config::Config;
 use crate::core::{CoreSeams, CoreSetup};
 use crate::keys::LoadedIdentity;
 use crate::provision::read_genesis;
-use crate::publish::witnesses::Witnesses;
+use crate::witnesses::Witnesses;
 use crate::server::certificates::Certificates;
 use crate::server::tls::{LivePins, Pins, TlsDialer};
 

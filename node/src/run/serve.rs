@@ -14,7 +14,7 @@ use crate::config::{Config, PublicAddress};
 use crate::core::Core;
 use crate::server::tls::{peer_server, public_server_by_name};
 use crate::server::{Gate, Handler, HttpServer, Listener, PeerListener, PublicListener, Stop, accept_connections};
-use crate::supervisor::Supervisor;
+use crate::shared::supervisor::Supervisor;
 
 /// How long connections of peers may linger once the core has stopped.
 const PEER_DRAIN: Duration = Duration::from_millis(500);

@@ -19,7 +19,7 @@ use tokio::time::Sleep;
 use super::gate::Gate;
 use super::inbound::Meter;
 use super::network::Listener;
-use super::stop::Stop;
+use crate::shared::stop::Stop;
 
 /// Pause after `accept` fails (usually from too many open files), to let the system recover.
 const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(100);

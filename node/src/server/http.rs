@@ -22,7 +22,7 @@ use tower::ServiceExt as _;
 
 use super::inbound::{InboundBudget, Registration, meter_request};
 use super::pacing::Pacer;
-use super::stop::Stop;
+use crate::shared::stop::Stop;
 
 /// The maximum size of a request's headers.
 const HEAD_BYTES_MAX: u32 = 16 * 1024;

@@ -15,7 +15,7 @@ use super::accept::Guarded;
 use super::accept::Handler;
 use super::handshakes::Handshakes;
 use super::http::{HttpServer, Version};
-use super::stop::Stop;
+use crate::shared::stop::Stop;
 use super::tls::LivePins;
 
 /// Warnings about refused connections that are logged in each [`WARNING_PERIOD`].

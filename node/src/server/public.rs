@@ -16,7 +16,7 @@ use super::accept::Handler;
 use super::accept::{Guarded, Opening};
 use super::http::{HttpServer, Version};
 use super::inbound::Meter;
-use super::stop::Stop;
+use crate::shared::stop::Stop;
 
 /// The response to a plaintext client when TLS is required.
 const TLS_NEEDED: &[u8] =

@@ -19,7 +19,7 @@ mod health;
 mod malicious;
 mod patience;
 mod restart;
-mod room;
+mod disk_space;
 mod shares;
 mod story;
 mod version_2;

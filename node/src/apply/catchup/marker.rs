@@ -14,7 +14,7 @@ use tamga_ledger::note::NOTE_BYTES_MAX;
 use tamga_ledger::store::LogPosition;
 use tamga_platform::disk::Disk;
 
-use crate::core::CoreError;
+use crate::shared::answer::CoreError;
 
 const MAGIC: &[u8; 8] = b"TAMGACU1";
 const HEADER_BYTES: usize = 8 + 3 * 8 + 4;

@@ -15,7 +15,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::CatchUp;
 use super::part::{PART_BYTES, PART_CHECKPOINTS_MAX, PART_ENTRIES_MAX, put, put_body};
-use crate::apply::ledger::Ledger;
+use crate::shared::ledger::Ledger;
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 
 /// Maximum number of concurrent transfers that a node serves. Each holds one part in memory.

@@ -30,12 +30,12 @@ use tamga_ledger::ids::RecordId;
 use tokio::time::{Instant, sleep};
 
 use self::suspicion::{Growth, Limits, LogGrowth, Step, Waiting};
-use super::clocks::TimeKeeper;
-use crate::apply::ledger::Ledger;
-use crate::core::Stall;
-use crate::core::context::Context;
-use crate::intake::outbox::Outbox;
-use crate::intake::space::Room;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::ledger::Ledger;
+use crate::shared::stall::Stall;
+use crate::shared::context::Context;
+use crate::shared::outbox::Outbox;
+use crate::shared::disk_space::Room;
 use crate::roster::members::Members;
 
 /// How often the outbox is checked.

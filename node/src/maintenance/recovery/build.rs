@@ -9,7 +9,7 @@ use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::disk::Disk;
 
-use super::places::Places;
+use super::swap::Places;
 use super::{ROUND_BYTES, ROUND_ENTRIES, RecoverError, Recovery, beginning, io};
 use crate::roster::epoch::cluster_id;
 

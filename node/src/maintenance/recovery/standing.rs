@@ -11,7 +11,7 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::{RecoverError, genesis_trust, io, is_unfinished, lock, registry_at};
 use crate::config::Config;
-use crate::intake::outbox;
+use crate::shared::outbox;
 use crate::keys::LoadedIdentity;
 use crate::publish::cosigned_sizes;
 use crate::run::{RunError, Seams};

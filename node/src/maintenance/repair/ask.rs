@@ -8,7 +8,7 @@ use tamga_consensus::{Dialer, NodeId};
 use tamga_ledger::trust::Trust;
 use tokio::time::timeout;
 
-use super::known::Known;
+use super::discovery::Known;
 use super::source::{TIMEOUT, channel, in_words};
 use crate::config::Config;
 use crate::keys::LoadedIdentity;

@@ -42,10 +42,10 @@ use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::Entropy;
 use tokio::runtime::Handle;
 
-use crate::apply::damage;
+use crate::shared::damage;
 use crate::config::Config;
 use crate::core::CoreError;
-use crate::intake::outbox;
+use crate::shared::outbox;
 use crate::maintenance::startable::{OwnFiles, check_own_files};
 use crate::publish::cosigned_sizes;
 use crate::roster::epoch::{NewEpoch, cluster_id};

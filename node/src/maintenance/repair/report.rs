@@ -10,7 +10,7 @@ use tamga_ledger::store::{Fault, Report as Fsck};
 use tamga_ledger::tree::TreeHead;
 
 use super::Failed;
-use crate::intake::outbox;
+use crate::shared::outbox;
 
 /// The outcome of a repair, which determines the command's exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]

@@ -19,7 +19,7 @@ use tamga_ledger::trust::Trust;
 use tokio::runtime::Handle;
 use tonic::transport::{Channel, Endpoint};
 
-use super::known::Known;
+use super::discovery::Known;
 use super::serve::{CHECKPOINTS_MAX, REPLY_BYTES};
 use crate::config::Config;
 use crate::keys::LoadedIdentity;

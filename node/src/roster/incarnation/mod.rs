@@ -57,9 +57,10 @@ pub use self::table::IncarnationId;
 use self::table::Table;
 use super::members::Members;
 use super::voters_after;
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
-use crate::core::{CoreError, CoreSeams};
+use crate::shared::ledger::Ledger;
+use crate::shared::context::Context;
+use crate::shared::answer::CoreError;
+use crate::shared::settings::CoreSeams;
 use crate::proto::{BirthReply, BirthRequest, NodeBirth};
 
 /// The delay before asking again the peers that have not answered.

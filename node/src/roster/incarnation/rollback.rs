@@ -20,7 +20,7 @@ use tamga_ledger::note::{KeyName, KeyRole, UnverifiedCheckpoint, VerifierKey};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 
-use crate::core::CoreError;
+use crate::shared::answer::CoreError;
 
 const MARKER: &str = "rolled-back";
 

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use tamga_ledger::nodes::NODES_MAX;
 use tamga_platform::disk::Disk;
 
-use crate::core::CoreError;
+use crate::shared::answer::CoreError;
 
 const MAGIC: &[u8; 8] = b"TAMGABN1";
 const HEADER_BYTES: usize = 8 + 4 + 1 + 2;

@@ -28,7 +28,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
-use crate::server::Stop;
+use super::stop::Stop;
 
 /// The initial delay before a side task restarts. It doubles with each failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
@@ -244,7 +244,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
 
     use super::*;
-    use crate::server::Stopper;
+    use crate::shared::stop::Stopper;
 
     fn leaf_is_good(leaf: u64) -> bool {
         leaf != 7

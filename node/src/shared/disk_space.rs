@@ -26,9 +26,9 @@ use std::time::Duration;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::apply::ledger::Ledger;
-use crate::apply::verify::Verifier;
-use crate::core::context::Context;
+use super::ledger::Ledger;
+use super::verify::Verifier;
+use super::context::Context;
 use crate::roster::members::Members;
 
 /// How often free space is measured.

@@ -15,10 +15,10 @@ use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_site::download::TableFile;
 use tamga_site::{Lang, Ledger, Page, Scene, SeenNode, encoded};
 
-use crate::api::address::OwnAddress;
-use crate::api::problem::Problem;
-use crate::api::tables::{self, TableRequest};
-use crate::api::{Site, SiteState, middleware};
+use super::address::OwnAddress;
+use super::problem::Problem;
+use super::tables::{self, TableRequest};
+use super::{Site, SiteState, middleware};
 use crate::core::Core;
 use crate::server::Caller;
 

@@ -21,7 +21,7 @@ use tamga_ledger::note::Checkpoint;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 use tamga_platform::planted;
 
-use crate::core::CoreError;
+use crate::shared::answer::CoreError;
 
 const MAGIC: &[u8; 8] = b"TAMGACM1";
 /// The size of a slot, chosen so that the two slots never share a sector.

@@ -25,11 +25,11 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-use super::judge::Apply;
+use crate::apply::judge::Apply;
 use super::ledger::Ledger;
 use super::lock::Lock;
 use super::proofs::{ProofVerifier, is_cell_proof};
-use crate::core::context::Context;
+use super::context::Context;
 
 /// The maximum total size of the payloads prepared in advance. Further ones are prepared during apply.
 const AHEAD_BYTES_MAX: usize = 32 << 20;

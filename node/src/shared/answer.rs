@@ -11,8 +11,8 @@ use tamga_ledger::trust::TrustError;
 
 pub use tamga_site::{Cosigner, Published};
 
-use crate::apply::damage::LedgerDamage;
-use crate::supervisor::FailedTask;
+use super::damage::LedgerDamage;
+use super::supervisor::FailedTask;
 
 /// The answer to a submission.
 #[derive(Debug, Clone, PartialEq, Eq)]

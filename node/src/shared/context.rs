@@ -10,9 +10,10 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::watch;
 
-use super::setup::NodeSigner;
-use super::{CoreSeams, NodeSigners, Stall, Tuning};
-use crate::supervisor::Supervisor;
+use super::settings::NodeSigner;
+use super::settings::{CoreSeams, NodeSigners, Tuning};
+use super::stall::Stall;
+use super::supervisor::Supervisor;
 
 /// The state that all components of a running node share.
 pub(crate) struct Context {

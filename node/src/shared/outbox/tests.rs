@@ -1,6 +1,6 @@
 //! Tests of the outbox under power loss, torn frames, segment rollover and resending.
 
-use crate::intake::outbox::*;
+use crate::shared::outbox::*;
 use tamga_ledger::ids::{ElectionId, Nonce};
 use tamga_ledger::kinds::{Seal, Stage};
 use tamga_ledger::record::{Record, Scope};

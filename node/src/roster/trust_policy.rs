@@ -20,7 +20,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 
 use super::members::Members;
-use crate::apply::lock::Lock;
+use crate::shared::lock::Lock;
 
 /// Maximum number of archived checkpoints searched per decision. The first one matches unless this node got its archive
 /// from peers.

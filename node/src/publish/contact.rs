@@ -15,8 +15,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use crate::core::context::Context;
-use crate::intake::space::Room;
+use crate::shared::context::Context;
+use crate::shared::disk_space::Room;
 use crate::roster::members::Members;
 
 /// Tracks whether entries have been arriving promptly.

@@ -15,9 +15,9 @@ use tamga_ledger::record::{Kind, Scope};
 use tamga_ledger::submission::{Submission, authenticate};
 use tokio::time::Instant;
 
-use super::admission::Intake;
-use crate::apply::ledger::Ledger;
-use crate::leader::sequencer::{Queue, QueuedRecord};
+use crate::intake::admission::Intake;
+use crate::shared::ledger::Ledger;
+use super::queue::{Queue, QueuedRecord};
 
 /// A stale total that still arrives this long after it was first dropped comes from an outbox: an earlier version has
 /// promised it. It is sequenced then, because dropping it for good would convict that node and depose this leader.

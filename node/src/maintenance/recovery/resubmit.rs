@@ -12,7 +12,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 
 use super::{RecoverError, Recovery, io, registry_at};
-use crate::intake::outbox;
+use crate::shared::outbox;
 use crate::roster::epoch::cluster_id;
 
 #[derive(Debug, Default, Clone, Copy)]

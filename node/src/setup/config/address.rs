@@ -7,7 +7,7 @@ use http::Uri;
 use serde::Deserialize;
 use tamga_platform::disk::Disk;
 
-use super::{ConfigError, Public, read_text};
+use crate::config::{ConfigError, Public, read_text};
 
 /// An origin such as `https://results.example`, without a path. It is printed in QR codes and commands.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]

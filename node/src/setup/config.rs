@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 
-pub use self::address::PublicAddress;
+pub use crate::config::address::PublicAddress;
 use crate::core::Tuning;
 
 /// The maximum size of the configuration file.

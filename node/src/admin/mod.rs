@@ -31,7 +31,7 @@ use tamga_platform::calendar::iso_utc;
 use crate::certificates::Certificates;
 use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
 use crate::listeners::{Handler, HttpServer, Stop};
-use crate::measures::{self, DiskUse};
+use self::measures::{self, DiskUse};
 use crate::witnesses::Witnesses;
 
 /// How often histograms are drained.

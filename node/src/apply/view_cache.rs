@@ -14,9 +14,9 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
 use tokio::time::{Instant, sleep};
 
-use super::ledger::Ledger;
-use crate::core::CoreSeams;
-use crate::core::setup::Index;
+use crate::shared::ledger::Ledger;
+use crate::shared::settings::CoreSeams;
+use crate::shared::settings::Index;
 use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
 /// After a write, pause for this multiple of its duration, up to ten seconds. On election day a checkpoint is published

@@ -22,8 +22,9 @@ use tamga_platform::disk::Disk;
 use tokio::time::sleep;
 
 use super::ledger::Ledger;
-use crate::core::context::Context;
-use crate::core::{CoreError, CoreSeams};
+use super::context::Context;
+use super::answer::CoreError;
+use super::settings::CoreSeams;
 use crate::roster::members::Members;
 
 /// Name of the file in the data folder.

@@ -20,8 +20,8 @@ use tamga_consensus::Consensus;
 use tamga_ledger::batch::Batch;
 use tokio::time::{Instant, sleep};
 
-use crate::apply::ledger::Ledger;
-use crate::core::context::Context;
+use super::ledger::Ledger;
+use super::context::Context;
 use crate::roster::members::Members;
 
 /// How long a new leader waits for the other nodes' clocks before it dates its first batch.

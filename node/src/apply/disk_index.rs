@@ -7,8 +7,8 @@ use std::sync::Arc;
 use tamga_ledger::shelf::Folder;
 use tamga_ledger::state::State;
 
-use super::lock::Lock;
-use crate::core::Tuning;
+use crate::shared::lock::Lock;
+use crate::shared::settings::Tuning;
 
 /// Maximum number of entries kept in memory, and so read from the journal at startup (about 10 MB).
 const ENTRIES_MAX: u32 = 1 << 18;

@@ -20,9 +20,9 @@ use tokio::sync::watch;
 
 use super::damage::Damage;
 use super::lock::ReadOnly;
-use super::verify::Keys;
-use crate::core::Published;
-use crate::core::context::Context;
+use super::key_cache::Keys;
+use super::answer::Published;
+use super::context::Context;
 use crate::view::Views;
 
 /// This node's ledger: files, judging state, published checkpoint.
