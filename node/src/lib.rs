@@ -37,30 +37,26 @@
 pub mod admin;
 pub mod api;
 mod apply;
-pub mod config;
 pub mod core;
 mod evidence;
-mod gathering;
 mod intake;
-pub mod keys;
 mod leader;
 mod maintenance;
-mod measures;
 pub mod proto;
-pub mod provision;
 mod publish;
 mod roster;
 pub mod run;
 pub mod server;
-mod site;
-mod supervisor;
+mod setup;
+mod shared;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 pub mod view;
+pub mod witnesses;
 
 pub use api as public;
 pub use api::peer;
 pub use maintenance::{erase, recovery, repair};
-pub use publish::witnesses;
 pub use server as listeners;
 pub use server::{certificates, tls};
+pub use setup::{config, keys, provision};

@@ -12,6 +12,8 @@
 //! A node is ready once it has caught up, is in contact with a leader, and has a working disk with free space. The
 //! endpoints respond from the start of the process, even while the ledger is being replayed.
 
+mod measures;
+
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -28,10 +30,10 @@ use serde_json::json;
 use tamga_consensus::Stream;
 use tamga_platform::calendar::iso_utc;
 
+use self::measures::DiskUse;
 use crate::certificates::Certificates;
 use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
 use crate::listeners::{Handler, HttpServer, Stop};
-use self::measures::{self, DiskUse};
 use crate::witnesses::Witnesses;
 
 /// How often histograms are drained.

@@ -16,9 +16,8 @@ use tamga_site::record_index::{self, Line, Lists};
 use super::address::OwnAddress;
 use super::checkpoint::Source;
 use super::entries::{code_json, verdict_name};
-use super::middleware;
 use super::problem::Problem;
-use super::{Site, SiteState, number, parameters};
+use super::{Site, SiteState, middleware, number, parameters};
 use crate::core::Published;
 use tamga_platform::calendar::iso_utc;
 

@@ -7,9 +7,8 @@ use http::{HeaderMap, header};
 use serde::Serialize;
 use tamga_ledger::tree::LeafIndex;
 
-use super::SiteState;
-use super::middleware;
 use super::problem::Problem;
+use super::{SiteState, middleware};
 use crate::core::Cosigner;
 use tamga_platform::calendar::iso_utc;
 pub(super) use tamga_site::Source;

@@ -17,8 +17,8 @@ use tamga_ledger::verdict::{FlagCode, Verdict};
 use super::SiteState;
 use super::entries::verdict_name;
 use super::problem::Problem;
-use crate::core::DraftFailed;
 use super::site::{field_hint, flag_text, refusal_text};
+use crate::core::DraftFailed;
 
 /// The route for drafts.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";

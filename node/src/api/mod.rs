@@ -21,6 +21,7 @@
 //! | `drafts` | `POST /api/v1/authors/{key}/drafts`: a sequence number for a draft, and a preview of its verdict |
 //! | `events` | `/api/v1/events`: a live stream of checkpoints, turnout and protocols |
 //! | `changes` | `/api/v1/changes`: changes since a given moment |
+//! | `site` | `/{lang}/…`, `/site/…`: the web pages of `tamga_site` |
 //! | `address` | the site's public address, for QR codes and commands |
 //! | `openapi` | `/api/openapi.json`, and the table of routes it is checked against |
 //! | `middleware` | request ids, rate limits and ETags for all responses |
@@ -39,7 +40,7 @@
 //!   The exception is a ciphertext of class S, which its own holder may fetch.
 //! - The details of internal failures go to the operator's log, never to the caller.
 
-pub(crate) mod address;
+mod address;
 mod admitted;
 mod archive;
 mod bundles;
@@ -58,16 +59,17 @@ mod figures;
 mod grpc;
 mod inquiry;
 mod metering;
-pub(crate) mod middleware;
+mod middleware;
 mod openapi;
 pub mod peer;
-pub(crate) mod problem;
+mod problem;
 mod proofs;
 mod quota;
 mod receipts;
 mod shares;
+mod site;
 pub(crate) mod submit;
-pub(crate) mod tables;
+mod tables;
 mod territories;
 mod tile_cache;
 pub(crate) mod tiles;
@@ -338,7 +340,7 @@ pub fn router(site: &Arc<Site>) -> Router {
         .vary(Vary::list([]))
         .max_age(Duration::from_secs(86_400));
     let mut pages = Router::new().route("/api/", get(index));
-    for (path, route) in openapi::routes().into_iter().chain(crate::site::routes()) {
+    for (path, route) in openapi::routes().into_iter().chain(site::routes()) {
         pages = pages.route(path, route);
     }
     let pages = pages
@@ -462,7 +464,7 @@ async fn no_such_route(site: Arc<Site>, request: Request) -> Response {
     if is_grpc(&request) {
         return tonic::Status::unimplemented("no such service or method; reflection lists those there are").into_http();
     }
-    crate::site::lost(&site, request.headers(), request.uri().path())
+    site::lost(&site, request.headers(), request.uri().path())
 }
 
 async fn wrong_method(request: Request) -> Response {

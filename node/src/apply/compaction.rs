@@ -21,8 +21,8 @@ use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{Duration, sleep};
 
-use crate::shared::ledger::Ledger;
 use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
 
 /// Maximum number of pending checkpoints whose log positions are remembered.
 const CANDIDATES_MAX: usize = 4_096;

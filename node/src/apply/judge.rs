@@ -33,17 +33,17 @@ use tokio::sync::mpsc;
 
 use super::catchup::CatchUp;
 use super::compaction::Compaction;
-use crate::shared::ledger::Ledger;
-use crate::shared::lock::Lock;
-use crate::shared::verify::{Checked, PreparedBatch, Verifier};
-use crate::shared::context::Context;
 use crate::evidence::Evidence;
-use crate::shared::waiters::Waiters;
-use crate::shared::outbox::Outbox;
-use crate::shared::clock::TimeKeeper;
 use crate::leader::watch::LeaderWatch;
 use crate::publish::{CheckpointCandidate, PeerContact, record_skew};
 use crate::roster::members::Members;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::lock::Lock;
+use crate::shared::outbox::Outbox;
+use crate::shared::verify::{Checked, PreparedBatch, Verifier};
+use crate::shared::waiters::Waiters;
 
 /// The number of entries whose signatures are checked ahead of the one being applied.
 const AHEAD: usize = 4;
@@ -97,7 +97,7 @@ impl Application for Machine {
 
 impl Machine {
     async fn apply_all(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
-        if self.apply.catchup.is_catch_up_unfinished() {
+        if self.apply.ledger.is_catch_up_unfinished() {
             // The ledger is ahead of the position that these entries follow.
             let fatal = Fatal::new("a catch-up with the other nodes was interrupted; the next start finishes it");
             self.apply.context.fail(fatal.what());

@@ -13,14 +13,14 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 
 use super::compaction::Snapshot;
-use super::view_cache::{load_view, open_index};
-use crate::shared::lock::Lock;
-use super::replay::{Replay, Replayed};
 use super::disk_index::Shelver;
+use super::replay::{Replay, Replayed};
 use super::state_cache::{self, Saver, Unusable};
-use crate::shared::answer::{CoreError, Published};
-use crate::shared::settings::{CoreSeams, CoreSetup};
+use super::view_cache::{load_view, open_index};
 use crate::publish::Publisher;
+use crate::shared::answer::{CoreError, Published};
+use crate::shared::lock::Lock;
+use crate::shared::settings::{CoreSeams, CoreSetup};
 use crate::view::{ViewStore, Views};
 
 /// The ledger after it has been opened and replayed.

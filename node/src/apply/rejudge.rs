@@ -16,8 +16,8 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 
-use crate::shared::proofs::is_cell_proof;
 use crate::shared::key_cache::Keys;
+use crate::shared::proofs::is_cell_proof;
 
 /// Number of verification threads.
 const TASKS: usize = 4;

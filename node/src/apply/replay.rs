@@ -16,11 +16,11 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 use tokio::time::Instant;
 
-use crate::shared::lock::Lock;
-use super::rejudge::{Read, Rejudge, Verified};
 use super::disk_index::Shelver;
-use crate::shared::key_cache::Keys;
+use super::rejudge::{Read, Rejudge, Verified};
 use crate::shared::answer::CoreError;
+use crate::shared::key_cache::Keys;
+use crate::shared::lock::Lock;
 use crate::view::{View, Views};
 
 /// Maximum number of entries and (below) bytes per round.

@@ -29,10 +29,10 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-use crate::shared::ledger::Ledger;
-use crate::shared::lock::Lock;
 use super::disk_index::Shelver;
 use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::lock::Lock;
 
 /// How often to check whether a save is due.
 const TICK: Duration = Duration::from_secs(1);

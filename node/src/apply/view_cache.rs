@@ -15,8 +15,7 @@ use tamga_platform::disk::Disk;
 use tokio::time::{Instant, sleep};
 
 use crate::shared::ledger::Ledger;
-use crate::shared::settings::CoreSeams;
-use crate::shared::settings::Index;
+use crate::shared::settings::{CoreSeams, Index};
 use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
 /// After a write, pause for this multiple of its duration, up to ten seconds. On election day a checkpoint is published

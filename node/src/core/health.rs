@@ -11,20 +11,19 @@
 //! stall. A stalled leader keeps sequencing until a fit successor takes over, so the cluster still has a leader if
 //! every node stalls at once.
 
-use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use serde::Serialize;
 use tamga_consensus::{Consensus, LogPosition, Status};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Open;
 use tamga_platform::planted;
 use tokio::time::{sleep, timeout};
 
-use crate::shared::context::Context;
 use crate::roster::members::Members;
+use crate::shared::context::Context;
+use crate::shared::stall::Stall;
 
 /// How often the signs are checked.
 const TICK: Duration = Duration::from_millis(250);
@@ -40,44 +39,6 @@ const QUORUM_LIMIT: Duration = Duration::from_secs(5);
 const RECENT_CALL: Duration = Duration::from_secs(3);
 /// How long calls must stay one-sided after that.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
-
-/// Why a running node cannot do its work. A stall ends by itself when its cause does.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
-pub enum Stall {
-    /// A write to the data folder does not return.
-    Disk,
-    /// Committed entries are not being applied.
-    Apply,
-    /// This node can call the other nodes, but they cannot call it.
-    Unreachable,
-    /// This node has no contact with a leader that has a quorum.
-    NoQuorum,
-}
-
-impl Stall {
-    /// Whether another node would do better as the leader. Losing the quorum says nothing about this node itself.
-    pub(crate) fn rules_out_leading(self) -> bool {
-        self != Self::NoQuorum && !planted::is("stalled-leader-stays")
-    }
-
-    /// Whether this node is behind through its own fault, and so cannot judge the leader.
-    pub(crate) const fn is_storage(self) -> bool {
-        matches!(self, Self::Disk | Self::Apply)
-    }
-}
-
-impl fmt::Display for Stall {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Disk => "the disk hangs: a write to the data folder does not return",
-            Self::Apply => "committed records are not being applied: the disk hangs or the machine is overloaded",
-            Self::Unreachable => "the other nodes cannot connect to this node: check listen.peer and the firewall",
-            Self::NoQuorum => "no leader with a majority can be reached: check the network and the other nodes",
-        })
-    }
-}
 
 /// Measures how long a value has stayed the same although it was expected to change.
 ///

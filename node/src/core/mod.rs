@@ -1,4 +1,5 @@
-//! The core of a node: everything behind its listeners.
+//! The core of a node: everything behind its listeners. This module assembles the stages and provides the [`Core`]
+//! handle. No stage imports it.
 //!
 //! ```text
 //! submit ─► intake: admission ─► outbox ─► forward ─► leader: queue ─► batch ─► consensus
@@ -12,8 +13,6 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `setup`, `answer` | the inputs for starting a core, and the types that it returns |
-//! | `context` | what all components share: settings, keys, injected dependencies, shutdown state |
 //! | `parts` | the components and how they are wired together |
 //! | `start`, `tasks` | startup and shutdown; the named background tasks |
 //! | `status` | the status for operators |
@@ -25,11 +24,8 @@
 //! - A cosigner key never signs a smaller size, nor the same size with different roots.
 //! - Any storage error, or divergence from a quorum, stops the node permanently.
 
-mod answer;
-pub(crate) mod context;
 mod health;
 mod parts;
-pub(crate) mod setup;
 mod start;
 mod status;
 mod tasks;
@@ -56,8 +52,8 @@ use tamga_site::admitted::Buckets;
 use tokio::sync::watch;
 
 use self::parts::Parts;
+pub use self::status::{NodeLine, NodeStatus};
 pub use crate::apply::catchup::ServeError;
-pub use crate::shared::damage::LedgerDamage;
 pub use crate::intake::drafts::{DraftFailed, Drafted};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply,
@@ -65,14 +61,16 @@ use crate::proto::{
 };
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
+pub use crate::shared::answer::{
+    Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, Published, ReceiptError,
+};
+pub use crate::shared::damage::LedgerDamage;
+pub use crate::shared::settings::{
+    CoreSeams, CoreSetup, Index, NodeSecrets, NodeSigner, NodeSigners, OtherKeys, Tuning,
+};
+pub use crate::shared::stall::Stall;
 pub use crate::shared::supervisor::FailedTask;
 use crate::shared::supervisor::Supervisor;
-pub use answer::{
-    Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, NodeLine, NodeStatus, Published,
-    ReceiptError,
-};
-pub use health::Stall;
-pub use setup::{CoreSeams, CoreSetup, Index, NodeSecrets, NodeSigner, NodeSigners, OtherKeys, Tuning};
 pub use tamga_consensus::{Member, NodeId};
 
 /// The handle to a running core, which the listeners, the site and the programs use.

@@ -1,12 +1,144 @@
-//! Assembles a node's status for operators.
+//! A node's status for operators, and how it is collected from the parts.
 
 use std::sync::atomic::Ordering;
 
+use serde::Serialize;
 use tamga_consensus::Role;
 use tamga_ledger::judge::RULES_VERSION;
+use tamga_ledger::kinds::NodeRole;
 
 use super::parts::Parts;
-use super::{NodeLine, NodeStatus, Stall};
+use crate::shared::answer::MissingCosigner;
+use crate::shared::damage::LedgerDamage;
+use crate::shared::stall::Stall;
+use crate::shared::supervisor::FailedTask;
+
+/// A node's status, for operators.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct NodeStatus {
+    /// This node's id.
+    pub node: u32,
+    /// `leader`, `follower`, `candidate`, `learner`, `stopped`.
+    pub role: &'static str,
+    /// Raft term.
+    pub term: u64,
+    /// The leader's node id, if one is known and has recently shown that it has a quorum.
+    pub leader: Option<u32>,
+    /// Entries in the ledger of this node.
+    pub applied_size: u64,
+    /// Size of the latest published checkpoint; 0 for none.
+    pub published_size: u64,
+    /// Size of the latest pending checkpoint; 0 for none.
+    pub cut_size: u64,
+    /// Raft log entries known to be committed and not applied here.
+    pub apply_lag: u64,
+    /// The index up to which the Raft log has been purged, or 0 if it was never compacted.
+    pub log_purged: u64,
+    /// The Raft index of the published checkpoint that replaces the purged entries, or 0 for none.
+    pub snapshot_index: u64,
+    /// Entries that had to be judged again at the start.
+    pub replayed_entries: u64,
+    /// Records in the outbox.
+    pub outbox_records: u64,
+    /// The total size of the records in the outbox, in bytes.
+    pub outbox_bytes: u64,
+    /// Age of the oldest record in the outbox, ms.
+    pub outbox_oldest_ms: u64,
+    /// How long this node's oldest record has waited under the current leader, in ms, or 0 if the wait is still normal.
+    pub starved_ms: u64,
+    /// The leader that this node is blocking for holding that record back.
+    pub shunned: Option<u32>,
+    /// This node's clock minus the sequenced time at the last live batch, in ms.
+    pub clock_skew_ms: i64,
+    /// This node's clock minus the cluster's time, in ms. A node that is too far off does not lead.
+    pub clock_off_ms: i64,
+    /// `signing`, `withholding: …`, `stopped: …`.
+    pub cosigner: String,
+    /// Highest size this node's key has signed.
+    pub cosigned_size: u64,
+    /// The organisations that have not signed the newest pending checkpoint. Just after one is created, this briefly
+    /// lists all of them.
+    pub missing_cosigners: Vec<MissingCosigner>,
+    /// Whether this node is still catching up.
+    pub catching_up: bool,
+    /// Whether a quorum has computed different roots from this node.
+    pub diverged: bool,
+    /// Whether a disk is nearly full. Submissions are then refused, but reads continue.
+    pub disk_low: bool,
+    /// Whether a disk is so full that this node also refuses entries from the leader.
+    pub disk_full: bool,
+    /// Bytes free for the ledger and the outbox, as last measured.
+    pub disk_free_bytes: u64,
+    /// Whether a planned shutdown is in progress.
+    pub leaving: bool,
+    /// The organisations have removed this node.
+    pub removed: bool,
+    /// Nodes that the organisations have removed but that are still Raft voters. Their operators should keep them
+    /// running until they disappear from this list.
+    pub removed_voters: Vec<u32>,
+    /// The condition that a new node is waiting for before it participates, or `None` once it does.
+    pub unborn: Option<String>,
+    /// The software version of this node.
+    pub software: String,
+    /// Highest version of the judging rules that this software has.
+    pub rules_version: u32,
+    /// All nodes that are in force, this one included.
+    pub nodes: Vec<NodeLine>,
+    /// Why this node must stop, if it must.
+    pub fatal: Option<String>,
+    /// The damage that a read has found in this node's ledger. Until it is repaired, the node does not lead, cosign or
+    /// accept records.
+    pub damaged: Option<LedgerDamage>,
+    /// The number of submissions waiting for their verdict.
+    pub waiting: u64,
+    /// Whether the roll is still unsealed although the first polling station opens within 48 hours, or should already
+    /// have opened.
+    pub roll_not_sealed: bool,
+    /// The non-essential tasks that have failed since startup. They restart automatically.
+    pub failed_tasks: Vec<FailedTask>,
+}
+
+impl NodeStatus {
+    /// Whether this node has caught up, is in contact with a leader, and has sound storage with free space.
+    ///
+    /// A hung disk does not show in the status. [`Core::is_ready`](super::Core::is_ready) covers that too.
+    #[must_use]
+    pub fn is_ready(&self) -> bool {
+        self.leader.is_some()
+            && !self.catching_up
+            && !self.diverged
+            && !self.disk_low
+            && !self.disk_full
+            && !self.leaving
+            && !self.removed
+            && self.unborn.is_none()
+            && self.fatal.is_none()
+            && self.damaged.is_none()
+    }
+}
+
+/// One node in a [`NodeStatus`], as seen by the reporting node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct NodeLine {
+    /// The node's id.
+    pub id: u32,
+    /// Its organisation.
+    pub organisation: String,
+    /// The role that the organisations assigned: `voter` or `learner`.
+    pub decided: NodeRole,
+    /// Its role in the Raft membership, or `none` until the leader has added it.
+    pub member: &'static str,
+    /// Where it is reached, if that is known.
+    pub address: Option<String>,
+    /// The software version that it last announced.
+    pub software: Option<String>,
+    /// Highest version of the judging rules that its software has.
+    pub rules_version: Option<u32>,
+    /// The number of entries that it had applied at its last announcement.
+    pub applied_size: Option<u64>,
+    /// The time since its last announcement, in ms.
+    pub heard_ms: Option<u64>,
+}
 
 impl Parts {
     pub(crate) fn status(&self) -> NodeStatus {

@@ -1,5 +1,5 @@
 //! The background tasks of a core, each with its operator-facing name and its kind
-//! ([`Supervisor`](crate::supervisor::Supervisor)).
+//! ([`Supervisor`](crate::shared::supervisor::Supervisor)).
 //!
 //! Judging is not among them, because consensus runs it ([`Machine`](crate::apply::judge::Machine)). A failure there
 //! stops the node in the same way.
@@ -12,13 +12,14 @@ use tamga_consensus::{Consensus, Member};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
-use crate::shared::context::Context;
 use super::parts::{Background, Parts};
+use crate::apply::catchup::CatchUp;
 use crate::apply::view_cache::keep_index;
 use crate::intake::admission::Intake;
-use crate::shared::outbox::Writer;
 use crate::publish::Checkpoints;
 use crate::server::Stop;
+use crate::shared::context::Context;
+use crate::shared::outbox::Writer;
 use crate::shared::supervisor::{Ending, Supervisor};
 
 /// The delay between attempts to learn the cluster's commit position.
@@ -53,7 +54,10 @@ pub(super) fn spawn(
     tasks.essential("sequencer", sequencer.run(consensus.clone()));
     tasks.essential("cosigning", Arc::clone(&parts.checkpoints).run(candidates));
     tasks.essential("outbox", write_outbox(Arc::clone(&parts.intake), writer));
-    tasks.essential("catching up", catch_up(Arc::clone(&parts.checkpoints), consensus.clone()));
+    tasks.essential(
+        "catching up",
+        catch_up(Arc::clone(&parts.checkpoints), Arc::clone(&parts.catchup), consensus.clone()),
+    );
     tasks.essential("consensus", watch_consensus(Arc::clone(context), consensus.clone()));
     if consensus.is_apart() {
         tasks.once("incarnation", Arc::clone(&parts.incarnation).confirm(consensus.clone(), first));
@@ -138,11 +142,11 @@ async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
 }
 
 /// Waits until this node has applied what was committed when it started, and again after each catch-up with peers.
-async fn catch_up(checkpoints: Arc<Checkpoints>, consensus: Consensus) {
+async fn catch_up(checkpoints: Arc<Checkpoints>, catchup: Arc<CatchUp>, consensus: Consensus) {
     loop {
         reach_the_others(&checkpoints, &consensus).await;
         tokio::select! {
-            () = checkpoints.catchup.transfers.ended.notified() => {}
+            () = catchup.transfers.ended.notified() => {}
             () = checkpoints.context.stopped() => return,
         }
     }

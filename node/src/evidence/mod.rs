@@ -28,9 +28,9 @@ use tamga_platform::disk::Disk;
 
 pub(crate) use self::accuse::Suspects;
 pub(crate) use self::compare::Batches;
-use crate::shared::ledger::Ledger;
-use crate::shared::context::Context;
 use crate::roster::members::Members;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
 
 /// Maximum number of files that a process writes per accused key, and per kind for files that accuse no key. A flood
 /// must not fill the disk, and evidence against one key must not crowd out evidence against another.

@@ -14,14 +14,13 @@
 //! and the author tries again, so an honest record is never refused merely for being early. The same goes for a cell
 //! proof, which is too large and too costly to record a rejection of. See [`super::proofs`].
 
-use std::collections::HashMap;
 use std::future::ready;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use parking_lot::Mutex;
+use tamga_consensus::Role;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
 use tamga_ledger::record::Scope;
@@ -33,22 +32,23 @@ use tamga_ledger::submission::{
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use crate::shared::outbox::{Outbox, Put};
 use super::proofs::{ProofOutcome, ProofQueue};
 use super::refusals::RefusalCounts;
-use crate::shared::disk_space::Room;
-use crate::shared::ledger::{Ledger, RecordStatus};
-use crate::shared::proofs::is_cell_proof;
-use crate::shared::verify::{Verifier, digest};
-use crate::shared::answer::Answer;
-use crate::shared::context::Context;
 use crate::evidence::Evidence;
-use crate::shared::clock::TimeKeeper;
 use crate::leader::queue::Queue;
 use crate::roster::members::Members;
+use crate::shared::answer::Answer;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
+use crate::shared::disk_space::Room;
+use crate::shared::ledger::{Ledger, RecordStatus};
+use crate::shared::outbox::{Outbox, Put};
+use crate::shared::proofs::is_cell_proof;
+use crate::shared::verify::{Verifier, digest};
+use crate::shared::waiters::{Waiters, Waiting};
 
 /// Submissions up to this size are checked inline. They have only a few signatures, which take a fraction of a
 /// millisecond.
@@ -330,12 +330,24 @@ impl Intake {
     }
 
     /// Submits a nationwide total. It gets a verdict or "busy", never a pending promise, whatever wait the caller asked
-    /// for. See [`super::totals`].
+    /// for. See [`crate::leader::totals`].
     async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: Waiting<'_>) -> Answer {
         self.send_total(id, bytes).await;
         match timeout(self.context.tuning.wait_default, waiting.verdict()).await {
             Ok(Ok(judged)) => self.promise(id, Some(judged), 0).await,
             Ok(Err(_)) | Err(_) => busy("the total has no verdict yet; submit it again"),
+        }
+    }
+
+    /// Hands a total to the leader once. The caller learns of a failure by getting no verdict.
+    async fn send_total(&self, id: RecordId, bytes: Bytes) {
+        let Some(status) = self.context.consensus.get().map(tamga_consensus::Consensus::status) else { return };
+        if status.role == Role::Leader {
+            self.queue.push(id, bytes);
+        } else if let Some(leader) = status.leader.and_then(|leader| u32::try_from(leader.id.0).ok())
+            && let Err(error) = self.members.peers.forward(leader, vec![bytes]).await
+        {
+            tracing::debug!(leader, error, "a nationwide total did not reach the leader");
         }
     }
 
@@ -539,69 +551,4 @@ fn advice(rejection: &Rejection) -> String {
         _ => "correct the record and sign it again",
     };
     format!("{rejection}; {remedy}")
-}
-
-// ---- Submissions that wait for the verdict on their record
-
-/// Waiting submissions by record id.
-#[derive(Debug, Default)]
-pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judged>>>>);
-
-/// A registration for one record's verdict.
-///
-/// Dropping it unregisters, including when a connection reset cancels the request. Otherwise a record that is never
-/// applied would leak the registration.
-#[derive(Debug)]
-pub(crate) struct Waiting<'a> {
-    waiters: &'a Waiters,
-    id: RecordId,
-    told: oneshot::Receiver<Judged>,
-}
-
-impl Waiting<'_> {
-    /// Waits until this node has applied the record, and returns the verdict. Fails if it has already been delivered.
-    pub(crate) async fn verdict(&mut self) -> Result<Judged, oneshot::error::RecvError> {
-        (&mut self.told).await
-    }
-}
-
-impl Drop for Waiting<'_> {
-    fn drop(&mut self) {
-        self.told.close();
-        self.waiters.forget_closed(&self.id);
-    }
-}
-
-impl Waiters {
-    /// Registers for the verdict on `id`. Check the ledger *afterwards*, because only records applied from now on are
-    /// reported.
-    pub(crate) fn register(&self, id: RecordId) -> Waiting<'_> {
-        let (send, told) = oneshot::channel();
-        self.0.lock().entry(id).or_default().push(send);
-        Waiting { waiters: self, id, told }
-    }
-
-    /// Sends the verdict to everyone waiting for this record.
-    pub(crate) fn tell(&self, id: &RecordId, judged: &Judged) {
-        let Some(waiting) = self.0.lock().remove(id) else { return };
-        for waiter in waiting {
-            // A caller that has given up gets its answer by submitting again.
-            let _ = waiter.send(judged.clone());
-        }
-    }
-
-    /// Returns the number of waiting submissions.
-    pub(crate) fn count(&self) -> usize {
-        self.0.lock().values().map(Vec::len).sum()
-    }
-
-    fn forget_closed(&self, id: &RecordId) {
-        let mut all = self.0.lock();
-        if let Some(waiting) = all.get_mut(id) {
-            waiting.retain(|waiter| !waiter.is_closed());
-            if waiting.is_empty() {
-                all.remove(id);
-            }
-        }
-    }
 }

@@ -20,11 +20,11 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::Semaphore;
 
 use super::numbers::Numbers;
-use crate::shared::ledger::Ledger;
-use crate::shared::answer::BarrierError;
-use crate::shared::context::Context;
-use crate::shared::clock::TimeKeeper;
 use crate::roster::members::Members;
+use crate::shared::answer::BarrierError;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
 
 /// A node's answer to a query about a draft.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -14,15 +14,14 @@ use tamga_ledger::ids::RecordId;
 use tamga_platform::planted;
 use tokio::time::{Instant, sleep};
 
-use crate::shared::outbox::Outbox;
-use crate::shared::ledger::Ledger;
-use crate::shared::context::Context;
-use crate::shared::linger::Gathering;
-use crate::leader::relay::Relay;
 use crate::leader::queue::Queue;
+use crate::leader::relay::Relay;
+use crate::roster::peers::FORWARD_RECORDS_MAX;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::linger::Gathering;
+use crate::shared::outbox::Outbox;
 
-/// The maximum number of records in one `Forward` call.
-pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
 /// A call with this many records indicates high load, for the batching delay ([`Gathering`]).
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.

@@ -7,12 +7,9 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `admission` | turns submitted bytes into a signed answer; tracks callers that wait for a verdict |
+//! | `admission` | turns submitted bytes into a signed answer |
 //! | `proofs` | queues and verifies cell proofs before they are promised |
-//! | `outbox` | stores records that were promised and are not applied yet |
 //! | `forward` | sends records from the outbox to the leader |
-//! | `totals` | nationwide totals, which are never promised and which the leader checks again |
-//! | `space` | tracks free disk space, so that nothing is accepted that could not be stored |
 //! | `inquiry` | answers whether a voter has been admitted |
 //! | `refusals` | counts and summarises refusals at admission |
 //! | `drafts`, `numbers` | previews the verdict on an unsigned record, and assigns its sequence number |
@@ -25,10 +22,7 @@ pub(crate) mod drafts;
 pub(crate) mod forward;
 mod inquiry;
 pub(crate) mod numbers;
-pub(crate) mod outbox;
 pub(crate) mod own_records;
 mod program;
 pub(crate) mod proofs;
 pub(crate) mod refusals;
-pub(crate) mod space;
-pub(crate) mod totals;

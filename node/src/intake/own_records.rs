@@ -12,10 +12,10 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::random_bytes;
 
 use super::admission::Intake;
-use crate::shared::ledger::Ledger;
+use crate::roster::members::Members;
 use crate::shared::answer::Answer;
 use crate::shared::context::Context;
-use crate::roster::members::Members;
+use crate::shared::ledger::Ledger;
 
 /// The highest sequence number that this process has used. It is tracked here because a record reaches the ledger some
 /// time after it is signed, and numbers must not repeat.

@@ -21,13 +21,12 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::admission::{Intake, OUTBOX_POLL};
-use crate::shared::verify::digest;
 use crate::shared::answer::Answer;
+use crate::shared::proofs::SLOTS;
+use crate::shared::verify::digest;
 
 /// The number of proofs that may wait or be verified. With their parsed copies they take at most 16 MiB.
 const QUEUED_MAX: usize = 24;
-/// The number of proofs that this node may have between verification and apply.
-pub(crate) const SLOTS: usize = 4;
 /// The interval at which stations that were turned away should return: about the time for one proof.
 const RETURN_INTERVAL: Duration = Duration::from_millis(50);
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);

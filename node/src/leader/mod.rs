@@ -2,14 +2,18 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `sequencer` | queues records and proposes them in signed batches, one at a time |
+//! | `forwarded` | checks the records that other nodes forward |
+//! | `queue` | holds records until they are sequenced |
+//! | `sequencer` | proposes the queued records in signed batches, one at a time |
 //! | `proofs` | verifies forwarded cell proofs before they are queued |
-//! | `clocks` | estimates the cluster's time, and keeps a node with a wrong clock from leading |
+//! | `totals` | checks nationwide totals again just before they are sequenced |
 //! | `relay` | routes records around an unreachable leader, and replaces one that most nodes cannot call |
 //! | `watch` | reports and blocks a leader that holds records back |
 
-pub(crate) mod clocks;
+pub(crate) mod forwarded;
 pub(crate) mod proofs;
+pub(crate) mod queue;
 pub(crate) mod relay;
 pub(crate) mod sequencer;
+mod totals;
 pub(crate) mod watch;

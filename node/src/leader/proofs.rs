@@ -9,8 +9,8 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::submission::Authentic;
 
 use super::forwarded::Forwarded;
-use crate::shared::verify::digest;
 use crate::shared::proofs::SLOTS;
+use crate::shared::verify::digest;
 
 /// The number of proofs from one peer that may wait. An honest peer only has more after a recovery, and then it
 /// forwards the rest again.

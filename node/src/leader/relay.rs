@@ -25,11 +25,11 @@ use tamga_platform::planted;
 use tokio::time::sleep;
 
 use super::queue::Queue;
-use crate::shared::verify::Verifier;
-use crate::shared::context::Context;
-use crate::roster::peers::FORWARD_RECORDS_MAX;
 use crate::proto::{RelayReply, RelayRequest};
 use crate::roster::members::Members;
+use crate::roster::peers::FORWARD_RECORDS_MAX;
+use crate::shared::context::Context;
+use crate::shared::verify::Verifier;
 
 /// How often this node checks whether the leader answers.
 const TICK: Duration = Duration::from_millis(250);

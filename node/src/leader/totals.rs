@@ -8,36 +8,19 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use bytes::Bytes;
-use tamga_consensus::Role;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::{Kind, Scope};
 use tamga_ledger::submission::{Submission, authenticate};
 use tokio::time::Instant;
 
-use crate::intake::admission::Intake;
-use crate::shared::ledger::Ledger;
 use super::queue::{Queue, QueuedRecord};
+use crate::shared::ledger::Ledger;
 
 /// A stale total that still arrives this long after it was first dropped comes from an outbox: an earlier version has
 /// promised it. It is sequenced then, because dropping it for good would convict that node and depose this leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
 /// The maximum number of dropped totals that a leader remembers.
 const DROPPED_MAX: usize = 4_096;
-
-impl Intake {
-    /// Hands a total to the leader once. The caller learns of a failure by getting no verdict.
-    pub(super) async fn send_total(&self, id: RecordId, bytes: Bytes) {
-        let Some(status) = self.context.consensus.get().map(tamga_consensus::Consensus::status) else { return };
-        if status.role == Role::Leader {
-            self.queue.push(id, bytes);
-        } else if let Some(leader) = status.leader.and_then(|leader| u32::try_from(leader.id.0).ok())
-            && let Err(error) = self.members.peers.forward(leader, vec![bytes]).await
-        {
-            tracing::debug!(leader, error, "a nationwide total did not reach the leader");
-        }
-    }
-}
 
 /// The leader's check of nationwide totals, for one term.
 #[derive(Debug, Default)]

@@ -15,9 +15,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::disk_space::Room;
-use crate::roster::members::Members;
 
 /// Tracks whether entries have been arriving promptly.
 #[derive(Debug)]

@@ -11,30 +11,28 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `memory` | each key's last-signed state, which is durable before a signature is released |
-//! | `candidates` | pending checkpoints and their notes, and notes from peers that are ahead |
-//! | `clocks` | decides whether a batch's time shows that the leader's clock is wrong |
+//! | `last_signed` | each key's last-signed state, which is durable before a signature is released |
+//! | `pending` | pending checkpoints and their notes, and notes from peers that are ahead |
+//! | `contact` | decides whether a batch's time shows that the leader's clock is wrong |
 //! | `backdating` | detects a checkpoint that covers a backdated entry |
 //! | `sign` | decides whether to sign, and signs as a cosigner and as the log |
 //! | `confirm_last_signed` | asks peers what this node's keys have signed, before signing anything |
 //! | `exchange` | exchanges signatures with peers, and detects divergence |
-//! | `publisher` | publishes once the policy is satisfied; adds late and outside signatures; builds receipts |
+//! | `publisher` | publishes once the policy is satisfied; adds late and outside signatures |
 //! | `missing` | tracks whose signature the newest pending checkpoint lacks |
-//! | [`witnesses`] | asks outside witnesses to cosign published checkpoints |
 //!
 //! All nodes have the same pending checkpoints, so they all sign the same texts. If one is never published, a later one
 //! covers its entries.
 
 mod backdating;
-mod candidates;
-mod clocks;
 mod confirm_last_signed;
+mod contact;
 mod exchange;
-mod memory;
+mod last_signed;
 mod missing;
+mod pending;
 mod publisher;
 mod sign;
-pub mod witnesses;
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock};
@@ -49,20 +47,19 @@ use tokio::sync::{Mutex, mpsc};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use self::backdating::SignedTime;
-use self::pending::{Candidate, Candidates, Permission};
 pub(crate) use self::contact::{PeerContact, record_skew};
 pub(crate) use self::last_signed::{Memory, check_last_signed, cosigned_sizes};
+use self::pending::{Candidate, Candidates, Permission};
 pub(crate) use self::publisher::Publisher;
 pub(crate) use self::sign::CheckpointSigner;
-use crate::apply::catchup::CatchUp;
+use crate::evidence::Evidence;
+use crate::roster::members::Members;
+use crate::shared::answer::MissingCosigner;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
-use crate::shared::answer::MissingCosigner;
-use crate::shared::context::Context;
 use crate::shared::settings::NodeSigner;
-use crate::evidence::Evidence;
-use crate::shared::clock::wait_for_peer_clock;
-use crate::roster::members::Members;
 use crate::view::View;
 
 /// A pending checkpoint, as produced by apply.
@@ -75,7 +72,7 @@ pub(crate) struct CheckpointCandidate {
     pub(crate) view: Option<Arc<View>>,
     /// This node's clock minus the batch's time.
     pub(crate) skew_ms: i64,
-    /// Whether `skew_ms` reflects the leader's clock ([`clocks`]).
+    /// Whether `skew_ms` reflects the leader's clock ([`contact`]).
     pub(crate) comparable: bool,
 }
 
@@ -155,8 +152,8 @@ impl Cosigning {
     }
 
     /// After a start, waits briefly until this node's clock can be compared with another one.
-    async fn wait_for_clocks(&self, members: &Members) {
-        wait_for_peer_clock(members, *self.time_first_needed.get_or_init(Instant::now)).await;
+    async fn wait_for_clocks(&self, time: &TimeKeeper) {
+        time.wait_for_peer_clock(*self.time_first_needed.get_or_init(Instant::now)).await;
     }
 
     fn is_confirmed(&self) -> bool {
@@ -187,7 +184,6 @@ pub(crate) struct Checkpoints {
     pub(crate) members: Arc<Members>,
     pub(crate) contact: Arc<PeerContact>,
     pub(crate) evidence: Arc<Evidence>,
-    pub(crate) catchup: Arc<CatchUp>,
     pub(crate) cosigning: Arc<Cosigning>,
     pub(crate) signer: Arc<CheckpointSigner>,
     pub(crate) publisher: Arc<Publisher>,
@@ -224,7 +220,7 @@ impl Checkpoints {
     /// Starts signing, now that this node has caught up.
     pub(crate) async fn caught_up(self: &Arc<Self>) {
         self.context.catching_up.store(false, Ordering::SeqCst);
-        if self.catchup.is_catch_up_unfinished() {
+        if self.ledger.is_catch_up_unfinished() {
             // Another catch-up has just begun.
             return self.context.catching_up.store(true, Ordering::SeqCst);
         }

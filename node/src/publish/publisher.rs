@@ -5,25 +5,21 @@
 //! them. After a later crash, the restarted node serves it from its archive.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::note::{KeyRole, NoteSignature, SignedNote, UnverifiedCheckpoint, VerifiedCheckpoint, VerifierKey};
 use tamga_ledger::policy::Policy;
-use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::StoreError;
-use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TreeSize, TwinInclusionProof};
+use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use super::{CheckpointSigner, Cosigning, Inner};
-use crate::shared::ledger::Ledger;
-use crate::shared::answer::Published;
-use crate::shared::answer::ReceiptError;
-use crate::shared::context::Context;
-use crate::shared::clock::corrected_ms;
 use crate::roster::members::Members;
+use crate::shared::answer::Published;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
 use crate::view::View;
 
 /// Archives checkpoints that satisfy the policy, and serves them to readers.
@@ -32,6 +28,7 @@ pub(crate) struct Publisher {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
+    pub(crate) time: Arc<TimeKeeper>,
     pub(crate) cosigning: Arc<Cosigning>,
     pub(crate) signer: Arc<CheckpointSigner>,
 }
@@ -186,9 +183,9 @@ impl Publisher {
 
     /// Makes the entries, tiles and checkpoint durable, in that order, and then serves `published` if it is given.
     pub(super) async fn archive(self: &Arc<Self>, verified: VerifiedCheckpoint, published: Option<Published>) {
-        self.cosigning.wait_for_clocks(&self.members).await;
+        self.cosigning.wait_for_clocks(&self.time).await;
         // Readers look checkpoints up by this time, so a wrong clock must not set it.
-        let now_ms = corrected_ms(&self.members, self.context.now_ms());
+        let now_ms = self.time.corrected_ms(self.context.now_ms());
         let this = Arc::clone(self);
         let started = Instant::now();
         let archived = self.context.seams.blocking.run(move || {
@@ -314,48 +311,5 @@ fn join(note: &mut UnverifiedCheckpoint, lines: &[NoteSignature]) {
         if let Err(error) = note.add(line.clone()) {
             tracing::warn!(%error, "an outside cosignature could not be joined");
         }
-    }
-}
-
-// ---- Receipts: a leaf, its proofs in both trees, the latest published checkpoint.
-
-impl Ledger {
-    /// Waits until a published checkpoint covers the leaf, and returns a receipt against the latest one.
-    pub(crate) async fn receipt(self: &Arc<Self>, leaf: LeafIndex, wait: Duration) -> Result<Receipt, ReceiptError> {
-        let Some(published) = self.covering(leaf, wait).await? else {
-            let latest = self.published.borrow().as_ref().map_or(TreeSize::ZERO, |latest| latest.checkpoint.size);
-            return Err(ReceiptError::NotYet { leaf, published: latest });
-        };
-        let this = Arc::clone(self);
-        let proven = self.context.seams.blocking.run(move || this.prove(leaf, &published));
-        proven.await.map_err(ReceiptError::Store)
-    }
-
-    /// Waits until the latest published checkpoint covers the leaf, and returns it, or `None` on timeout.
-    pub(crate) async fn covering(
-        &self,
-        leaf: LeafIndex,
-        wait: Duration,
-    ) -> Result<Option<Arc<Published>>, ReceiptError> {
-        let deadline = Instant::now() + wait.min(self.context.tuning.wait_max);
-        let mut watched = self.published.subscribe();
-        let covers = |published: &Option<Arc<Published>>| {
-            published.as_ref().is_some_and(|published| leaf.within(published.checkpoint.size).is_ok())
-        };
-        let covering = async { watched.wait_for(covers).await.ok().and_then(|published| published.clone()) };
-        tokio::select! {
-            waited = timeout_at(deadline, covering) => Ok(waited.ok().flatten()),
-            () = self.context.stopped() => Err(ReceiptError::Stopping),
-        }
-    }
-
-    /// Builds the receipt for a leaf that the checkpoint covers. Blocks.
-    fn prove(&self, leaf: LeafIndex, published: &Published) -> Result<Receipt, StoreError> {
-        let size = published.checkpoint.size;
-        let proof = TwinInclusionProof {
-            sha256: self.store.inclusion_proof::<Sha256Tree>(leaf, size)?,
-            blake3: self.store.inclusion_proof::<Blake3Tree>(leaf, size)?,
-        };
-        Ok(Receipt { leaf, entry: self.store.entry(leaf)?, proof, checkpoint: published.note.clone() })
     }
 }

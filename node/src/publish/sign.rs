@@ -12,13 +12,13 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::last_signed::{Memory, Signed};
 use super::{Cosigning, Inner};
-use crate::shared::ledger::Ledger;
-use crate::shared::context::Context;
-use crate::shared::settings::NodeSigner;
 use crate::evidence::Evidence;
-use crate::shared::outbox::Outbox;
-use crate::shared::clock::corrected_ms;
 use crate::roster::members::Members;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::outbox::Outbox;
+use crate::shared::settings::NodeSigner;
 
 /// Signs checkpoints with this node's keys. A cosignature is recorded in the last-signed state before it is made.
 #[derive(Debug)]
@@ -26,6 +26,7 @@ pub(crate) struct CheckpointSigner {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
+    pub(crate) time: Arc<TimeKeeper>,
     pub(crate) evidence: Arc<Evidence>,
     pub(crate) outbox: Arc<Outbox>,
     pub(crate) cosigning: Arc<Cosigning>,
@@ -49,7 +50,7 @@ impl CheckpointSigner {
         if self.ledger.damage.is_known() || self.context.fatal.borrow().is_some() {
             return false;
         }
-        self.cosigning.wait_for_clocks(&self.members).await;
+        self.cosigning.wait_for_clocks(&self.time).await;
         // Check and sign with the same clock reading, so that a clock jump in between cannot misdate the cosignature.
         let now_ms = self.context.now_ms();
         if !self.check_times(inner, size, now_ms).await {
@@ -81,7 +82,7 @@ impl CheckpointSigner {
 
     /// Whether this node's clock is right and the checkpoint covers no backdated entry. If not, the status says why.
     async fn check_times(self: &Arc<Self>, inner: &Inner, size: u64, now_ms: u64) -> bool {
-        let off_ms = now_ms.abs_diff(corrected_ms(&self.members, now_ms));
+        let off_ms = now_ms.abs_diff(self.time.corrected_ms(now_ms));
         let reason = if off_ms > 0 {
             format!("this node's clock differs from the other nodes' by {off_ms} ms")
         } else {

@@ -19,10 +19,10 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use super::incarnation::Incarnation;
 use super::members::Members;
-use crate::shared::ledger::Ledger;
+use crate::proto::{AnnounceReply, AnnounceRequest, NodeAddress, Standing};
 use crate::shared::context::Context;
 use crate::shared::disk_space::Room;
-use crate::proto::{AnnounceReply, AnnounceRequest, NodeAddress, Standing};
+use crate::shared::ledger::Ledger;
 
 /// How often this node announces itself.
 const EVERY: Duration = Duration::from_secs(2);
@@ -50,7 +50,7 @@ impl Announcer {
         loop {
             tokio::select! {
                 _ = tick.tick() => {}
-                () = self.members.announce_now.notified() => {}
+                () = self.context.announce_now.notified() => {}
                 changed = roster.changed() => {
                     if changed.is_err() {
                         return;

@@ -15,15 +15,15 @@ use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
-use tokio::sync::Notify;
 
 use super::addresses::Addresses;
 use super::peer_status::PeerStatuses;
 use super::peers::Peers;
 use super::trust_policy::Trusted;
 use super::{Governed, RosterNow};
-use crate::shared::ledger::Ledger;
+use crate::shared::clock::PeerClocks;
 use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
 use crate::shared::settings::NodeSigner;
 
 /// Limits on the number and total size of the decisions in one reply. A caller that needs more asks again.
@@ -43,8 +43,6 @@ pub(crate) struct Members {
     pub(crate) peers: Peers,
     /// The current cosigning policy.
     pub(crate) trusted: Trusted,
-    /// Notified to trigger an immediate announcement.
-    pub(crate) announce_now: Notify,
 }
 
 impl Members {
@@ -204,6 +202,17 @@ impl Members {
         let voters = || status.members.iter().filter(|member| member.voter).map(|voter| voter.member.id);
         let included = voters().filter(|id| *id == status.id || u32::try_from(id.0).is_ok_and(&includes));
         included.count() > voters().count() / 2
+    }
+}
+
+impl PeerClocks for Members {
+    fn peer_clocks_ms(&self) -> Vec<u64> {
+        let roster = self.roster.now();
+        self.peer_status.clocks(|node| node != self.context.node && roster.get(node).is_some())
+    }
+
+    fn has_majority_reported(&self, status: &Status) -> bool {
+        self.hears_most(status, |_| true)
     }
 }
 

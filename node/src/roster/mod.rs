@@ -17,7 +17,7 @@
 //! | `addresses`, `peers` | peers' addresses, and calls to them |
 //! | `announce`, `peer_status` | the status that nodes exchange |
 //! | `reconcile` | the leader updates Raft's membership to follow governance decisions |
-//! | `trusted` | who must cosign in each policy epoch |
+//! | `trust_policy` | who must cosign in each policy epoch |
 //! | `incarnation` | stops a node whose disk was wiped from rejoining under its old id |
 //! | `epoch` | starts a new epoch after a cluster recovery |
 
@@ -29,7 +29,7 @@ pub(crate) mod members;
 pub(crate) mod peer_status;
 pub(crate) mod peers;
 pub(crate) mod reconcile;
-pub(crate) mod trusted;
+pub(crate) mod trust_policy;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -18,7 +18,6 @@ use tonic::Streaming;
 use tonic::transport::{Channel, Endpoint};
 
 use super::Roster;
-use super::peers::PART_MESSAGE_BYTES;
 use crate::proto::numbers_client::NumbersClient;
 use crate::proto::peer_client::PeerClient;
 use crate::proto::relay_client::RelayClient;
@@ -35,6 +34,10 @@ const REPLY_BYTES_MAX: usize = 128 * 1024;
 pub(crate) const ANNOUNCE_BYTES_MAX: usize = 2 << 20;
 /// The size limit for a reply that contains a batch.
 const BATCH_REPLY_BYTES_MAX: usize = tamga_ledger::batch::BATCH_BYTES_MAX + 4_096;
+/// The size limit for a reply with entries. It is enough for a part that reaches all limits in `apply/catchup/part.rs`.
+const PART_MESSAGE_BYTES: usize = 8 << 20;
+/// The maximum number of records in one `Forward` call.
+pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
 /// The size limit for a request, which is enough for a batch of forwarded records.
 const REQUEST_BYTES_MAX: usize = 4 << 20;
 

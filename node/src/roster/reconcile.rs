@@ -25,9 +25,9 @@ use tokio::time::{Instant, sleep};
 
 use super::epoch::Epoch;
 use super::members::Members;
-use crate::shared::ledger::Ledger;
 use crate::shared::context::Context;
 use crate::shared::disk_space::Room;
+use crate::shared::ledger::Ledger;
 
 /// How often the leader compares the membership with the decisions.
 const TICK: Duration = Duration::from_millis(250);
@@ -223,7 +223,7 @@ impl Members {
     /// Prepares for a planned shutdown: stops accepting new work and transfers leadership.
     pub(crate) async fn leave(&self, limit: Duration) {
         self.context.leaving.store(true, Ordering::Relaxed);
-        self.announce_now.notify_one();
+        self.context.announce_now.notify_one();
         self.hand_over_leadership(limit).await;
     }
 }

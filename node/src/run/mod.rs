@@ -37,10 +37,10 @@ use crate::config::{Config, PublicAddress};
 use crate::core::{Core, CoreError, Roster};
 use crate::keys::{KeyError, Passphrases};
 use crate::provision::ProvisionError;
-use crate::witnesses::WitnessesError;
 use crate::server::tls::{LivePins, Pins, TlsError};
 use crate::server::{Network, Stop, Stopper};
 use crate::shared::supervisor::Supervisor;
+use crate::witnesses::WitnessesError;
 
 /// The name of the file in the data folder that lists the node's listening addresses.
 pub const ADDRESSES_FILE: &str = "addresses.json";

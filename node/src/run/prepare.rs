@@ -15,9 +15,9 @@ use crate::config::Config;
 use crate::core::{CoreSeams, CoreSetup};
 use crate::keys::LoadedIdentity;
 use crate::provision::read_genesis;
-use crate::witnesses::Witnesses;
 use crate::server::certificates::Certificates;
 use crate::server::tls::{LivePins, Pins, TlsDialer};
+use crate::witnesses::Witnesses;
 
 /// The validated inputs for starting a node.
 pub(super) struct Prepared {

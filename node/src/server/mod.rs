@@ -9,7 +9,6 @@
 //! | `inbound` | limits the memory for requests that public clients have sent, or begun to send |
 //! | `pacing` | sends responses in slices and detects readers that stop taking them |
 //! | `handshakes` | limits unauthenticated connections on the peer port |
-//! | `stop` | [`Stop`]: the shutdown signal |
 //! | `public` | the public listener: TLS or plaintext, detected from the first byte |
 //! | `peer` | the listener for nodes: mutual TLS, the caller's node id in every request |
 //! | [`tls`], [`certificates`] | authentication of connections; certificates that change while the node runs |
@@ -26,9 +25,9 @@ mod network;
 mod pacing;
 mod peer;
 mod public;
-mod stop;
 pub mod tls;
 
+pub use crate::shared::stop::{Stop, Stopper};
 pub use accept::{Handler, accept_connections};
 pub(crate) use gate::caller_network;
 pub use gate::{Gate, Pass};
@@ -39,4 +38,3 @@ pub use network::{Listener, Network, TcpNetwork};
 pub use peer::PeerListener;
 pub(crate) use public::RefusalMark;
 pub use public::{Caller, PublicListener, Secure};
-pub use stop::{Stop, Stopper};

@@ -11,12 +11,11 @@ use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::accept::Guarded;
-use super::accept::Handler;
+use super::accept::{Guarded, Handler};
 use super::handshakes::Handshakes;
 use super::http::{HttpServer, Version};
-use crate::shared::stop::Stop;
 use super::tls::LivePins;
+use crate::shared::stop::Stop;
 
 /// Warnings about refused connections that are logged in each [`WARNING_PERIOD`].
 const WARNINGS_MAX: u32 = 10;

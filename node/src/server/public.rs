@@ -12,8 +12,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::runtime::Handle;
 use tokio_rustls::TlsAcceptor;
 
-use super::accept::Handler;
-use super::accept::{Guarded, Opening};
+use super::accept::{Guarded, Handler, Opening};
 use super::http::{HttpServer, Version};
 use super::inbound::Meter;
 use crate::shared::stop::Stop;

@@ -16,13 +16,12 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use tamga_consensus::Consensus;
+use tamga_consensus::{Consensus, Status};
 use tamga_ledger::batch::Batch;
 use tokio::time::{Instant, sleep};
 
-use super::ledger::Ledger;
 use super::context::Context;
-use crate::roster::members::Members;
+use super::ledger::Ledger;
 
 /// How long a new leader waits for the other nodes' clocks before it dates its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
@@ -93,38 +92,13 @@ fn time_by(mut clocks: Vec<u64>, ledger_ms: impl Fn() -> u64, near_ms: u64) -> T
     Time { now_ms, agreed: agree > 1 }
 }
 
-fn peer_clocks(members: &Members) -> Vec<u64> {
-    let roster = members.roster.now();
-    members.peer_status.clocks(|node| node != members.context.node && roster.get(node).is_some())
-}
+/// The other nodes' clocks, as they have announced them. The roster implements this.
+pub(crate) trait PeerClocks: std::fmt::Debug + Send + Sync {
+    /// Estimates the current time on each other node that has reported its clock recently, ms UTC.
+    fn peer_clocks_ms(&self) -> Vec<u64>;
 
-fn cluster_time(members: &Members, own_ms: u64) -> Time {
-    let mut clocks = peer_clocks(members);
-    if clocks.is_empty() {
-        return Time { now_ms: own_ms, agreed: false };
-    }
-    clocks.push(own_ms);
-    time_by(clocks, || members.ledger.state.read().time_ms(), members.context.tuning.skew_withhold_ms)
-}
-
-/// Returns `own_ms`, a reading of this node's clock, or the cluster's time if the reading is far from it. Do not call
-/// it while the judging state is locked.
-pub(crate) fn corrected_ms(members: &Members, own_ms: u64) -> u64 {
-    let cluster_ms = cluster_time(members, own_ms).now_ms;
-    if own_ms.abs_diff(cluster_ms) > members.context.tuning.skew_withhold_ms { cluster_ms } else { own_ms }
-}
-
-/// Waits until another node has reported its clock, but no longer than [`HEAR_CLOCKS`] after `since`. Until then a
-/// node that has just started cannot know that its own clock is wrong.
-pub(crate) async fn wait_for_peer_clock(members: &Members, since: Instant) {
-    let context = &members.context;
-    // `recall` is off only where a node runs without peers.
-    while context.tuning.recall && since.elapsed() < HEAR_CLOCKS && peer_clocks(members).is_empty() {
-        if context.is_stopping() {
-            return;
-        }
-        sleep(HEAR_CLOCKS_EVERY).await;
-    }
+    /// Returns whether a majority of the voters, counting this node, have reported recently.
+    fn has_majority_reported(&self, status: &Status) -> bool;
 }
 
 /// Compares this node's clock with the others'.
@@ -132,21 +106,46 @@ pub(crate) async fn wait_for_peer_clock(members: &Members, since: Instant) {
 pub(crate) struct TimeKeeper {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
-    pub(crate) members: Arc<Members>,
+    pub(crate) peers: Arc<dyn PeerClocks>,
     pub(crate) clocks: Clocks,
     /// This node's clock minus the time of the last live batch.
     pub(crate) skew_ms: AtomicI64,
 }
 
 impl TimeKeeper {
-    fn time_with(&self, own_ms: u64) -> Time {
-        cluster_time(&self.members, own_ms)
+    /// Estimates the cluster's time from `own_ms`, a reading of this node's clock, and the peers' clocks.
+    fn cluster_time(&self, own_ms: u64) -> Time {
+        let mut clocks = self.peers.peer_clocks_ms();
+        if clocks.is_empty() {
+            return Time { now_ms: own_ms, agreed: false };
+        }
+        clocks.push(own_ms);
+        time_by(clocks, || self.ledger.state.read().time_ms(), self.context.tuning.skew_withhold_ms)
+    }
+
+    /// Returns `own_ms`, a reading of this node's clock, or the cluster's time if the reading is far from it. Do not
+    /// call this while the judging state is locked.
+    pub(crate) fn corrected_ms(&self, own_ms: u64) -> u64 {
+        let cluster_ms = self.cluster_time(own_ms).now_ms;
+        if own_ms.abs_diff(cluster_ms) > self.context.tuning.skew_withhold_ms { cluster_ms } else { own_ms }
+    }
+
+    /// Waits until another node has reported its clock, but no longer than [`HEAR_CLOCKS`] after `since`. Until then a
+    /// node that has just started cannot know that its own clock is wrong.
+    pub(crate) async fn wait_for_peer_clock(&self, since: Instant) {
+        // `recall` is off only where a node runs without peers.
+        while self.context.tuning.recall && since.elapsed() < HEAR_CLOCKS && self.peers.peer_clocks_ms().is_empty() {
+            if self.context.is_stopping() {
+                return;
+            }
+            sleep(HEAR_CLOCKS_EVERY).await;
+        }
     }
 
     /// Returns the time for judging submissions: this node's clock, or the cluster's time while that clock is far off.
     /// Do not call this while the judging state is locked.
     pub(crate) fn now_ms(&self) -> u64 {
-        corrected_ms(&self.members, self.context.now_ms())
+        self.corrected_ms(self.context.now_ms())
     }
 
     /// Returns the time from which a promise's deadline is counted, which is never before the cluster's time. Do not
@@ -156,7 +155,7 @@ impl TimeKeeper {
     /// already have been cosigned after its deadline and published.
     pub(crate) fn promised_ms(&self) -> u64 {
         let own_ms = self.context.now_ms();
-        let time = self.time_with(own_ms);
+        let time = self.cluster_time(own_ms);
         let now_ms = if self.is_far(own_ms, time) { time.now_ms } else { own_ms.max(time.now_ms) };
         // An unconfirmed clock may be wrong, so also stay at or after the ledger's time.
         if time.agreed { now_ms } else { now_ms.max(self.ledger.state.read().time_ms()) }
@@ -165,7 +164,7 @@ impl TimeKeeper {
     /// Returns the time for this node's next batch, or `None` while its clock is far off and another node has to lead.
     pub(crate) fn batch_time_ms(&self) -> Option<u64> {
         let own_ms = self.context.now_ms();
-        if self.clocks.far_off.load(Ordering::Relaxed) || self.is_far(own_ms, self.time_with(own_ms)) {
+        if self.clocks.far_off.load(Ordering::Relaxed) || self.is_far(own_ms, self.cluster_time(own_ms)) {
             return None;
         }
         let ledger_ms = self.ledger.state.read().sequenced_ms(own_ms);
@@ -183,7 +182,7 @@ impl TimeKeeper {
     /// Compares this node's clock with the others', and keeps this node from leading while it is far off.
     pub(crate) fn compare_clocks(&self, consensus: &Consensus) {
         let own_ms = self.context.now_ms();
-        let time = self.time_with(own_ms);
+        let time = self.cluster_time(own_ms);
         let off_ms = i64::try_from(i128::from(own_ms) - i128::from(time.now_ms)).unwrap_or(i64::MAX);
         self.clocks.off_ms.store(off_ms, Ordering::Relaxed);
         metrics::gauge!("tamga_clock_off_ms").set(off_ms as f64);
@@ -210,7 +209,7 @@ impl TimeKeeper {
         let since = Instant::now();
         while since.elapsed() < HEAR_CLOCKS && !self.context.is_stopping() {
             let status = consensus.status();
-            if self.members.hears_most(&status, |_| true) {
+            if self.peers.has_majority_reported(&status) {
                 break;
             }
             sleep(HEAR_CLOCKS_EVERY).await;
@@ -226,7 +225,7 @@ impl TimeKeeper {
     pub(crate) fn check_time(&self, term: u64, payload: &[u8]) -> Result<(), String> {
         // A batch without a time is void, which apply will report.
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return Ok(()) };
-        let time = self.time_with(self.context.now_ms());
+        let time = self.cluster_time(self.context.now_ms());
         let far = self.is_far(batch_ms, time);
         let behind_for = self.clocks.behind_for(term, far && batch_ms < time.now_ms);
         if !far {

@@ -8,10 +8,9 @@ use tamga_consensus::Consensus;
 use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
-use super::settings::NodeSigner;
-use super::settings::{CoreSeams, NodeSigners, Tuning};
+use super::settings::{CoreSeams, NodeSigner, NodeSigners, Tuning};
 use super::stall::Stall;
 use super::supervisor::Supervisor;
 
@@ -39,6 +38,8 @@ pub(crate) struct Context {
     pub(crate) removed: AtomicBool,
     /// Why this node cannot do its work at present. Only the health monitor sets it.
     pub(crate) stall: watch::Sender<Option<Stall>>,
+    /// Notified when this node's status has changed and should be announced to its peers immediately.
+    pub(crate) announce_now: Notify,
 }
 
 impl std::fmt::Debug for Context {
@@ -48,6 +49,35 @@ impl std::fmt::Debug for Context {
 }
 
 impl Context {
+    /// Creates the context of a node that is starting, and so has not caught up yet.
+    pub(crate) fn new(
+        node: u32,
+        secrets: NodeSigners,
+        tuning: Tuning,
+        seams: CoreSeams,
+        data_dir: PathBuf,
+        trust: Arc<Trust>,
+        supervisor: Supervisor,
+    ) -> Self {
+        Self {
+            node,
+            secrets,
+            tuning,
+            seams,
+            data_dir,
+            trust,
+            fatal: supervisor.fatal().clone(),
+            supervisor,
+            stop: watch::Sender::new(false),
+            consensus: OnceLock::new(),
+            catching_up: AtomicBool::new(true),
+            leaving: AtomicBool::new(false),
+            removed: AtomicBool::new(false),
+            stall: watch::Sender::new(None),
+            announce_now: Notify::new(),
+        }
+    }
+
     /// Returns the time on this node's clock, ms UTC.
     pub(crate) fn now_ms(&self) -> u64 {
         self.seams.clock.now_ms()

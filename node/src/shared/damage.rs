@@ -12,28 +12,19 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tamga_consensus::Role;
 use tamga_ledger::store::{Fault, Store};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
-use tokio::time::sleep;
 
-use super::ledger::Ledger;
-use super::context::Context;
 use super::answer::CoreError;
+use super::context::Context;
 use super::settings::CoreSeams;
-use crate::roster::members::Members;
 
 /// Name of the file in the data folder.
 const FILE: &str = "damaged";
 const FILE_BYTES_MAX: u64 = 64 << 10;
-/// How often to poll the store for damage. Operations that must stop at once check for themselves.
-const LOOK: Duration = Duration::from_millis(250);
-/// Timeout for one attempt to transfer leadership.
-const HAND_OVER: Duration = Duration::from_secs(10);
 const REPAIR: &str = "stop this node, run `tamga-node repair --config FILE` while the other nodes run, then start it again \
                       (docs/OPERATIONS.md, \"A disk is damaged\")";
 
@@ -104,6 +95,21 @@ impl Damage {
     pub(crate) fn is_known(&self) -> bool {
         self.found.get().is_some() || self.store.damage().is_some()
     }
+
+    /// Saves the damage in the data folder so that the next start knows about it, unless it is already saved.
+    pub(crate) async fn save(&self, context: &Context, damage: LedgerDamage) {
+        if self.found.set(damage.clone()).is_err() {
+            return;
+        }
+        let disk = Arc::clone(&context.seams.disk);
+        let path = context.data_dir.join(FILE);
+        // Serialising strings and numbers cannot fail.
+        let text = serde_json::to_string_pretty(&damage).unwrap_or_default() + "\n";
+        let written = context.seams.blocking.run(move || disk.replace(&path, text.as_bytes())).await;
+        if let Err(error) = written {
+            tracing::error!(%error, "a restart will not know of the damage before it reads those bytes again");
+        }
+    }
 }
 
 /// Removes the damage marker once the ledger has been repaired.
@@ -111,58 +117,5 @@ pub(crate) fn forget(disk: &dyn Disk, data_dir: &Path) -> std::io::Result<()> {
     match disk.remove(&data_dir.join(FILE)) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error),
         _ => disk.sync_dir(data_dir),
-    }
-}
-
-/// The task that withdraws this node from its duties when damage is found.
-#[derive(Debug)]
-pub(crate) struct DamageWatch {
-    pub(crate) context: Arc<Context>,
-    pub(crate) ledger: Arc<Ledger>,
-    pub(crate) members: Arc<Members>,
-}
-
-impl DamageWatch {
-    /// Waits for damage, then logs it, saves it and gives up leadership. Runs until the node stops.
-    pub(crate) async fn run(self: Arc<Self>) {
-        let damage = loop {
-            if let Some(damage) = self.ledger.damage.known() {
-                break damage;
-            }
-            tokio::select! {
-                () = sleep(LOOK) => {}
-                () = self.context.stopped() => return,
-            }
-        };
-        tracing::error!(%damage, "this node's ledger is damaged: until it is repaired it neither leads nor cosigns nor serves");
-        metrics::gauge!("tamga_damaged").set(1.0);
-        self.members.announce_now.notify_one();
-        self.keep_damage(damage).await;
-        let Some(mut status) = self.context.consensus.get().map(tamga_consensus::Consensus::watch_status) else {
-            return;
-        };
-        loop {
-            let leads = async { status.wait_for(|status| status.role == Role::Leader).await.is_ok() };
-            tokio::select! {
-                leads = leads => if !leads { return },
-                () = self.context.stopped() => return,
-            }
-            self.members.hand_over_leadership(HAND_OVER).await;
-            sleep(LOOK).await;
-        }
-    }
-
-    async fn keep_damage(&self, damage: LedgerDamage) {
-        if self.ledger.damage.found.set(damage.clone()).is_err() {
-            return;
-        }
-        let disk = Arc::clone(&self.context.seams.disk);
-        let path = self.context.data_dir.join(FILE);
-        // Serialising strings and numbers cannot fail.
-        let text = serde_json::to_string_pretty(&damage).unwrap_or_default() + "\n";
-        let written = self.context.seams.blocking.run(move || disk.replace(&path, text.as_bytes())).await;
-        if let Err(error) = written {
-            tracing::error!(%error, "a restart will not know of the damage before it reads those bytes again");
-        }
     }
 }

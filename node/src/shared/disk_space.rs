@@ -26,10 +26,9 @@ use std::time::Duration;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{MissedTickBehavior, interval};
 
+use super::context::Context;
 use super::ledger::Ledger;
 use super::verify::Verifier;
-use super::context::Context;
-use crate::roster::members::Members;
 
 /// How often free space is measured.
 const EVERY: Duration = Duration::from_millis(250);
@@ -90,7 +89,6 @@ impl Space {
 pub(crate) struct Room {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
-    pub(crate) members: Arc<Members>,
     pub(crate) verifier: Arc<Verifier>,
     pub(crate) space: Space,
 }
@@ -143,7 +141,7 @@ impl Room {
                 (true, false) => tracing::warn!(free_mib, "the disk is nearly full: no submissions are taken"),
                 _ => tracing::info!(free_mib, "there is room on the disk again"),
             }
-            self.members.announce_now.notify_one();
+            self.context.announce_now.notify_one();
         }
     }
 

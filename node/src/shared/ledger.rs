@@ -3,7 +3,7 @@
 //! Only apply and catch-up change the state and append to the store. Only publishing updates `published`.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use tamga_consensus::{Role, Status};
 use tamga_ledger::entry::Entry;
@@ -18,11 +18,11 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::watch;
 
-use super::damage::Damage;
-use super::lock::ReadOnly;
-use super::key_cache::Keys;
 use super::answer::Published;
 use super::context::Context;
+use super::damage::Damage;
+use super::key_cache::Keys;
+use super::lock::ReadOnly;
 use crate::view::Views;
 
 /// This node's ledger: files, judging state, published checkpoint.
@@ -47,6 +47,8 @@ pub(crate) struct Ledger {
     pub(crate) last_batch_ms: AtomicU64,
     /// The number of entries that were judged again at startup.
     pub(crate) replayed_entries: u64,
+    /// Whether a catch-up is unfinished. Set before its marker file is written, and cleared after the file is removed.
+    pub(crate) catch_up_unfinished: AtomicBool,
 }
 
 impl std::fmt::Debug for Ledger {
@@ -100,6 +102,11 @@ impl Ledger {
             Ok(_) => RecordStatus::Collides,
             Err(_) => RecordStatus::Absent,
         })
+    }
+
+    /// Returns whether a catch-up has taken the ledger ahead of its log position, so that nothing may be applied.
+    pub(crate) fn is_catch_up_unfinished(&self) -> bool {
+        self.catch_up_unfinished.load(Ordering::SeqCst)
     }
 
     /// Handles a failed ledger read. Damage is handled separately, but any other failure stops this node.

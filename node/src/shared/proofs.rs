@@ -22,6 +22,8 @@ use tokio::time::{Instant, sleep_until};
 
 use super::verify::SubmissionDigest;
 
+/// The number of proofs that a node may hold between verifying them at admission and applying them.
+pub(crate) const SLOTS: usize = 4;
 /// The number of recent proofs whose results are kept. It covers those between admission and apply.
 const RECENT_MAX: usize = 48;
 /// The number of threads for proofs that are already in the log.

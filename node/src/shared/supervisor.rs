@@ -11,7 +11,7 @@
 //!
 //! [`Supervisor::essential`] takes the task itself, while [`Supervisor::side`] takes a closure that creates it for each
 //! start. Both take the [`Stop`] signal after which the task is expected to end. The core's tasks are listed in
-//! `core/tasks.rs` and the others in `run.rs`.
+//! `core/tasks.rs` and the others in `run/`.
 
 use std::any::Any;
 use std::collections::BTreeMap;

@@ -1,35 +1,29 @@
 //! Verifies the items of a payload in parallel, ahead of apply.
 //!
-//! Consensus reports each payload when it is appended, so signature checks overlap with replication. Before appending,
-//! it also asks whether to accept the leader's proposal, and one with a wrong time is refused
-//! ([`crate::leader::clocks`]).
+//! Preparation starts as soon as a payload is appended to the log, so signature checks overlap with replication.
+//! Admission and the leader use the same [`Verifier`], so that each node verifies a record only once.
 //!
 //! Apply uses the prepared result, or prepares the payload itself if there is none. The result does not depend on when
 //! it was computed, unless it reports a missing key ([`Authentic::wants_key`]). Apply checks those items again.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::{Mutex, MutexGuard};
-use tamga_consensus::{LogPosition, Observer};
+use tamga_consensus::LogPosition;
 use tamga_ledger::batch::{BatchError, Item, SignedBatch};
-use tamga_ledger::ids::{ElectionId, KeyId};
-use tamga_ledger::sign::VerificationKey;
-use tamga_ledger::state::State;
+use tamga_ledger::ids::ElectionId;
 use tamga_ledger::submission::{
-    Authentic, Chance, Confidential, Content, KeyRing, KeySource, Rejection, Submission, authenticate, authenticate_all,
+    Authentic, Confidential, Content, Rejection, Submission, authenticate, authenticate_all,
 };
 use tamga_platform::blocking::BlockingExt as _;
-use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-use crate::apply::judge::Apply;
-use super::ledger::Ledger;
-use super::lock::Lock;
-use super::proofs::{ProofVerifier, is_cell_proof};
 use super::context::Context;
+use super::ledger::Ledger;
+use super::proofs::{ProofVerifier, is_cell_proof};
 
 /// The maximum total size of the payloads prepared in advance. Further ones are prepared during apply.
 const AHEAD_BYTES_MAX: usize = 32 << 20;
@@ -81,7 +75,7 @@ impl Prepared {
     }
 
     /// Records the length of a payload in the log. A later leader's payload may replace it.
-    fn note(&self, index: u64, bytes: usize) {
+    pub(crate) fn note(&self, index: u64, bytes: usize) {
         self.lock().backlog.insert(index, bytes);
     }
 
@@ -96,7 +90,7 @@ impl Prepared {
 
     /// Reserves memory for preparing a payload and returns the sender for the result, or `None` if the limit is
     /// reached.
-    fn reserve(&self, position: LogPosition, bytes: usize) -> Option<oneshot::Sender<PreparedBatch>> {
+    pub(crate) fn reserve(&self, position: LogPosition, bytes: usize) -> Option<oneshot::Sender<PreparedBatch>> {
         let mut inner = self.lock();
         if inner.bytes + bytes > AHEAD_BYTES_MAX {
             return None;
@@ -238,32 +232,6 @@ impl Verifier {
     }
 }
 
-/// A consensus observer that starts preparing each payload as soon as it is appended.
-pub(crate) struct PrepareAhead {
-    pub(crate) apply: Weak<Apply>,
-    pub(crate) runtime: Handle,
-}
-
-impl Observer for PrepareAhead {
-    fn check(&self, position: LogPosition, payload: &Bytes) -> Result<(), String> {
-        self.apply.upgrade().map_or(Ok(()), |apply| apply.time.check_time(position.term, payload))
-    }
-
-    fn appended(&self, position: LogPosition, payload: &Bytes) {
-        let Some(apply) = self.apply.upgrade() else { return };
-        apply.time.clocks.logged(payload);
-        apply.leader_watch.starvation.logged(payload.len());
-        apply.verifier.prepared.note(position.index, payload.len());
-        let Some(send) = apply.verifier.prepared.reserve(position, payload.len()) else { return };
-        let payload = payload.clone();
-        self.runtime.spawn(async move {
-            let prepared = Arc::clone(&apply.verifier).prepare(payload).await;
-            // Fails if another leader's entry has replaced this one: then the result is not needed.
-            let _ = send.send(prepared);
-        });
-    }
-}
-
 // ---- A cache of records that this node has already verified, so that apply need not verify them again
 
 /// The maximum total size of the cached records.
@@ -328,47 +296,5 @@ impl VerifiedCache {
             inner.bytes -= bytes;
         }
         taken
-    }
-}
-
-// ---- Key lookup for authentication that does not hold up apply
-
-/// A key source that takes the state lock only for each lookup. Verifying a signature takes thirty times longer, and
-/// must not block a writer.
-///
-/// Keys are only ever added, and an id is the hash of its key, so lookups at different times agree. A key that has been
-/// found is cached with its curve point.
-#[derive(Debug, Clone)]
-pub(crate) struct Keys {
-    state: Arc<Lock<State>>,
-    found: Arc<Lock<KeyRing>>,
-    /// The rules version, taken from the pinned genesis record because records are checked before the state may have
-    /// it.
-    rules: u32,
-    /// The randomness for batch verification of signatures.
-    pub(crate) chance: Chance,
-}
-
-impl Keys {
-    /// The keys of a ledger judged by this version of the rules.
-    pub(crate) fn new(state: Arc<Lock<State>>, rules: u32, chance: Chance) -> Self {
-        Self { state, found: Arc::default(), rules, chance }
-    }
-}
-
-impl KeySource for Keys {
-    fn find(&self, id: &KeyId) -> Option<VerificationKey> {
-        if let Some(key) = self.found.read().find(id) {
-            return Some(key);
-        }
-        let key = self.state.read().find(id)?;
-        // Do this after releasing the lock, because it takes as long as verifying a signature.
-        let key = key.for_many();
-        self.found.write().insert(*id, key);
-        Some(key)
-    }
-
-    fn rules(&self) -> u32 {
-        self.rules
     }
 }

@@ -72,7 +72,7 @@ impl CatchUp {
             marker::remove(this.context.seams.disk.as_ref(), &this.context.data_dir).map_err(CatchUpError::Mark)
         })
         .await?;
-        self.transfers.unfinished.store(false, Ordering::SeqCst);
+        self.ledger.catch_up_unfinished.store(false, Ordering::SeqCst);
         self.show(target).await;
         self.transfers.ended.notify_one();
         Ok(())

@@ -51,22 +51,21 @@ use tokio::time::Instant;
 use self::integrate::Checked;
 use self::marker::Marked;
 pub(crate) use self::marker::is_unfinished;
-pub(crate) use self::part::PART_MESSAGE_BYTES;
 use self::part::{Contradiction, Poison, Proven, prove};
 pub use self::serve::ServeError;
 use self::sources::{Arrived, NobodyLeft, Sources};
 use super::compaction::Compaction;
-use crate::shared::ledger::Ledger;
-use crate::shared::lock::Lock;
 use super::rejudge::{Differs, Rejudge};
-use crate::shared::answer::CoreError;
-use crate::shared::context::Context;
 use crate::evidence::Evidence;
-use crate::shared::waiters::Waiters;
-use crate::shared::outbox::Outbox;
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::publish::Publisher;
 use crate::roster::members::Members;
+use crate::shared::answer::CoreError;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::lock::Lock;
+use crate::shared::outbox::Outbox;
+use crate::shared::waiters::Waiters;
 
 /// How often a long transfer logs its progress.
 const PROGRESS: Duration = Duration::from_secs(5);
@@ -79,8 +78,6 @@ pub(crate) struct Transfers {
     serving_each: Mutex<BTreeMap<u32, Arc<Semaphore>>>,
     /// Held while a part is written. The core takes it when it stops, and so waits for the write.
     writing: Mutex<()>,
-    /// Whether a transfer is unfinished. Set before the marker is written, and cleared after it is removed.
-    unfinished: std::sync::atomic::AtomicBool,
     /// Notified when a transfer ends, so that this node checks again how far ahead the others are.
     pub(crate) ended: Notify,
 }
@@ -91,7 +88,6 @@ impl Default for Transfers {
             serving: Arc::new(Semaphore::new(serve::SERVED_MAX)),
             serving_each: Mutex::default(),
             writing: Mutex::default(),
-            unfinished: false.into(),
             ended: Notify::new(),
         }
     }
@@ -154,11 +150,6 @@ pub(crate) struct CatchUp {
 }
 
 impl CatchUp {
-    /// Whether the ledger is ahead of its position, so that nothing may be applied.
-    pub(crate) fn is_catch_up_unfinished(&self) -> bool {
-        self.transfers.unfinished.load(Ordering::SeqCst)
-    }
-
     /// Advances the ledger and state to the published checkpoint in `note`, and the log position to `position`.
     pub(crate) async fn catch_up_to(self: &Arc<Self>, position: LogPosition, note: &[u8]) -> Result<(), CatchUpError> {
         let target = self.members.verify_ahead(note).await.map_err(|error| CatchUpError::Target(error.to_string()))?;
@@ -169,7 +160,7 @@ impl CatchUp {
         }
         tracing::info!(%position, from = %size, to = %wanted, "the others' logs no longer reach back to this node: \
             it takes the entries from its peers");
-        self.transfers.unfinished.store(true, Ordering::SeqCst);
+        self.ledger.catch_up_unfinished.store(true, Ordering::SeqCst);
         self.context.catching_up.store(true, Ordering::SeqCst);
         self.mark(Marked { position, note: target.note().to_string() }).await?;
         // After a crash from here on, the next start finds the marker and finishes the transfer before starting
@@ -190,7 +181,7 @@ impl CatchUp {
         let Some(Marked { position, note }) = read else { return Ok(()) };
         let verified = self.members.verify_ahead(note.as_bytes()).await;
         let target = verified.map_err(|error| failed(CatchUpError::Target(error.to_string())))?;
-        self.transfers.unfinished.store(true, Ordering::SeqCst);
+        self.ledger.catch_up_unfinished.store(true, Ordering::SeqCst);
         if self.ledger.store.position().is_some_and(|here| here.index >= position.index) {
             // The node crashed between writing the last frame and removing the marker.
             return self.arrived(target).await.map_err(failed);

@@ -23,8 +23,6 @@ pub(super) const PART_ENTRIES_MAX: usize = 2_048;
 pub(super) const PART_BYTES: usize = 1 << 20;
 /// Maximum number of published checkpoints in a part.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
-/// Maximum message size, enough for a part that reaches all of the limits above.
-pub(crate) const PART_MESSAGE_BYTES: usize = 8 << 20;
 /// The length prefix that announces a longer one.
 const LONG_BODY: u16 = u16::MAX;
 

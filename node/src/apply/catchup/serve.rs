@@ -15,8 +15,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::CatchUp;
 use super::part::{PART_BYTES, PART_CHECKPOINTS_MAX, PART_ENTRIES_MAX, put, put_body};
-use crate::shared::ledger::Ledger;
 use crate::proto::{EntriesPart, TakeEntriesRequest};
+use crate::shared::ledger::Ledger;
 
 /// Maximum number of concurrent transfers that a node serves. Each holds one part in memory.
 pub(crate) const SERVED_MAX: usize = 16;

@@ -15,7 +15,7 @@
 //! A record that no leader accepts, for example because of a bug, must not depose one leader after another. Each record
 //! can therefore accuse at most two leaders.
 //!
-//! The same task also compares the clocks ([`super::clocks`]), because both checks decide who should not lead.
+//! The same task also compares the clocks ([`crate::shared::clock`]), because both checks decide who should not lead.
 
 mod suspicion;
 
@@ -30,13 +30,13 @@ use tamga_ledger::ids::RecordId;
 use tokio::time::{Instant, sleep};
 
 use self::suspicion::{Growth, Limits, LogGrowth, Step, Waiting};
-use crate::shared::clock::TimeKeeper;
-use crate::shared::ledger::Ledger;
-use crate::shared::stall::Stall;
-use crate::shared::context::Context;
-use crate::shared::outbox::Outbox;
-use crate::shared::disk_space::Room;
 use crate::roster::members::Members;
+use crate::shared::clock::TimeKeeper;
+use crate::shared::context::Context;
+use crate::shared::disk_space::Room;
+use crate::shared::ledger::Ledger;
+use crate::shared::outbox::Outbox;
+use crate::shared::stall::Stall;
 
 /// How often the outbox is checked.
 const TICK: Duration = Duration::from_millis(250);

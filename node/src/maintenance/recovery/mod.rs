@@ -13,18 +13,18 @@
 //! |---|---|
 //! | `standing` | reports this node's state to the people who make the decision |
 //! | `build` | builds the new ledger and log next to the old ones |
-//! | `behind` | collects the records to resubmit |
-//! | `places` | swaps the old and new folders, safely across crashes |
+//! | `resubmit` | collects the records to resubmit |
+//! | `swap` | swaps the old and new folders, safely across crashes |
 //!
 //! Nothing is deleted. The old ledger and log stay in `before-epoch-N/`, as evidence and in case something turns out to
 //! be missing. The last-signed state still applies: a key that has cosigned beyond the size would contradict itself, so
 //! it signs nothing more ([`RecoveryReport::silenced`]), and its organisation continues with another key
 //! (docs/guides/operations.md).
 
-mod behind;
 mod build;
-mod places;
+mod resubmit;
 mod standing;
+mod swap;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -46,10 +46,10 @@ use crate::publish::cosigned_sizes;
 use crate::roster::epoch::{NewEpoch, NotAnEpoch, begins_behind};
 use crate::run::{RunError, Seams};
 
-pub(crate) use places::is_unfinished;
 #[doc(hidden)]
 pub use standing::StoppedNode as Standing;
 pub use standing::{CosignedSize, StoppedNode, standing};
+pub(crate) use swap::is_unfinished;
 
 /// Maximum number of entries and (below) bytes per read.
 const ROUND_ENTRIES: u64 = 4_096;
@@ -175,15 +175,15 @@ impl Recovery {
 
     fn run(&self) -> Result<RecoveryReport, RecoverError> {
         let disk = self.seams.disk.as_ref();
-        let places = places::Places::new(&self.config.data_dir, self.epoch.number);
+        let places = swap::Places::new(&self.config.data_dir, self.epoch.number);
         if let Some(done) = places.finish(disk, &self.epoch)? {
             tracing::info!(?done, "a recovery that was interrupted is finished");
-            return self.report(&places, 0, behind::Behind::default());
+            return self.report(&places, 0, resubmit::Behind::default());
         }
         let data = &self.config.data_dir;
         if let Some(kept) = NewEpoch::read(disk, data, &self.genesis)?.filter(|kept| kept.number >= self.epoch.number) {
             if kept.bytes == self.epoch.bytes {
-                return self.report(&places, 0, behind::Behind::default());
+                return self.report(&places, 0, resubmit::Behind::default());
             }
             let what = format!("this node has begun cluster epoch {} by another decision already", kept.number);
             return Err(RecoverError::Refused(what));
@@ -193,7 +193,7 @@ impl Recovery {
         let size = self.size()?;
         // A crash before the swap leaves the old node intact, except that its outbox repeats some records in its
         // ledger.
-        let behind = behind::resubmit(self, &old)?;
+        let behind = resubmit::resubmit(self, &old)?;
         build::build(self, &old, &places)?;
         let given_up = old.size().get() - size.get();
         drop(old);
@@ -251,9 +251,9 @@ impl Recovery {
 
     fn report(
         &self,
-        places: &places::Places,
+        places: &swap::Places,
         given_up: u64,
-        behind: behind::Behind,
+        behind: resubmit::Behind,
     ) -> Result<RecoveryReport, RecoverError> {
         let keys: Vec<PublicKey> = self.identity.signers.cosigners().map(|signer| signer.public_key()).collect();
         let cosigned = cosigned_sizes(self.seams.disk.as_ref(), &self.config.data_dir, &keys)?;

@@ -12,8 +12,8 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 
 use super::{RecoverError, Recovery, io, registry_at};
-use crate::shared::outbox;
 use crate::roster::epoch::cluster_id;
+use crate::shared::outbox;
 
 #[derive(Debug, Default, Clone, Copy)]
 pub(super) struct Behind {

@@ -11,10 +11,10 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::{RecoverError, genesis_trust, io, is_unfinished, lock, registry_at};
 use crate::config::Config;
-use crate::shared::outbox;
 use crate::keys::LoadedIdentity;
 use crate::publish::cosigned_sizes;
 use crate::run::{RunError, Seams};
+use crate::shared::outbox;
 
 /// The highest size that one of this node's keys has cosigned.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -7,7 +7,7 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `known` | finds the nodes, including those added later |
+//! | `discovery` | finds the nodes, including those added later |
 //! | `source` | fetches from other nodes over mutual TLS, with size limits and without trusting them |
 //! | `serve` | the `Repair` service of a running node |
 //! | `ask` | queries the status of the other nodes while this one is stopped |
@@ -21,7 +21,7 @@
 //! (`startable.rs`), and damage there means that the node needs a new id.
 
 mod ask;
-mod known;
+mod discovery;
 mod report;
 mod serve;
 mod source;
@@ -42,15 +42,14 @@ use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::Entropy;
 use tokio::runtime::Handle;
 
-use crate::shared::damage;
 use crate::config::Config;
 use crate::core::CoreError;
-use crate::shared::outbox;
 use crate::maintenance::startable::{OwnFiles, check_own_files};
 use crate::publish::cosigned_sizes;
 use crate::roster::epoch::{NewEpoch, cluster_id};
 use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 use crate::run::{RunError, Seams};
+use crate::shared::{damage, outbox};
 
 pub use ask::{AskedPeer, PeerAnswer, ask_peers};
 pub use report::{FaultView, FileView, LedgerView, LogView, OutboxView, Outcome, Report};

@@ -57,11 +57,11 @@ pub use self::table::IncarnationId;
 use self::table::Table;
 use super::members::Members;
 use super::voters_after;
-use crate::shared::ledger::Ledger;
-use crate::shared::context::Context;
-use crate::shared::answer::CoreError;
-use crate::shared::settings::CoreSeams;
 use crate::proto::{BirthReply, BirthRequest, NodeBirth};
+use crate::shared::answer::CoreError;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::settings::CoreSeams;
 
 /// The delay before asking again the peers that have not answered.
 const ASK_AGAIN: Duration = Duration::from_millis(250);
@@ -253,7 +253,7 @@ impl Incarnation {
         tracing::info!(incarnation = %self.known.own, "enough nodes have confirmed this one: it takes part");
         self.known.set_waits(None);
         consensus.take_part();
-        self.members.announce_now.notify_one();
+        self.context.announce_now.notify_one();
         if let Some(first) = first
             && let Err(error) = begin_log(&consensus, first).await
         {

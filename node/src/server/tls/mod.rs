@@ -12,10 +12,10 @@
 //! | file | purpose |
 //! |---|---|
 //! | `identity` | [`TlsIdentity`]: a certificate with its key |
-//! | `shown` | [`Shown`]: the certificate currently presented; the public port selects it by server name |
+//! | `reloadable` | [`Shown`]: the certificate currently presented; the public port selects it by server name |
 
 mod identity;
-mod shown;
+mod reloadable;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -38,7 +38,7 @@ use tokio::sync::watch;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 pub use identity::{TlsIdentity, not_after_s};
-pub use shown::{NODE_NAME, Shown};
+pub use reloadable::{NODE_NAME, Shown};
 
 use identity::pin_of;
 

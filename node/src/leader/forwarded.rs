@@ -1,0 +1,96 @@
+//! Checks the records that other nodes forward to the leader, and queues the authentic ones.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tamga_consensus::Role;
+use tamga_ledger::batch::Item;
+use tokio::time::sleep;
+
+use super::proofs::ForwardedProofs;
+use super::queue::{Queue, Reserved};
+use super::relay::Relay;
+use crate::roster::peers::FORWARD_RECORDS_MAX;
+use crate::shared::context::Context;
+use crate::shared::ledger::Ledger;
+use crate::shared::proofs::is_cell_proof;
+use crate::shared::verify::{Checked, Verifier, digest};
+
+/// The number of attempts for a forwarded record with an unknown key. This leader may be slightly behind the node that
+/// admitted it.
+const KEY_RETRIES: u32 = 5;
+const KEY_RETRY: Duration = Duration::from_millis(50);
+
+/// Receives the records that other nodes forward to this node as the leader.
+#[derive(Debug)]
+pub(crate) struct Forwarded {
+    pub(crate) context: Arc<Context>,
+    pub(crate) ledger: Arc<Ledger>,
+    pub(crate) verifier: Arc<Verifier>,
+    pub(crate) queue: Arc<Queue>,
+    /// Handles records that are meant for another leader.
+    pub(crate) relay: Arc<Relay>,
+    pub(crate) proofs: ForwardedProofs,
+}
+
+impl Forwarded {
+    pub(super) fn leads(&self) -> bool {
+        self.context.consensus.get().is_some_and(|consensus| consensus.status().role == Role::Leader)
+    }
+
+    /// Handles a peer's `Forward` call, and returns whether the records were accepted.
+    ///
+    /// Accepted only means queued for checking, so the node that promised them must keep them. They count towards the
+    /// queue's memory limit from now on, so that no peer can exceed it.
+    pub(crate) fn take(self: &Arc<Self>, from: u32, submissions: &[Bytes]) -> bool {
+        if !self.leads() || self.context.is_stopping() || submissions.len() > FORWARD_RECORDS_MAX {
+            return false;
+        }
+        let Some(reserved) = self.queue.reserve(submissions.iter()) else { return false };
+        // Copy the bytes, so that one record cannot keep the whole message in memory.
+        let due = submissions.iter().map(|bytes| Item(bytes.to_vec())).collect();
+        let this = Arc::clone(self);
+        tokio::spawn(async move { this.check_forwarded(from, due, reserved).await });
+        true
+    }
+
+    async fn check_forwarded(self: Arc<Self>, from: u32, mut due: Vec<Item>, mut reserved: Reserved) {
+        for _ in 0..KEY_RETRIES {
+            let checked = self.verifier.check_items(std::mem::take(&mut due)).await;
+            let queued = checked.into_iter().filter_map(|checked| self.queue_forwarded(from, checked, &mut reserved));
+            due = queued.collect();
+            if due.is_empty() {
+                return;
+            }
+            sleep(KEY_RETRY).await;
+        }
+    }
+
+    /// Queues an authentic record. Returns the item for a retry if it needs a key that may be registered shortly.
+    fn queue_forwarded(self: &Arc<Self>, from: u32, (item, result): Checked, reserved: &mut Reserved) -> Option<Item> {
+        match result {
+            Ok(authentic) => {
+                let id = *authentic.id();
+                if self.ledger.is_applied(&id) {
+                    return None;
+                }
+                let bytes = Bytes::from(item.0);
+                if is_cell_proof(&authentic) {
+                    self.queue_proof(from, bytes, *authentic);
+                } else {
+                    self.verifier.verified_cache.keep(digest(&bytes), bytes.len(), authentic);
+                    self.queue.push_reserved(reserved, id, bytes);
+                }
+                None
+            }
+            Err(rejection) if rejection.wants_key() => Some(item),
+            Err(rejection) => {
+                // An honest node forwards only what it has admitted.
+                tracing::warn!(from, code = rejection.slug(), "a node forwarded an unauthentic record; it is dropped");
+                metrics::counter!("tamga_forwarded_unauthentic_total").increment(1);
+                None
+            }
+        }
+    }
+}

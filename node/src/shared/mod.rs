@@ -1,0 +1,36 @@
+//! The state and services that the stages share. Nothing here imports a stage or `core`.
+//!
+//! | file | contents |
+//! |---|---|
+//! | `settings`, `answer` | the inputs for starting a core, and the types that it returns |
+//! | `context` | the node's id, keys, settings, injected dependencies and shutdown state |
+//! | `supervisor`, `stop`, `stall` | supervision of tasks; the shutdown signal; reasons why a node cannot work |
+//! | `ledger`, `lock` | access to the ledger's files, the judging state and the published checkpoint |
+//! | `receipts` | builds receipts against the published checkpoint |
+//! | `damage` | remembers corruption that a read has found |
+//! | `clock` | estimates the cluster's time, and keeps a node with a wrong clock from leading |
+//! | `disk_space` | tracks free disk space, so that nothing is accepted that could not be stored |
+//! | `outbox` | stores records that were promised and are not applied yet |
+//! | `waiters` | delivers verdicts to the submissions that wait for them |
+//! | `verify`, `key_cache` | verify signatures once, in parallel, ahead of judging |
+//! | `proofs` | verifies cell proofs once, without holding up identifications |
+//! | `linger` | delays batches and calls briefly under heavy load to make them larger |
+
+pub(crate) mod answer;
+pub(crate) mod clock;
+pub(crate) mod context;
+pub(crate) mod damage;
+pub(crate) mod disk_space;
+pub(crate) mod key_cache;
+pub(crate) mod ledger;
+pub(crate) mod linger;
+pub(crate) mod lock;
+pub(crate) mod outbox;
+pub(crate) mod proofs;
+mod receipts;
+pub(crate) mod settings;
+pub(crate) mod stall;
+pub(crate) mod stop;
+pub(crate) mod supervisor;
+pub(crate) mod verify;
+pub(crate) mod waiters;

@@ -1,0 +1,44 @@
+//! The ways in which a running node can be unable to work. `core/health.rs` detects them.
+
+use std::fmt;
+
+use serde::Serialize;
+use tamga_platform::planted;
+
+/// Why a running node cannot do its work. A stall ends by itself when its cause does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Stall {
+    /// A write to the data folder does not return.
+    Disk,
+    /// Committed entries are not being applied.
+    Apply,
+    /// This node can call the other nodes, but they cannot call it.
+    Unreachable,
+    /// This node has no contact with a leader that has a quorum.
+    NoQuorum,
+}
+
+impl Stall {
+    /// Whether another node would do better as the leader. Losing the quorum says nothing about this node itself.
+    pub(crate) fn rules_out_leading(self) -> bool {
+        self != Self::NoQuorum && !planted::is("stalled-leader-stays")
+    }
+
+    /// Whether this node is behind through its own fault, and so cannot judge the leader.
+    pub(crate) const fn is_storage(self) -> bool {
+        matches!(self, Self::Disk | Self::Apply)
+    }
+}
+
+impl fmt::Display for Stall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Disk => "the disk hangs: a write to the data folder does not return",
+            Self::Apply => "committed records are not being applied: the disk hangs or the machine is overloaded",
+            Self::Unreachable => "the other nodes cannot connect to this node: check listen.peer and the firewall",
+            Self::NoQuorum => "no leader with a majority can be reached: check the network and the other nodes",
+        })
+    }
+}

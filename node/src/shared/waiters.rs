@@ -1,0 +1,71 @@
+//! Delivers verdicts from apply to the submissions that are waiting for them.
+
+use std::collections::HashMap;
+
+use parking_lot::Mutex;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::promise::Judged;
+use tokio::sync::oneshot;
+
+/// Waiting submissions by record id.
+#[derive(Debug, Default)]
+pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judged>>>>);
+
+/// A registration for one record's verdict.
+///
+/// Dropping it unregisters, including when a connection reset cancels the request. Otherwise a record that is never
+/// applied would leak the registration.
+#[derive(Debug)]
+pub(crate) struct Waiting<'a> {
+    waiters: &'a Waiters,
+    id: RecordId,
+    told: oneshot::Receiver<Judged>,
+}
+
+impl Waiting<'_> {
+    /// Waits until this node has applied the record, and returns the verdict. Fails if it has already been delivered.
+    pub(crate) async fn verdict(&mut self) -> Result<Judged, oneshot::error::RecvError> {
+        (&mut self.told).await
+    }
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        self.told.close();
+        self.waiters.forget_closed(&self.id);
+    }
+}
+
+impl Waiters {
+    /// Registers for the verdict on `id`. Check the ledger *afterwards*, because only records applied from now on are
+    /// reported.
+    pub(crate) fn register(&self, id: RecordId) -> Waiting<'_> {
+        let (send, told) = oneshot::channel();
+        self.0.lock().entry(id).or_default().push(send);
+        Waiting { waiters: self, id, told }
+    }
+
+    /// Sends the verdict to everyone waiting for this record.
+    pub(crate) fn tell(&self, id: &RecordId, judged: &Judged) {
+        let Some(waiting) = self.0.lock().remove(id) else { return };
+        for waiter in waiting {
+            // A caller that has given up gets its answer by submitting again.
+            let _ = waiter.send(judged.clone());
+        }
+    }
+
+    /// Returns the number of waiting submissions.
+    pub(crate) fn count(&self) -> usize {
+        self.0.lock().values().map(Vec::len).sum()
+    }
+
+    fn forget_closed(&self, id: &RecordId) {
+        let mut all = self.0.lock();
+        if let Some(waiting) = all.get_mut(id) {
+            waiting.retain(|waiter| !waiter.is_closed());
+            if waiting.is_empty() {
+                all.remove(id);
+            }
+        }
+    }
+}
