@@ -13,7 +13,7 @@
 //!
 //! | module | contents |
 //! |---|---|
-//! | `parts` | the components and how they are wired together |
+//! | `parts`, `wiring` | the components and how they are wired together |
 //! | `start`, `tasks` | startup and shutdown; the named background tasks |
 //! | `status` | the status for operators |
 //! | `health` | detects that the node is stalled: a hung disk, no quorum, or no incoming calls |
@@ -29,6 +29,7 @@ mod parts;
 mod start;
 mod status;
 mod tasks;
+mod wiring;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,0 +1,330 @@
+//! Creates each part with handles to the parts that it needs. Nothing here uses the disk or draws random numbers.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicI64;
+
+use bytes::Bytes;
+use tamga_ledger::state::State;
+use tamga_ledger::submission::Submission;
+use tokio::sync::{Semaphore, mpsc};
+
+use crate::apply::catchup::{CatchUp, Transfers};
+use crate::apply::compaction::{Compaction, Compactor};
+use crate::apply::damage_watch::DamageWatch;
+use crate::apply::judge::Apply;
+use crate::apply::state_cache::{Saver, StateSaver};
+use crate::evidence::{Batches, Evidence, EvidenceFiles, Suspects};
+use crate::intake::admission::Intake;
+use crate::intake::drafts::Drafts;
+use crate::intake::forward::Forwarding;
+use crate::intake::numbers::Numbers;
+use crate::intake::own_records::{OwnNumbers, OwnRecords};
+use crate::intake::refusals::RefusalCounts;
+use crate::leader::forwarded::Forwarded;
+use crate::leader::proofs::ForwardedProofs;
+use crate::leader::queue::Queue;
+use crate::leader::relay::Relay;
+use crate::leader::sequencer::Sequencer;
+use crate::leader::watch::{LeaderWatch, Starvation};
+use crate::publish::{CheckpointCandidate, CheckpointSigner, Checkpoints, Cosigning, PeerContact, Publisher};
+use crate::roster::announce::Announcer;
+use crate::roster::epoch::{self, Epoch};
+use crate::roster::incarnation::{Incarnation, Incarnations};
+use crate::roster::members::Members;
+use crate::roster::reconcile::Reconciler;
+use crate::shared::clock::{Clocks, TimeKeeper};
+use crate::shared::context::Context;
+use crate::shared::disk_space::{Room, Space};
+use crate::shared::ledger::Ledger;
+use crate::shared::lock::Lock;
+use crate::shared::outbox::Outbox;
+use crate::shared::proofs::ProofVerifier;
+use crate::shared::verify::{Prepared, VerifiedCache, Verifier};
+use crate::shared::waiters::Waiters;
+
+/// The parts that several stages use. Each method creates one further part on top of them.
+pub(super) struct Wiring {
+    pub(super) context: Arc<Context>,
+    pub(super) ledger: Arc<Ledger>,
+    pub(super) members: Arc<Members>,
+    pub(super) room: Arc<Room>,
+    pub(super) time: Arc<TimeKeeper>,
+    pub(super) evidence: Arc<Evidence>,
+    verifier: Arc<Verifier>,
+    outbox: Arc<Outbox>,
+    waiters: Arc<Waiters>,
+    queue: Arc<Queue>,
+    compaction: Arc<Compaction>,
+    /// Write access to the judging state, which only apply, catch-up and the state saver receive.
+    state: Arc<Lock<State>>,
+}
+
+impl Wiring {
+    pub(super) fn new(
+        members: Arc<Members>,
+        state: Arc<Lock<State>>,
+        outbox: Outbox,
+        compaction: Compaction,
+        genesis: &Submission,
+    ) -> Self {
+        let context = Arc::clone(&members.context);
+        let ledger = Arc::clone(&members.ledger);
+        let verifier = Arc::new(Verifier {
+            context: Arc::clone(&context),
+            ledger: Arc::clone(&ledger),
+            verified_cache: VerifiedCache::default(),
+            prepared: Prepared::default(),
+            proofs: ProofVerifier::new(Arc::clone(&context.seams.blocking)),
+        });
+        let room = Arc::new(Room {
+            context: Arc::clone(&context),
+            ledger: Arc::clone(&ledger),
+            verifier: Arc::clone(&verifier),
+            space: Space::default(),
+        });
+        let time = Arc::new(TimeKeeper {
+            context: Arc::clone(&context),
+            ledger: Arc::clone(&ledger),
+            peers: Arc::<Members>::clone(&members),
+            clocks: Clocks::default(),
+            skew_ms: AtomicI64::new(0),
+        });
+        let disk = Arc::clone(&context.seams.disk);
+        let evidence = Arc::new(Evidence {
+            context: Arc::clone(&context),
+            ledger: Arc::clone(&ledger),
+            members: Arc::clone(&members),
+            files: EvidenceFiles::new(disk, context.data_dir.join("evidence"), *context.trust.election_id(), genesis),
+            suspects: Suspects::default(),
+            batches: Batches::default(),
+        });
+        Self {
+            outbox: Arc::new(outbox),
+            waiters: Arc::default(),
+            queue: Arc::new(Queue::new(context.tuning.pending_bytes_max)),
+            compaction: Arc::new(compaction),
+            context,
+            ledger,
+            members,
+            room,
+            time,
+            evidence,
+            verifier,
+            state,
+        }
+    }
+
+    pub(super) fn intake(&self, refusals: RefusalCounts) -> Arc<Intake> {
+        Arc::new(Intake {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            verifier: Arc::clone(&self.verifier),
+            room: Arc::clone(&self.room),
+            time: Arc::clone(&self.time),
+            waiters: Arc::clone(&self.waiters),
+            outbox: Arc::clone(&self.outbox),
+            queue: Arc::clone(&self.queue),
+            evidence: Arc::clone(&self.evidence),
+            refusals,
+            proofs: Arc::default(),
+            admissions: Arc::new(Semaphore::new(self.context.tuning.admissions_max)),
+        })
+    }
+
+    pub(super) fn drafts(&self, admissions: &Arc<Semaphore>) -> Arc<Drafts> {
+        Arc::new(Drafts {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            time: Arc::clone(&self.time),
+            admissions: Arc::clone(admissions),
+            numbers: Numbers::default(),
+        })
+    }
+
+    pub(super) fn own_records(&self, intake: &Arc<Intake>) -> Arc<OwnRecords> {
+        Arc::new(OwnRecords {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            intake: Arc::clone(intake),
+            own_numbers: OwnNumbers::default(),
+        })
+    }
+
+    pub(super) fn forwarding(&self, relay: &Arc<Relay>) -> Arc<Forwarding> {
+        Arc::new(Forwarding {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            outbox: Arc::clone(&self.outbox),
+            queue: Arc::clone(&self.queue),
+            relay: Arc::clone(relay),
+        })
+    }
+
+    pub(super) fn forwarded(&self) -> Arc<Forwarded> {
+        let relay = Arc::new(Relay {
+            context: Arc::clone(&self.context),
+            members: Arc::clone(&self.members),
+            verifier: Arc::clone(&self.verifier),
+            queue: Arc::clone(&self.queue),
+        });
+        Arc::new(Forwarded {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            verifier: Arc::clone(&self.verifier),
+            queue: Arc::clone(&self.queue),
+            relay,
+            proofs: ForwardedProofs::default(),
+        })
+    }
+
+    pub(super) fn sequencer(&self, epoch: &Arc<Epoch>, genesis: &Submission) -> Arc<Sequencer> {
+        Arc::new(Sequencer {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            time: Arc::clone(&self.time),
+            queue: Arc::clone(&self.queue),
+            epoch: Arc::clone(epoch),
+            genesis: Bytes::from(genesis.to_bytes()),
+        })
+    }
+
+    pub(super) fn leader_watch(&self) -> Arc<LeaderWatch> {
+        Arc::new(LeaderWatch {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            room: Arc::clone(&self.room),
+            time: Arc::clone(&self.time),
+            outbox: Arc::clone(&self.outbox),
+            starvation: Starvation::default(),
+        })
+    }
+
+    pub(super) fn apply(
+        &self,
+        contact: Arc<PeerContact>,
+        leader_watch: &Arc<LeaderWatch>,
+        catchup: &Arc<CatchUp>,
+        candidates: mpsc::UnboundedSender<CheckpointCandidate>,
+    ) -> Arc<Apply> {
+        Arc::new(Apply {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            verifier: Arc::clone(&self.verifier),
+            time: Arc::clone(&self.time),
+            evidence: Arc::clone(&self.evidence),
+            compaction: Arc::clone(&self.compaction),
+            waiters: Arc::clone(&self.waiters),
+            outbox: Arc::clone(&self.outbox),
+            state: Arc::clone(&self.state),
+            leader_watch: Arc::clone(leader_watch),
+            catchup: Arc::clone(catchup),
+            contact,
+            candidates,
+        })
+    }
+
+    pub(super) fn catchup(&self, publisher: &Arc<Publisher>) -> Arc<CatchUp> {
+        Arc::new(CatchUp {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            evidence: Arc::clone(&self.evidence),
+            compaction: Arc::clone(&self.compaction),
+            waiters: Arc::clone(&self.waiters),
+            outbox: Arc::clone(&self.outbox),
+            state: Arc::clone(&self.state),
+            publisher: Arc::clone(publisher),
+            transfers: Transfers::default(),
+        })
+    }
+
+    pub(super) fn state_saver(&self, saver: Saver) -> Arc<StateSaver> {
+        Arc::new(StateSaver {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            state: Arc::clone(&self.state),
+            saver: tokio::sync::Mutex::new(saver),
+        })
+    }
+
+    pub(super) fn compactor(&self) -> Arc<Compactor> {
+        Arc::new(Compactor {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            compaction: Arc::clone(&self.compaction),
+        })
+    }
+
+    pub(super) fn damage_watch(&self) -> Arc<DamageWatch> {
+        Arc::new(DamageWatch {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+        })
+    }
+
+    pub(super) fn checkpoints(&self, contact: &Arc<PeerContact>, cosigning: Cosigning) -> Arc<Checkpoints> {
+        let cosigning = Arc::new(cosigning);
+        let signer = Arc::new(CheckpointSigner {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            time: Arc::clone(&self.time),
+            evidence: Arc::clone(&self.evidence),
+            outbox: Arc::clone(&self.outbox),
+            cosigning: Arc::clone(&cosigning),
+        });
+        let publisher = Arc::new(Publisher {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            time: Arc::clone(&self.time),
+            cosigning: Arc::clone(&cosigning),
+            signer: Arc::clone(&signer),
+        });
+        Arc::new(Checkpoints {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            evidence: Arc::clone(&self.evidence),
+            contact: Arc::clone(contact),
+            cosigning,
+            signer,
+            publisher,
+        })
+    }
+
+    pub(super) fn incarnation(&self, known: Incarnations) -> Arc<Incarnation> {
+        Arc::new(Incarnation {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            known,
+        })
+    }
+
+    pub(super) fn announcer(&self, incarnation: &Arc<Incarnation>) -> Arc<Announcer> {
+        Arc::new(Announcer {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            room: Arc::clone(&self.room),
+            incarnation: Arc::clone(incarnation),
+        })
+    }
+
+    pub(super) fn reconciler(&self, epoch: Arc<Epoch>) -> Arc<Reconciler> {
+        Arc::new(Reconciler {
+            context: Arc::clone(&self.context),
+            ledger: Arc::clone(&self.ledger),
+            members: Arc::clone(&self.members),
+            room: Arc::clone(&self.room),
+            epoch,
+        })
+    }
+}
