@@ -1,5 +1,5 @@
-//! Three replicas in this process over loopback TCP and real disks: writes per second and latency, at 1, 64 and 1,024
-//! clients with payloads of 300 bytes, then batches of 1 MiB at 4 clients.
+//! Measures the throughput and latency of three replicas in this process, over loopback TCP and real disks. It uses 1,
+//! 64 and 1,024 clients with payloads of 300 bytes, then 4 clients with batches of 1 MiB.
 //!
 //! `cargo run --release -p tamga-consensus --example throughput [seconds per step]`
 
@@ -12,8 +12,8 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use hdrhistogram::Histogram;
 use tamga_consensus::{
-    Application, ClusterId, Committed, Config, Consensus, EntryKind, Fatal, LogPosition, Member, NodeId, Role, Seams,
-    TcpDialer,
+    Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, EntryKind, Fatal, LogPosition, Member,
+    NodeId, Role, TcpDialer,
 };
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
@@ -24,7 +24,7 @@ use tonic::transport::server::TcpIncoming;
 
 type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// Forgets everything but how far it is.
+/// An application that only remembers its position.
 struct Forgetful(Option<LogPosition>);
 
 #[async_trait]
@@ -33,7 +33,7 @@ impl Application for Forgetful {
         self.0
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.0 = entries.last().map(|last| last.position).or(self.0);
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
@@ -44,14 +44,14 @@ async fn start(id: u64, listener: TcpListener, folder: &Path) -> Outcome<Consens
         require_peer_identity: false,
         ..Config::new(NodeId(id), ClusterId([1; 32]), folder.join(id.to_string()))
     };
-    let seams = Seams {
+    let deps = ConsensusDeps {
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
         blocking: Arc::new(ThreadPool),
         dialer: Arc::new(TcpDialer),
     };
-    let consensus = Consensus::start(config, seams, Forgetful(None)).await?;
+    let consensus = Consensus::start(config, deps, Forgetful(None)).await?;
     let server = tonic::transport::Server::builder()
         .initial_stream_window_size(4 << 20)
         .initial_connection_window_size(16 << 20)
@@ -60,7 +60,7 @@ async fn start(id: u64, listener: TcpListener, folder: &Path) -> Outcome<Consens
     Ok(consensus)
 }
 
-/// Lets `clients` propose payloads of `bytes` one after the other for `time`; prints what came of it.
+/// Has each of `clients` propose payloads of `bytes` back to back for `time`, and prints throughput and latency.
 async fn step(leader: &Consensus, clients: usize, bytes: usize, time: Duration) -> Outcome<()> {
     let begun = Instant::now();
     let payload = Bytes::from(vec![7; bytes]);

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 
 use crate::error::{Fatal, InstallError};
-use crate::types::{Committed, LogPosition};
+use crate::types::{CommittedEntry, LogPosition};
 
 /// The replicated state machine. Every replica applies the same entries in the same order.
 #[async_trait]
@@ -23,7 +23,7 @@ pub trait Application: Send + 'static {
     /// # Errors
     /// Any error is fatal and shuts consensus down on this node (fail-stop). To reject a payload, return a response
     /// that says so, the same on every replica, and not an error.
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal>;
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal>;
 
     /// Returns a snapshot: a position at or before [`applied`](Self::applied), and opaque metadata that lets another
     /// replica reach that position without the log, such as a published size and its roots.

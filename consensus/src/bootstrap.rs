@@ -12,7 +12,7 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
 use crate::codec::Membership;
-use crate::error::Malformed;
+use crate::error::DecodeError;
 use crate::raft::{known_members, snapshot_file};
 use crate::types::{LogPosition, MEMBERS_MAX, Member, NodeId, SNAPSHOT_BYTES_MAX};
 use crate::wal::repair::LogPlace;
@@ -66,7 +66,7 @@ pub fn begin_anew(
         addresses: beginning.members.iter().map(|member| (member.id.0, member.address.clone())).collect(),
     };
     let file = snapshot_file(beginning.position, membership, beginning.snapshot.clone());
-    let file = file.map_err(|error: Malformed| BeginError::Members(error.to_string()))?;
+    let file = file.map_err(|error: DecodeError| BeginError::Members(error.to_string()))?;
     begin_log_behind(disk, place, beginning.position, entropy, now_ms)?;
     let path = place.folder.join("snapshot");
     let io = |source| BeginError::Log(WalError::Io { doing: "writing", path: path.clone(), source });

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::BufMut;
 
-use crate::error::Malformed;
+use crate::error::DecodeError;
 use crate::types::{ADDRESS_BYTES_MAX, LogPosition, MEMBERS_MAX, NodeId};
 
 /// The cluster's voters (two sets during a membership change) and every member's address.
@@ -41,12 +41,12 @@ impl Membership {
         out
     }
 
-    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, Malformed> {
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         const WHAT: &str = "membership";
         let mut reader = Reader::new(WHAT, bytes);
         let version = reader.u8()?;
         if version != MEMBERSHIP_VERSION {
-            return Err(Malformed::Kind("version of a membership", version.into()));
+            return Err(DecodeError::Kind("version of a membership", version.into()));
         }
         let sets = usize::from(reader.u8()?);
         at_most("voter sets", sets, 2)?;
@@ -63,12 +63,12 @@ impl Membership {
             let id = reader.u64()?;
             let length = reader.u16()?.into();
             at_most("address", length, ADDRESS_BYTES_MAX)?;
-            let address = std::str::from_utf8(reader.take(length)?).map_err(|_| Malformed::Utf8("address"))?;
+            let address = std::str::from_utf8(reader.take(length)?).map_err(|_| DecodeError::Utf8("address"))?;
             addresses.insert(id, address.to_owned());
         }
         reader.end()?;
         let voter_without_address = voters.iter().flatten().copied().find(|id| !addresses.contains_key(id));
-        voter_without_address.map_or(Ok(Self { voters, addresses }), |id| Err(Malformed::NoAddress(NodeId(id))))
+        voter_without_address.map_or(Ok(Self { voters, addresses }), |id| Err(DecodeError::NoAddress(NodeId(id))))
     }
 }
 
@@ -78,8 +78,8 @@ fn narrow<T: TryFrom<usize> + Default>(length: usize) -> T {
     T::try_from(length).unwrap_or_default()
 }
 
-fn at_most(what: &'static str, bytes: usize, max: usize) -> Result<(), Malformed> {
-    if bytes > max { Err(Malformed::TooLarge { what, bytes, max }) } else { Ok(()) }
+fn at_most(what: &'static str, bytes: usize, max: usize) -> Result<(), DecodeError> {
+    if bytes > max { Err(DecodeError::TooLarge { what, bytes, max }) } else { Ok(()) }
 }
 
 /// Encodes `None` as a zero byte, and `Some` as a one byte followed by the term, leader and index.
@@ -103,43 +103,43 @@ impl<'a> Reader<'a> {
         Self { what, rest: bytes }
     }
 
-    pub(crate) fn take(&mut self, count: usize) -> Result<&'a [u8], Malformed> {
-        let (taken, rest) = self.rest.split_at_checked(count).ok_or(Malformed::Length(self.what))?;
+    pub(crate) fn take(&mut self, count: usize) -> Result<&'a [u8], DecodeError> {
+        let (taken, rest) = self.rest.split_at_checked(count).ok_or(DecodeError::Length(self.what))?;
         self.rest = rest;
         Ok(taken)
     }
 
-    fn array<const N: usize>(&mut self) -> Result<[u8; N], Malformed> {
-        let (taken, rest) = self.rest.split_first_chunk().ok_or(Malformed::Length(self.what))?;
+    fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
+        let (taken, rest) = self.rest.split_first_chunk().ok_or(DecodeError::Length(self.what))?;
         self.rest = rest;
         Ok(*taken)
     }
 
-    pub(crate) fn u8(&mut self) -> Result<u8, Malformed> {
+    pub(crate) fn u8(&mut self) -> Result<u8, DecodeError> {
         self.array::<1>().map(|[byte]| byte)
     }
 
-    pub(crate) fn u16(&mut self) -> Result<u16, Malformed> {
+    pub(crate) fn u16(&mut self) -> Result<u16, DecodeError> {
         self.array().map(u16::from_le_bytes)
     }
 
-    pub(crate) fn u32(&mut self) -> Result<u32, Malformed> {
+    pub(crate) fn u32(&mut self) -> Result<u32, DecodeError> {
         self.array().map(u32::from_le_bytes)
     }
 
-    pub(crate) fn u64(&mut self) -> Result<u64, Malformed> {
+    pub(crate) fn u64(&mut self) -> Result<u64, DecodeError> {
         self.array().map(u64::from_le_bytes)
     }
 
-    pub(crate) fn flag(&mut self) -> Result<bool, Malformed> {
+    pub(crate) fn flag(&mut self) -> Result<bool, DecodeError> {
         match self.u8()? {
             0 => Ok(false),
             1 => Ok(true),
-            other => Err(Malformed::Kind("flag", other.into())),
+            other => Err(DecodeError::Kind("flag", other.into())),
         }
     }
 
-    pub(crate) fn position(&mut self) -> Result<Option<LogPosition>, Malformed> {
+    pub(crate) fn position(&mut self) -> Result<Option<LogPosition>, DecodeError> {
         if !self.flag()? {
             return Ok(None);
         }
@@ -150,8 +150,8 @@ impl<'a> Reader<'a> {
         self.rest
     }
 
-    pub(crate) fn end(&self) -> Result<(), Malformed> {
-        if self.rest.is_empty() { Ok(()) } else { Err(Malformed::Length(self.what)) }
+    pub(crate) fn end(&self) -> Result<(), DecodeError> {
+        if self.rest.is_empty() { Ok(()) } else { Err(DecodeError::Length(self.what)) }
     }
 }
 
@@ -182,6 +182,6 @@ mod tests {
     fn a_voter_without_address_is_refused() {
         let mut membership = sample();
         membership.addresses.remove(&2);
-        assert_eq!(Membership::decode(&membership.encode()), Err(Malformed::NoAddress(NodeId(2))));
+        assert_eq!(Membership::decode(&membership.encode()), Err(DecodeError::NoAddress(NodeId(2))));
     }
 }

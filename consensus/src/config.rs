@@ -14,6 +14,9 @@ use crate::error::StartError;
 use crate::network::Dialer;
 use crate::types::{ClusterId, NodeId};
 
+#[doc(hidden)]
+pub use crate::compat::config::Seams;
+
 /// The minimum silence before a leader is presumed lost, however short the heartbeat interval. A busy machine can pause
 /// a process for this long.
 const SILENCE_MIN: Duration = Duration::from_secs(1);
@@ -150,7 +153,7 @@ impl Config {
 
 /// The dependencies injected into a replica, so that a simulation can replace them.
 #[derive(Debug, Clone)]
-pub struct Seams {
+pub struct ConsensusDeps {
     /// The file system that holds the log.
     pub disk: Arc<dyn Disk>,
     /// The wall clock. It is only used in log messages and file headers, never for decisions.

@@ -33,11 +33,11 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 
 use crate::config::Config;
 use crate::error::{Fatal, ProposeError, ReadError};
-use crate::network::{Gate, LastHeard, Peers, RaftServer, ReadIndex, Service, Shunned};
+use crate::network::{BlockedPeers, Gate, LastHeard, PeerConnections, RaftServer, ReadIndex, Service};
 use crate::raft::{
-    Answer, Installer, Local, Payload, Raft, Signals, TypeConfig, leader_of, position_from_raft, status_of,
+    Installer, Local, Payload, ProposalOutcome, Raft, Signals, TypeConfig, leader_of, position_from_raft, status_of,
 };
-use crate::types::{Accepted, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId, PAYLOAD_BYTES_MAX, Status};
+use crate::types::{AppliedProposal, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId, PAYLOAD_BYTES_MAX, Status};
 use crate::wal::Wal;
 
 #[cfg(feature = "testing")]
@@ -48,17 +48,17 @@ pub use observe::EntrySeen;
 /// The replica runs until [`shutdown`](Self::shutdown), a fatal error or the end of the async runtime. Dropping the
 /// handles does not stop it.
 #[derive(Clone)]
-pub struct Consensus(Arc<Inner>);
+pub struct Consensus(Arc<Replica>);
 
-struct Inner {
+struct Replica {
     config: Config,
     raft: Raft,
     wal: Wal,
-    peers: Peers,
+    peers: PeerConnections,
     installer: Installer,
     status: watch::Receiver<Status>,
     local: Local,
-    shunned: Shunned,
+    blocked_peers: BlockedPeers,
     held: watch::Sender<bool>,
     unfit: watch::Sender<bool>,
     /// The number of open streams on which leaders send entries to this replica.
@@ -71,13 +71,13 @@ struct Inner {
     signals: Signals,
     fatal: watch::Receiver<Option<Fatal>>,
     /// Limits the memory held by pending proposals. One permit is one KiB.
-    room: Semaphore,
+    queue_permits: Semaphore,
 }
 
 /// How long a leader is blocked after its proposal was refused, as a multiple of the maximum election timeout.
 const SHUN_FACTOR: u64 = 4;
 /// The memory that this node's pending proposals may hold, in KiB.
-const ROOM_KIB: u32 = 64 * 1024;
+const QUEUE_KIB_MAX: u32 = 64 * 1024;
 
 impl fmt::Debug for Consensus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -124,10 +124,10 @@ impl Consensus {
     /// # Errors
     /// Fails if the proposal is refused or its outcome is unknown. Each [`ProposeError`] variant says whether the
     /// payload may still be committed.
-    pub async fn propose(&self, payload: Bytes) -> Result<Accepted, ProposeError> {
-        let _room = self.room_for(payload.len()).await?;
-        let written = tokio::time::timeout(self.patience(), self.0.raft.client_write(Payload(payload))).await;
-        accepted(written.map_err(|_| self.late())?.map_err(|error| self.propose_error(error))?)
+    pub async fn propose(&self, payload: Bytes) -> Result<AppliedProposal, ProposeError> {
+        let _permit = self.reserve_memory(payload.len()).await?;
+        let written = tokio::time::timeout(self.timeout_limit(), self.0.raft.client_write(Payload(payload))).await;
+        to_applied_proposal(written.map_err(|_| self.timeout_error())?.map_err(|error| self.propose_error(error))?)
     }
 
     /// Like [`propose`](Self::propose), for a payload that is only valid in `term`. A leader that has been deposed and
@@ -135,8 +135,8 @@ impl Consensus {
     ///
     /// # Errors
     /// The same as [`propose`](Self::propose). The leader named in `NotLeader` may be this replica.
-    pub async fn propose_in(&self, term: u64, payload: Bytes) -> Result<Accepted, ProposeError> {
-        let _room = self.room_for(payload.len()).await?;
+    pub async fn propose_in(&self, term: u64, payload: Bytes) -> Result<AppliedProposal, ProposeError> {
+        let _permit = self.reserve_memory(payload.len()).await?;
         let written = async {
             let (responder, written) = ProgressResponder::<TypeConfig, ClientWriteResult<TypeConfig>>::complete_only();
             let leader = LeaderId { term, node_id: self.0.config.node.0 };
@@ -146,11 +146,13 @@ impl Consensus {
             let written = written.await.map_err(|_| ProposeError::Unknown("consensus has ended".to_owned()))?;
             written.map_err(|error| self.propose_error(RaftError::APIError(error)))
         };
-        accepted(tokio::time::timeout(self.patience(), written).await.map_err(|_| self.late())??)
+        to_applied_proposal(
+            tokio::time::timeout(self.timeout_limit(), written).await.map_err(|_| self.timeout_error())??,
+        )
     }
 
     /// Checks that a proposal can be accepted now, and reserves memory for its payload.
-    async fn room_for(&self, bytes: usize) -> Result<SemaphorePermit<'_>, ProposeError> {
+    async fn reserve_memory(&self, bytes: usize) -> Result<SemaphorePermit<'_>, ProposeError> {
         let max = PAYLOAD_BYTES_MAX;
         if bytes > max {
             return Err(ProposeError::TooLarge { bytes, max });
@@ -161,23 +163,23 @@ impl Consensus {
         if self.0.local.is_deposed(&self.0.raft.metrics().borrow_watched()) {
             return Err(ProposeError::NotLeader { leader: None });
         }
-        if self.0.local.room().low {
+        if self.0.local.queue_permits().low {
             return Err(ProposeError::Unavailable("the disk that holds the log is nearly full".to_owned()));
         }
-        let kib = u32::try_from(bytes / 1024 + 1).unwrap_or(ROOM_KIB);
-        match tokio::time::timeout(self.patience(), self.0.room.acquire_many(kib)).await {
-            Ok(Ok(room)) => Ok(room),
+        let kib = u32::try_from(bytes / 1024 + 1).unwrap_or(QUEUE_KIB_MAX);
+        match tokio::time::timeout(self.timeout_limit(), self.0.queue_permits.acquire_many(kib)).await {
+            Ok(Ok(queue_permits)) => Ok(queue_permits),
             _ => Err(ProposeError::Unavailable("too many proposals are waiting".to_owned())),
         }
     }
 
     /// Returns the timeout that applies separately to reserving memory for a proposal and to waiting for its outcome.
-    fn patience(&self) -> Duration {
+    fn timeout_limit(&self) -> Duration {
         Duration::from_millis(self.0.config.propose_timeout_ms)
     }
 
-    fn late(&self) -> ProposeError {
-        ProposeError::Unknown(format!("not applied within {:?}", self.patience()))
+    fn timeout_error(&self) -> ProposeError {
+        ProposeError::Unknown(format!("not applied within {:?}", self.timeout_limit()))
     }
 
     fn propose_error(&self, error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> ProposeError {
@@ -267,8 +269,8 @@ impl Consensus {
     /// Returns whether [`status`](Self::status) would report `disk_low` or `disk_full`.
     #[must_use]
     pub fn lacks_room(&self) -> bool {
-        let room = self.0.local.room();
-        room.low || room.full
+        let queue_permits = self.0.local.queue_permits();
+        queue_permits.low || queue_permits.full
     }
 
     /// Sets whether the caller is unable to store committed entries, for example because another file system is full.
@@ -319,7 +321,7 @@ impl Consensus {
             require_peer_identity,
             local: self.0.local.clone(),
             apart: Arc::clone(&self.0.apart),
-            shunned: self.0.shunned.clone(),
+            blocked_peers: self.0.blocked_peers.clone(),
             observer: self.0.config.observer.clone(),
             streams: self.0.streams.clone(),
             last_heard: self.0.last_heard.clone(),
@@ -349,9 +351,11 @@ impl Consensus {
     }
 }
 
-fn accepted(written: ClientWriteResponse<TypeConfig>) -> Result<Accepted, ProposeError> {
+fn to_applied_proposal(written: ClientWriteResponse<TypeConfig>) -> Result<AppliedProposal, ProposeError> {
     match written.data {
-        Answer::Applied(response) => Ok(Accepted { position: position_from_raft(written.log_id), response }),
-        Answer::Superseded => Err(ProposeError::Unknown("it came by another replica's snapshot".to_owned())),
+        ProposalOutcome::Applied(response) => {
+            Ok(AppliedProposal { position: position_from_raft(written.log_id), response })
+        }
+        ProposalOutcome::Superseded => Err(ProposeError::Unknown("it came by another replica's snapshot".to_owned())),
     }
 }

@@ -41,7 +41,7 @@ pub enum StartError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
     /// Not appended, because this node is not the leader. Propose to the leader instead.
-    #[error("not the leader; leader: {}", named(.leader))]
+    #[error("not the leader; leader: {}", format_leader(.leader))]
     NotLeader {
         /// The leader, when this node knows it.
         leader: Option<Member>,
@@ -69,7 +69,7 @@ pub enum ProposeError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// No leader is known, or the node that was asked is no longer the leader.
-    #[error("not the leader; leader: {}", named(.leader))]
+    #[error("not the leader; leader: {}", format_leader(.leader))]
     NotLeader {
         /// The leader, when this node knows it.
         leader: Option<Member>,
@@ -126,7 +126,7 @@ pub enum HandOverError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MembershipError {
     /// This node is not the leader. Send the request to the leader instead.
-    #[error("not the leader; leader: {}", named(.leader))]
+    #[error("not the leader; leader: {}", format_leader(.leader))]
     NotLeader {
         /// The leader, when this node knows it.
         leader: Option<Member>,
@@ -139,7 +139,7 @@ pub enum MembershipError {
     #[error("another change of the members is under way: {0}")]
     InProgress(String),
     /// The learner is lagging or unreachable, so promoting it could stall commits. Retry later.
-    #[error("{node} {}", lagging(*.lag, *.max))]
+    #[error("{node} {}", format_lag(*.lag, *.max))]
     Lagging {
         /// The learner.
         node: NodeId,
@@ -173,7 +173,7 @@ pub enum MembershipError {
 
 /// A peer's message or a stored record could not be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Malformed {
+pub(crate) enum DecodeError {
     #[error("{0} is missing")]
     Missing(&'static str),
     #[error("{0} is not of a known kind ({1})")]
@@ -190,13 +190,13 @@ pub(crate) enum Malformed {
     NoAddress(NodeId),
 }
 
-fn lagging(lag: u64, max: u64) -> String {
+fn format_lag(lag: u64, max: u64) -> String {
     match lag > max {
         true => format!("lacks {lag} entries; a voter may lack {max}"),
         false => "does not answer, as a voter has to".to_owned(),
     }
 }
 
-fn named(leader: &Option<Member>) -> String {
+fn format_leader(leader: &Option<Member>) -> String {
     leader.as_ref().map_or_else(|| "unknown".to_owned(), ToString::to_string)
 }

@@ -1,10 +1,79 @@
 //! Tamga's consensus layer: an ordered, durable, replicated log of opaque payloads.
 //!
+//! The caller implements [`Application`] and starts one [`Consensus`] replica on each machine. A payload proposed to
+//! the leader is applied on every replica, in the same order, once a majority has stored it.
+//!
 //! ```text
 //!   propose ─► Consensus ─► openraft ─► raft::LogStore ─► wal (one writer: write, fdatasync, then answer)
 //!                              │   └──► network::Peer ══► the other replicas' network::Service ─► their openraft
 //!                              └──────► raft::StateMachine ─► Application::apply (the caller's)
 //! ```
+//!
+//! # Example
+//!
+//! A cluster of one replica that counts payloads. A larger cluster also serves [`Consensus::raft_service`] on each
+//! member's address.
+//!
+//! ```no_run
+//! use std::sync::Arc;
+//!
+//! use bytes::Bytes;
+//! use tamga_consensus::{
+//!     Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, EntryKind, Fatal, LogPosition, Member,
+//!     NodeId, Role, TcpDialer,
+//! };
+//! use tamga_platform::blocking::ThreadPool;
+//! use tamga_platform::clock::SystemClock;
+//! use tamga_platform::disk::OsDisk;
+//! use tamga_platform::entropy::OsEntropy;
+//!
+//! #[derive(Default)]
+//! struct Counter {
+//!     count: u64,
+//!     applied: Option<LogPosition>,
+//! }
+//!
+//! #[async_trait::async_trait]
+//! impl Application for Counter {
+//!     fn applied(&self) -> Option<LogPosition> {
+//!         self.applied
+//!     }
+//!
+//!     async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
+//!         let mut responses = Vec::new();
+//!         for entry in entries {
+//!             self.applied = Some(entry.position);
+//!             if entry.kind == EntryKind::Normal {
+//!                 self.count += 1;
+//!                 responses.push(Bytes::from(self.count.to_string()));
+//!             }
+//!         }
+//!         Ok(responses)
+//!     }
+//! }
+//!
+//! #[tokio::main]
+//! async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//!     let config = Config::new(NodeId(1), ClusterId([1; 32]), "raft");
+//!     let deps = ConsensusDeps {
+//!         disk: Arc::new(OsDisk),
+//!         clock: Arc::new(SystemClock),
+//!         entropy: Arc::new(OsEntropy),
+//!         blocking: Arc::new(ThreadPool),
+//!         dialer: Arc::new(TcpDialer),
+//!     };
+//!     let replica = Consensus::start(config, deps, Counter::default()).await?;
+//!     replica.initialize(vec![Member { id: NodeId(1), address: "127.0.0.1:7001".to_owned() }]).await?;
+//!     replica.watch_status().wait_for(|status| status.role == Role::Leader).await?;
+//!
+//!     let applied = replica.propose(Bytes::from_static(b"hello")).await?;
+//!     println!("payload {:?} is at {}", applied.response, applied.position);
+//!     replica.shutdown().await;
+//!     Ok(())
+//! }
+//! ```
+//!
+//! # Modules
 //!
 //! | module | contents |
 //! |---|---|
@@ -37,15 +106,14 @@ pub mod error;
 pub mod types;
 
 mod codec;
+mod compat;
 mod network;
 mod raft;
 mod wal;
 
 pub use application::{Application, Observer};
-/// The former name of [`bootstrap`].
-pub use bootstrap as anew;
 pub use bootstrap::{BeginError, NewBeginning, begin_anew, members_beside};
-pub use config::{Config, Seams};
+pub use config::{Config, ConsensusDeps};
 pub use consensus::Consensus;
 #[cfg(feature = "testing")]
 pub use consensus::EntrySeen;
@@ -54,11 +122,21 @@ pub use error::{
 };
 pub use network::{Dialer, LOG_DIRECTIVES, RaftServer, Service, Stream, TcpDialer};
 pub use types::{
-    ADDRESS_BYTES_MAX, Accepted, ClusterId, Committed, Compacted, EntryKind, LogPosition, MEMBERS_MAX,
-    MESSAGE_BYTES_MAX, Member, MemberStatus, NodeId, PAYLOAD_BYTES_MAX, PeerIdentity, Role, SNAPSHOT_BYTES_MAX, Status,
+    ADDRESS_BYTES_MAX, AppliedProposal, ClusterId, CommittedEntry, CompactionOutcome, EntryKind, LogPosition,
+    MEMBERS_MAX, MESSAGE_BYTES_MAX, Member, MemberStatus, NodeId, PAYLOAD_BYTES_MAX, PeerIdentity, Role,
+    SNAPSHOT_BYTES_MAX, Status,
 };
 pub use wal::WalError;
 pub use wal::repair::{
     LogDamage, LogPlace, LogRemedy, LogRepair, LogRepairError, LogReport, NewIdentity, examine_log, payloads_behind,
     repair_log,
 };
+
+#[doc(hidden)]
+pub use compat::{
+    config::Seams,
+    types::{Accepted, Committed, Compacted},
+};
+
+#[doc(hidden)]
+pub use bootstrap as anew;

@@ -4,6 +4,9 @@ use std::fmt;
 
 use bytes::Bytes;
 
+#[doc(hidden)]
+pub use crate::compat::types::{Accepted, Committed, Compacted};
+
 /// Maximum payload size of an entry, in bytes: 1 MiB for the caller's batch, plus its framing.
 pub const PAYLOAD_BYTES_MAX: usize = 1024 * 1024 + 128 * 1024;
 
@@ -67,7 +70,7 @@ impl fmt::Display for LogPosition {
 /// A replica's id and network address.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
-    /// Its id.
+    /// The replica's id.
     pub id: NodeId,
     /// The address of its peer listener. Only the [`Dialer`](crate::Dialer) interprets it.
     pub address: String,
@@ -92,10 +95,10 @@ pub enum EntryKind {
 
 /// A committed entry, as passed to the application.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Committed {
-    /// Its position.
+pub struct CommittedEntry {
+    /// The entry's position in the log.
     pub position: LogPosition,
-    /// Its kind.
+    /// The entry's type.
     pub kind: EntryKind,
     /// The proposed payload. Empty unless the kind is [`EntryKind::Normal`].
     pub payload: Bytes,
@@ -103,7 +106,7 @@ pub struct Committed {
 
 /// A proposal that was committed and applied on this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Accepted {
+pub struct AppliedProposal {
     /// The entry's position in the log.
     pub position: LogPosition,
     /// The application's response.
@@ -130,7 +133,7 @@ pub enum Role {
 pub struct MemberStatus {
     /// The member's id and address.
     pub member: Member,
-    /// Whether it votes.
+    /// Whether the member is a voter rather than a learner.
     pub voter: bool,
     /// The highest index known to be replicated to this member. `None` unless this node is the leader.
     pub matched: Option<u64>,
@@ -139,7 +142,7 @@ pub struct MemberStatus {
 /// One replica's view of itself and the cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Status {
-    /// This node.
+    /// This node's id.
     pub id: NodeId,
     /// Its current role.
     pub role: Role,
@@ -149,9 +152,9 @@ pub struct Status {
     pub leader: Option<Member>,
     /// Index of the last entry in its log.
     pub last_log_index: Option<u64>,
-    /// Last entry it knows to be committed.
+    /// The last entry that it knows to be committed.
     pub committed: Option<LogPosition>,
-    /// Last entry it applied.
+    /// The last entry that it has applied.
     pub applied: Option<LogPosition>,
     /// The current members, sorted by id. Empty before [`Consensus::initialize`](crate::Consensus::initialize).
     pub members: Vec<MemberStatus>,
@@ -177,7 +180,7 @@ pub struct Status {
 
 /// The result of [`Consensus::compact`](crate::Consensus::compact).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Compacted {
+pub struct CompactionOutcome {
     /// The position of the current snapshot.
     pub snapshot: LogPosition,
     /// The index up to which the log will be purged once no replica is being sent those entries, or `None` if there is

@@ -1,7 +1,7 @@
-//! How fast three cores in one process are: `cargo bench --package tamga-node --bench core`.
+//! Measures the speed of three cores in one process: `cargo bench --package tamga-node --bench core`.
 //!
-//! Method: identifications with two signatures each over loopback TCP; first open loop at 200 a second, latency from the
-//! call; then closed loop, as many as go.
+//! It submits identifications with two signatures each over loopback TCP. The first run is an open loop at 200 per
+//! second, with latency measured from the call. The second is a closed loop at full speed.
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' cluster")]
 
@@ -43,7 +43,7 @@ async fn main() {
     let nodes: Vec<u32> = cluster.running.keys().copied().collect();
     let core_of = |station: u32| Arc::clone(cluster.core(nodes[station as usize % nodes.len()]));
 
-    // Open loop, 200 a second, through all nodes.
+    // Open loop, 200 per second, through all nodes.
     let mut verdicts = JoinSet::new();
     let started = Instant::now();
     for number in 0..2_000_u32 {
@@ -64,7 +64,7 @@ async fn main() {
     }
     show("200/s offered", &latencies, started.elapsed().as_secs_f64());
 
-    // Closed loop, as many as go: 8 in flight a station.
+    // Closed loop at full speed, with 8 records in flight per station.
     let mut prepared = Vec::new();
     for voter in 100..600 {
         for station in 1..=STATIONS {
@@ -94,7 +94,7 @@ async fn main() {
     let seconds = started.elapsed().as_secs_f64();
     println!("saturated, 256 clients: {total} verdicts, {:.0} a second", total as f64 / seconds);
 
-    // From the verdict to the receipt.
+    // Measure the time from the verdict to the receipt.
     let mut receipts = Histogram::<u64>::new(3).unwrap();
     for voter in 700..720 {
         let submission = cluster.election.identification(1, 1, voter, now_ms());

@@ -1,14 +1,14 @@
-//! What a long ledger costs a node: `TAMGA_BENCH_ENTRIES=2000000 cargo bench --package tamga-node --bench start`.
+//! Measures the cost of a long ledger: `TAMGA_BENCH_ENTRIES=2000000 cargo bench --package tamga-node --bench start`.
 //!
 //! Method: a ledger of identifications (two signatures each, confidential bodies, a published checkpoint every 1,000
-//! entries) is built straight into a node's folder. The node is started with everything to replay, and then with the state
-//! that it saved at its end. A start is timed until `Core::start` returns. The cluster has this one node, so no time goes
-//! to catching up with others.
+//! entries) is built straight into a node's folder. The node is started with everything to replay, and then with the
+//! state that it saved at its end. A start is timed until `Core::start` returns. The cluster has this one node, so it
+//! spends no time catching up with others.
 //!
 //! Then the node is used: 500 verdicts and 500 receipts one after the other, and 20,000 verdicts with 64 in flight.
 //!
-//! It is started once in a process of its own, whose memory is the node's alone: this one has had the builder's state too,
-//! and the allocator keeps much of what was freed. The last start has the saved state of before the use, as after a crash.
+//! Memory is measured in a separate process, because this one has also held the builder's state and the allocator keeps
+//! much of what was freed. The last start uses the state that was saved before the node was used, as after a crash.
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' cluster")]
 
@@ -37,14 +37,14 @@ use tamga_platform::disk::OsDisk;
 use cluster::{Cluster, now_ms};
 
 const VOTERS: u32 = 3_400;
-/// More than any answer takes.
+/// A timeout longer than any answer takes.
 const PATIENCE: Duration = Duration::from_secs(30);
 const FRAME: usize = 500;
-/// Voters who use the node: with one client, and with many.
+/// The number of voters to identify with a single client and (below) with many clients.
 const ONE_BY_ONE: u64 = 500;
 const AT_ONCE: u64 = 20_000;
 const IN_FLIGHT: u64 = 64;
-/// Tells the process of its own when the election was founded, and its folder.
+/// The environment variable that passes the election's founding time and folder to the child process.
 const ALONE: &str = "TAMGA_BENCH_ALONE";
 
 #[tokio::main]
@@ -63,7 +63,7 @@ async fn main() {
     let founded_ms = now_ms();
     let mut cluster = founded(folder.path(), founded_ms);
     cluster.tuning.save_entries = u64::MAX;
-    // A log with its members, and a ledger with the genesis record.
+    // Create a log with its members, and a ledger with the genesis record.
     cluster.start_node(1).await;
     cluster.wait_ready().await;
     cluster.stop_node(1).await;
@@ -75,7 +75,7 @@ async fn main() {
     builder.identify(entries);
     println!("built {} entries in {:.1} s", builder.state.head().size, begun.elapsed().as_secs_f64());
     // Nothing more can be built once the node has run: its log may be in a later term than the builder's positions, and
-    // openraft panics at a ledger that goes on in an earlier one.
+    // openraft panics at a ledger that continues in an earlier one.
     drop(builder);
 
     start(&mut cluster, "everything replayed").await;
@@ -130,7 +130,7 @@ async fn serve(cluster: &mut Cluster, stations: u32, used: u64) {
         let promise = cluster.submit(1, submission).await;
         verdicts.push(begun.elapsed());
         assert!(promise.judged.unwrap().verdict.is_accepted());
-        // Somewhere in the part that is published.
+        // Pick a leaf in the published part of the ledger.
         let leaf = LeafIndex::new((voter * 7_919) % used).unwrap();
         let begun = Instant::now();
         core.receipt(leaf, PATIENCE).await.unwrap();
@@ -178,7 +178,7 @@ async fn start(cluster: &mut Cluster, what: &str) {
     );
 }
 
-/// Builds a ledger as a node would have it, without consensus.
+/// Builds the ledger that a node would write, without consensus.
 struct Builder {
     election: Arc<TestElection>,
     trust: Trust,

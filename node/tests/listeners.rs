@@ -1,4 +1,4 @@
-//! The edges without a core behind them: who is let in by which certificate, and what strangers may cost.
+//! Tests the listeners without a core: which certificates are accepted, and the limits on anonymous clients.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
@@ -17,7 +17,7 @@ use tamga_consensus::{Dialer, NodeId, PeerIdentity, Stream, TcpDialer};
 use tamga_node::listeners::{
     Gate, Handler, HttpServer, Network as _, PeerListener, PublicListener, Stopper, TcpNetwork, accept_connections,
 };
-use tamga_node::tls::{LivePins, Pins, Shown, TlsDialer, TlsIdentity, peer_server, public_server};
+use tamga_node::tls::{LivePins, Pins, ReloadableCertificate, TlsDialer, TlsIdentity, peer_server, public_server};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
@@ -26,13 +26,13 @@ use tokio::time::{Instant, timeout};
 const SOON: Duration = Duration::from_secs(10);
 const PATIENCE: Duration = Duration::from_millis(400);
 
-struct Running {
+struct RunningNode {
     address: SocketAddr,
     stopper: Stopper,
     task: JoinHandle<()>,
 }
 
-impl Running {
+impl RunningNode {
     async fn start(handler: impl Handler, gate: Gate) -> Self {
         let listener = TcpNetwork.listen(([127, 0, 0, 1], 0).into()).await.unwrap();
         let address = listener.local_address().unwrap();
@@ -72,7 +72,7 @@ fn server(router: Router) -> HttpServer {
 fn peer_listener(identity: &TlsIdentity, pins: &LivePins) -> PeerListener {
     PeerListener {
         server: server(who_is_there()),
-        tls: peer_server(&Shown::new(identity).unwrap(), pins).unwrap(),
+        tls: peer_server(&ReloadableCertificate::new(identity).unwrap(), pins).unwrap(),
         pins: pins.clone(),
         handshake_timeout: SOON,
         write_stall_max: SOON,
@@ -82,7 +82,7 @@ fn peer_listener(identity: &TlsIdentity, pins: &LivePins) -> PeerListener {
 fn public_listener(plaintext: bool) -> PublicListener {
     PublicListener {
         server: server(Router::new().route("/", get(|| async { "hello" }))),
-        tls: public_server(&Shown::new(&identity()).unwrap()).unwrap(),
+        tls: public_server(&ReloadableCertificate::new(&identity()).unwrap()).unwrap(),
         plaintext,
         handshake_timeout: PATIENCE,
         write_stall_max: SOON,
@@ -105,7 +105,7 @@ async fn dial(
     wanted: u64,
     address: SocketAddr,
 ) -> std::io::Result<Box<dyn Stream>> {
-    let dialer = TlsDialer::new(&Shown::new(own).unwrap(), pins, Arc::new(TcpDialer), SOON).unwrap();
+    let dialer = TlsDialer::new(&ReloadableCertificate::new(own).unwrap(), pins, Arc::new(TcpDialer), SOON).unwrap();
     dialer.dial(NodeId(wanted), &address.to_string()).await
 }
 
@@ -114,7 +114,7 @@ async fn nodes_recognise_each_other_by_their_keys() {
     let one = identity();
     let two = identity();
     let pins = pins(&[(&one, 1), (&two, 2)]);
-    let running = Running::start(peer_listener(&two, &pins), Gate::new(8, 8)).await;
+    let running = RunningNode::start(peer_listener(&two, &pins), Gate::new(8, 8)).await;
     let stream = dial(&one, &pins, 2, running.address).await.unwrap();
     assert_eq!(get_http2(stream).await.unwrap(), "Some(PeerIdentity(NodeId(1)))");
     running.stop().await;
@@ -125,7 +125,7 @@ async fn a_stranger_is_not_answered() {
     let two = identity();
     let stranger = identity();
     let of_server = pins(&[(&two, 2)]);
-    let running = Running::start(peer_listener(&two, &of_server), Gate::new(8, 8)).await;
+    let running = RunningNode::start(peer_listener(&two, &of_server), Gate::new(8, 8)).await;
     // In TLS 1.3 the client is done first; the refusal arrives with the first read.
     let stream = dial(&stranger, &of_server, 2, running.address).await;
     if let Ok(stream) = stream {
@@ -138,7 +138,7 @@ async fn a_stranger_is_not_answered() {
 async fn a_client_without_certificate_is_not_answered() {
     let two = identity();
     let pins = pins(&[(&two, 2)]);
-    let running = Running::start(peer_listener(&two, &pins), Gate::new(8, 8)).await;
+    let running = RunningNode::start(peer_listener(&two, &pins), Gate::new(8, 8)).await;
     let stream = TcpStream::connect(running.address).await.unwrap();
     if let Ok(stream) = trusting(&two, b"h2").connect("localhost".try_into().unwrap(), stream).await {
         assert!(get_http2(stream).await.is_err());
@@ -152,7 +152,7 @@ async fn another_node_at_the_address_is_not_spoken_to() {
     let two = identity();
     let three = identity();
     let all = pins(&[(&one, 1), (&two, 2), (&three, 3)]);
-    let running = Running::start(peer_listener(&three, &all), Gate::new(8, 8)).await;
+    let running = RunningNode::start(peer_listener(&three, &all), Gate::new(8, 8)).await;
     let error = dial(&one, &all, 2, running.address).await.err().unwrap().to_string();
     assert!(error.contains("the certificate is that of n3, not of n2"), "{error}");
     let unknown_to_one = pins(&[(&one, 1), (&two, 2)]);
@@ -172,7 +172,7 @@ async fn a_node_is_let_in_once_it_is_added_and_cut_off_once_it_is_removed() {
     let after = [(&one, 1), (&two, 2), (&new, 3)];
     let pins_of_two = pins(&before);
     let pins_of_new = pins(&after);
-    let running = Running::start(peer_listener(&two, &pins_of_two), Gate::new(8, 8)).await;
+    let running = RunningNode::start(peer_listener(&two, &pins_of_two), Gate::new(8, 8)).await;
     if let Ok(stream) = dial(&new, &pins_of_new, 2, running.address).await {
         assert!(get_http2(stream).await.is_err());
     }
@@ -184,7 +184,7 @@ async fn a_node_is_let_in_once_it_is_added_and_cut_off_once_it_is_removed() {
     let ask = || http::Request::get("http://node/").body(Body::empty()).unwrap();
     assert!(sender.send_request(ask()).await.unwrap().status().is_success());
     pins_of_two.set(pins_of(&before));
-    // The other side ends the connection, idle as it is; a new one is refused.
+    // The other side closes the connection even though it is idle, and refuses a new one.
     let _ended_somehow = timeout(SOON, connection).await.unwrap().unwrap();
     if let Ok(stream) = dial(&new, &pins_of_new, 2, running.address).await {
         assert!(get_http2(stream).await.is_err());
@@ -209,21 +209,23 @@ fn trusting(server: &TlsIdentity, protocol: &[u8]) -> tokio_rustls::TlsConnector
 async fn ask_http1(mut stream: impl Stream) -> String {
     stream.write_all(b"GET / HTTP/1.1\r\nHost: node\r\nConnection: close\r\n\r\n").await.unwrap();
     let mut answer = Vec::new();
-    // Without a closing alert some servers end TLS abruptly; what came is what counts.
+    // Some servers end TLS without a closing alert, so only check the data that arrived.
     let _ = timeout(SOON, stream.read_to_end(&mut answer)).await.unwrap();
     String::from_utf8(answer).unwrap()
 }
 
-async fn connect(running: &Running) -> TcpStream {
+async fn connect(running: &RunningNode) -> TcpStream {
     TcpStream::connect(running.address).await.unwrap()
 }
 
 #[tokio::test]
 async fn one_port_speaks_tls_and_plaintext_in_both_versions() {
     let identity = identity();
-    let listener =
-        PublicListener { tls: public_server(&Shown::new(&identity).unwrap()).unwrap(), ..public_listener(true) };
-    let running = Running::start(listener, Gate::new(8, 8)).await;
+    let listener = PublicListener {
+        tls: public_server(&ReloadableCertificate::new(&identity).unwrap()).unwrap(),
+        ..public_listener(true)
+    };
+    let running = RunningNode::start(listener, Gate::new(8, 8)).await;
     assert!(ask_http1(connect(&running).await).await.ends_with("\r\n\r\nhello"));
     assert_eq!(get_http2(connect(&running).await).await.unwrap(), "hello");
     let over_tls = |protocol: &'static [u8]| {
@@ -238,7 +240,7 @@ async fn one_port_speaks_tls_and_plaintext_in_both_versions() {
 
 #[tokio::test]
 async fn plaintext_is_refused_in_words_where_tls_is_needed() {
-    let running = Running::start(public_listener(false), Gate::new(8, 8)).await;
+    let running = RunningNode::start(public_listener(false), Gate::new(8, 8)).await;
     let answer = ask_http1(connect(&running).await).await;
     assert!(
         answer.starts_with("HTTP/1.1 400 ") && answer.ends_with("Use https:// with the same address.\n"),
@@ -248,16 +250,16 @@ async fn plaintext_is_refused_in_words_where_tls_is_needed() {
     running.stop().await;
 }
 
-/// A client cannot make the node hold more than a head of ordinary size, whether it ends or not.
+/// A client cannot make the node hold more than headers of ordinary size, whether or not it finishes them.
 #[tokio::test]
 async fn a_head_beyond_the_limit_is_refused() {
-    let running = Running::start(public_listener(true), Gate::new(8, 8)).await;
+    let running = RunningNode::start(public_listener(true), Gate::new(8, 8)).await;
     let ask = async |bytes: usize, end: &str| {
         let mut stream = connect(&running).await;
         let head = format!("GET / HTTP/1.1\r\nHost: node\r\nConnection: close\r\nX: {}{end}", "a".repeat(bytes));
         stream.write_all(head.as_bytes()).await.unwrap();
         let mut answer = Vec::new();
-        // What was not read when the server closes may reset the connection behind the answer.
+        // If the server closes with unread data, the connection may be reset after the answer.
         let _ = timeout(SOON, stream.read_to_end(&mut answer)).await.unwrap();
         String::from_utf8(answer).unwrap()
     };
@@ -268,8 +270,8 @@ async fn a_head_beyond_the_limit_is_refused() {
     running.stop().await;
 }
 
-/// How long the server keeps a connection on which only `bytes` were sent.
-async fn kept_open(running: &Running, bytes: &[u8]) -> Duration {
+/// Returns how long the server keeps a connection on which only `bytes` were sent.
+async fn kept_open(running: &RunningNode, bytes: &[u8]) -> Duration {
     let mut stream = connect(running).await;
     stream.write_all(bytes).await.unwrap();
     let start = Instant::now();
@@ -280,7 +282,7 @@ async fn kept_open(running: &Running, bytes: &[u8]) -> Duration {
 
 #[tokio::test]
 async fn slow_clients_are_not_waited_for() {
-    let running = Running::start(public_listener(true), Gate::new(8, 8)).await;
+    let running = RunningNode::start(public_listener(true), Gate::new(8, 8)).await;
     for beginning in [&b""[..], b"PRI * HT", b"\x16\x03\x01", b"GET / HTTP/1.1\r\nHos"] {
         let kept = kept_open(&running, beginning).await;
         assert!(kept < Duration::from_secs(5), "{beginning:?} was kept for {kept:?}");
@@ -290,7 +292,7 @@ async fn slow_clients_are_not_waited_for() {
 
 #[tokio::test]
 async fn connections_beyond_the_limit_are_closed_and_places_come_free() {
-    let running = Running::start(public_listener(true), Gate::new(2, 2)).await;
+    let running = RunningNode::start(public_listener(true), Gate::new(2, 2)).await;
     let mut first = connect(&running).await;
     let _second = connect(&running).await;
     // Both must have been accepted before a third comes.
@@ -321,7 +323,7 @@ async fn ask_http1_if_open(mut stream: TcpStream) -> bool {
 async fn an_http2_reader_that_stops_taking_a_response_is_disconnected() {
     let router = Router::new().route("/", get(|| async { vec![0_u8; 1 << 20] }));
     let listener = PublicListener { server: server(router), write_stall_max: PATIENCE, ..public_listener(true) };
-    let running = Running::start(listener, Gate::new(8, 8)).await;
+    let running = RunningNode::start(listener, Gate::new(8, 8)).await;
     let mut client = hyper::client::conn::http2::Builder::new(TokioExecutor::new());
     client.initial_stream_window_size(1_000);
     let (mut sender, connection) = client.handshake(TokioIo::new(connect(&running).await)).await.unwrap();
@@ -333,16 +335,16 @@ async fn an_http2_reader_that_stops_taking_a_response_is_disconnected() {
 }
 
 /// A listener that may hold 1 MiB of requests. `/` reads a body and answers with its length. `/unread` never reads one.
-async fn start_with_inbound_limit() -> Running {
+async fn start_with_inbound_limit() -> RunningNode {
     let read = async |body: Body| to_bytes(body, usize::MAX).await.map_or(0, |bytes| bytes.len()).to_string();
     let unread = async |_body: Body| std::future::pending::<()>().await;
     let router = Router::new().route("/", post(read)).route("/tamga.v1.Test/Call", post(read));
     let server = HttpServer::new(router.route("/unread", post(unread)), 10 * SOON, 256).with_inbound_limit(1 << 20);
-    Running::start(PublicListener { server, ..public_listener(true) }, Gate::new(64, 64)).await
+    RunningNode::start(PublicListener { server, ..public_listener(true) }, Gate::new(64, 64)).await
 }
 
 /// Sends `bytes` as the beginning of a request that never ends. The task ends when the server closes the connection.
-async fn send_unfinished(running: &Running, http2: bool, path: &str, bytes: Vec<u8>) -> JoinHandle<()> {
+async fn send_unfinished(running: &RunningNode, http2: bool, path: &str, bytes: Vec<u8>) -> JoinHandle<()> {
     let mut stream = connect(running).await;
     if !http2 {
         let head = format!("POST {path} HTTP/1.1\r\nHost: node\r\nContent-Length: 999999\r\n\r\n");
@@ -416,7 +418,7 @@ async fn strangers_cannot_take_the_places_of_nodes_on_the_peer_port() {
     let two = identity();
     let pins = pins(&[(&one, 1), (&two, 2)]);
     let patient = PeerListener { handshake_timeout: 100 * SOON, ..peer_listener(&two, &pins) };
-    let running = Running::start(patient.with_handshake_limit(2), Gate::new(4, 4)).await;
+    let running = RunningNode::start(patient.with_handshake_limit(2), Gate::new(4, 4)).await;
     let mut silent = VecDeque::from([connect(&running).await, connect(&running).await]);
     for _ in 0..10 {
         silent.push_back(connect(&running).await);

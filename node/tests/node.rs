@@ -1,4 +1,4 @@
-//! Whole nodes in one process over loopback: started from their files, asked over HTTP and gRPC, stopped.
+//! Starts whole nodes from their files in one process, queries them over HTTP and gRPC, and stops them.
 
 #![allow(clippy::unwrap_used, reason = "a test that fails here has found something")]
 
@@ -32,7 +32,7 @@ use tamga_node::proto::{
     WatchCheckpointsRequest, get_receipt_request, submit_reply,
 };
 use tamga_node::provision::generate_node;
-use tamga_node::run::{ADDRESSES_FILE, Addresses, RunError, Seams, run};
+use tamga_node::run::{ADDRESSES_FILE, Addresses, NodeDeps, RunError, run};
 use tamga_platform::blocking::{Blocking, BoxFuture, ThreadPool};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
@@ -49,8 +49,8 @@ use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
-fn seams() -> Seams {
-    Seams {
+fn seams() -> NodeDeps {
+    NodeDeps {
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
@@ -63,26 +63,26 @@ fn seams() -> Seams {
     }
 }
 
-async fn start(cluster: &Cluster, node: u32) -> Running {
-    Running::start(cluster.config(node)).await
+async fn start(cluster: &Cluster, node: u32) -> RunningNode {
+    RunningNode::start(cluster.config(node)).await
 }
 
-async fn start_all(cluster: &Cluster) -> Vec<Running> {
+async fn start_all(cluster: &Cluster) -> Vec<RunningNode> {
     futures::future::join_all((1..=cluster.n).map(|node| start(cluster, node))).await
 }
 
-struct Running {
+struct RunningNode {
     addresses: Addresses,
     shutdown: oneshot::Sender<()>,
     task: JoinHandle<Result<(), RunError>>,
 }
 
-impl Running {
+impl RunningNode {
     async fn start(config: Config) -> Self {
         Self::start_with(config, seams()).await
     }
 
-    async fn start_with(config: Config, seams: Seams) -> Self {
+    async fn start_with(config: Config, seams: NodeDeps) -> Self {
         let file = config.data_dir.join(ADDRESSES_FILE);
         let (shutdown, signal) = oneshot::channel();
         let mut task = tokio::spawn(run(config, seams, async move {
@@ -208,7 +208,7 @@ async fn one_node_publishes_and_answers_every_route() {
     assert!(!cluster.path(1).join("data").join(ADDRESSES_FILE).exists());
 }
 
-async fn check_tiles(node: &Running, size: u64, entry: &[u8]) {
+async fn check_tiles(node: &RunningNode, size: u64, entry: &[u8]) {
     assert_eq!(size, 1, "this election has nothing but its genesis record");
     let bundle = node.get("/tile/entries/000.p/1").await;
     assert_eq!(bundle.body[2..], *entry);
@@ -232,7 +232,7 @@ async fn check_tiles(node: &Running, size: u64, entry: &[u8]) {
     }
 }
 
-async fn check_proofs(node: &Running, cluster: &Cluster, size: u64) {
+async fn check_proofs(node: &RunningNode, cluster: &Cluster, size: u64) {
     let proof = node.get("/api/v1/proofs/inclusion?leaf=0").await.json();
     assert_eq!(proof["size"], size);
     assert_eq!(proof["sha256"]["path"], serde_json::json!([]));
@@ -245,7 +245,7 @@ async fn check_proofs(node: &Running, cluster: &Cluster, size: u64) {
     assert_eq!(receipt["leaf"], 0);
 }
 
-async fn check_problems(node: &Running, size: u64) {
+async fn check_problems(node: &RunningNode, size: u64) {
     let beyond = format!("/api/v1/proofs/inclusion?leaf=0&size={}", size + 1);
     let unknown = format!("/api/v1/records/{}", RecordId([9; 32]));
     for (path, status, problem) in [
@@ -272,7 +272,7 @@ async fn check_problems(node: &Running, size: u64) {
     assert_eq!((answer.status.as_u16(), answer.problem().as_str()), (405, "wrong-method"));
 }
 
-async fn check_admin(node: &Running) {
+async fn check_admin(node: &RunningNode) {
     let admin = node.addresses.admin;
     assert_eq!(get(admin, "/healthz").await.text(), "alive\n");
     assert_eq!(get(admin, "/readyz").await.text(), "ready\n");
@@ -281,7 +281,7 @@ async fn check_admin(node: &Running) {
     assert_eq!(get(admin, "/metrics").await.status, StatusCode::OK);
 }
 
-async fn check_grpc(node: &Running, cluster: &Cluster) {
+async fn check_grpc(node: &RunningNode, cluster: &Cluster) {
     let mut reading = ReadingClient::connect(node.url()).await.unwrap();
     let what = Some(get_receipt_request::What::Leaf(0));
     let receipt = reading.get_receipt(GetReceiptRequest { what, wait_ms: 0 }).await.unwrap().into_inner().receipt;
@@ -315,7 +315,7 @@ async fn check_grpc(node: &Running, cluster: &Cluster) {
     let key_of = |id| cluster.trust.node(id).map(|node| node.keys.promise_key);
     let refusal = NodeRefusal::verify(refusal, key_of).unwrap();
     assert_eq!((refusal.code.as_str(), refusal.election), ("not-canonical", *cluster.trust.election_id()));
-    // One at a time does not pass the router; the answer is the same, and names its request too.
+    // A single submission bypasses the router, but gets the same answer and a request id.
     let one = SubmitRequest { correlation: 7, submission: Bytes::from(vec![0xff; 10]), wait_ms: 0 };
     let alone = submission.submit(one).await.unwrap();
     assert!(alone.metadata().contains_key("x-request-id"), "{alone:?}");
@@ -326,8 +326,8 @@ async fn check_grpc(node: &Running, cluster: &Cluster) {
     assert_eq!(status.code(), tonic::Code::OutOfRange);
 }
 
-/// Many at once are the same receipts; what is unknown is left out, and too many are refused.
-async fn check_receipts(node: &Running, cluster: &Cluster, genesis: &[u8]) {
+/// A bulk request returns the same receipts and omits unknown records. One that is too large is refused.
+async fn check_receipts(node: &RunningNode, cluster: &Cluster, genesis: &[u8]) {
     let record = Receipt::from_bytes(genesis).unwrap().verify(&cluster.trust).unwrap().record_id();
     let known = Bytes::copy_from_slice(record.as_ref());
     let unknown = Bytes::from(vec![1; 32]);
@@ -341,13 +341,13 @@ async fn check_receipts(node: &Running, cluster: &Cluster, genesis: &[u8]) {
     }
 }
 
-/// Balancers ask for the nameless service; it stops serving before the connections end.
+/// Load balancers check the service with the empty name, which stops serving before the connections end.
 #[tokio::test(flavor = "multi_thread")]
 async fn grpc_health_follows_the_node_and_inquiries_cost_the_same_everywhere() {
     let cluster = Cluster::new(1);
     let mut config = cluster.config(1);
     (config.limits.cost_per_second, config.limits.cost_burst) = (1, 100);
-    let node = Running::start(config).await;
+    let node = RunningNode::start(config).await;
     let channel = tonic::transport::Endpoint::new(node.url()).unwrap().connect().await.unwrap();
     let mut health = HealthClient::new(channel);
     let names = ["", "tamga.v1.Submission", "tamga.v1.Reading", "tamga.v1.Receipts"];
@@ -361,7 +361,7 @@ async fn grpc_health_follows_the_node_and_inquiries_cost_the_same_everywhere() {
     for service in &mut watched {
         next(service, ServingStatus::Serving).await;
     }
-    // Two are paid for out of what an address may save up.
+    // Two requests fit within an address's burst allowance.
     let mut submission = SubmissionClient::connect(node.url()).await.unwrap();
     let ask = || InquireRequest { inquiry: Bytes::from_static(b"no inquiry") };
     for wanted in [tonic::Code::InvalidArgument, tonic::Code::InvalidArgument, tonic::Code::ResourceExhausted] {
@@ -448,7 +448,7 @@ async fn what_does_not_belong_together_does_not_start() {
     assert_ne!(*cluster.trust.election_id(), ElectionId::ZERO);
 }
 
-/// The system's sockets; a listener panics at the next connection once a test says so.
+/// The system's sockets, except that a test can make a listener panic at its next connection.
 #[derive(Debug, Clone, Default)]
 struct FaultyNetwork(Arc<AtomicBool>);
 
@@ -479,7 +479,8 @@ impl Listener for FaultyListener {
 async fn a_whole_node_ends_with_the_name_of_the_task_that_panicked() {
     let cluster = Cluster::new(1);
     let network = FaultyNetwork::default();
-    let node = Running::start_with(cluster.config(1), Seams { network: Arc::new(network.clone()), ..seams() }).await;
+    let node =
+        RunningNode::start_with(cluster.config(1), NodeDeps { network: Arc::new(network.clone()), ..seams() }).await;
     node.published(1).await;
     network.0.store(true, Ordering::SeqCst);
     let _reset = TcpStream::connect(node.addresses.public).await;
@@ -487,15 +488,15 @@ async fn a_whole_node_ends_with_the_name_of_the_task_that_panicked() {
     let Err(RunError::Fatal(reason)) = ended else { panic!("{ended:?}") };
     assert!(reason.contains("\"public listener\" failed: it panicked: the test's network panics"), "{reason}");
     assert!(!cluster.path(1).join("data").join(ADDRESSES_FILE).exists());
-    // Nothing of it is left running: the folder is free.
+    // Nothing is left running, so the folder is unlocked.
     start(&cluster, 1).await.stop().await;
 }
 
-/// Blocking work that waits while a test holds it.
+/// An executor for blocking work that a test can pause.
 #[derive(Debug, Default)]
-struct Held(watch::Sender<bool>);
+struct PausablePool(watch::Sender<bool>);
 
-impl Blocking for Held {
+impl Blocking for PausablePool {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let mut held = self.0.subscribe();
         Box::pin(async move {
@@ -508,8 +509,9 @@ impl Blocking for Held {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_client_that_resets_its_request_leaves_no_waiter_behind() {
     let cluster = Cluster::new(1);
-    let held = Arc::new(Held::default());
-    let node = Running::start_with(cluster.config(1), Seams { blocking: Arc::clone(&held) as _, ..seams() }).await;
+    let held = Arc::new(PausablePool::default());
+    let node =
+        RunningNode::start_with(cluster.config(1), NodeDeps { blocking: Arc::clone(&held) as _, ..seams() }).await;
     node.published(1).await;
     let waiting = async || get(node.addresses.admin, "/status").await.json()["waiting"].as_u64().unwrap();
     let until = async |count: u64| {

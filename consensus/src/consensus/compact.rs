@@ -7,7 +7,7 @@ use openraft::RaftMetrics;
 use super::Consensus;
 use crate::error::{CompactError, Fatal};
 use crate::raft::{TypeConfig, position_from_raft};
-use crate::types::{Compacted, LogPosition};
+use crate::types::{CompactionOutcome, LogPosition};
 
 impl Consensus {
     /// Takes the application's [`snapshot`](crate::Application::snapshot) and purges the log up to the snapshot or
@@ -21,13 +21,13 @@ impl Consensus {
     /// # Errors
     /// Returns [`CompactError`] if the application is busy or has no snapshot, or if consensus has stopped. Nothing is
     /// purged in that case.
-    pub async fn compact(&self, up_to_index: u64) -> Result<Compacted, CompactError> {
+    pub async fn compact(&self, up_to_index: u64) -> Result<CompactionOutcome, CompactError> {
         let patience = Duration::from_millis(self.0.config.propose_timeout_ms);
         let compacted = tokio::time::timeout(patience, self.compact_now(up_to_index)).await;
         compacted.unwrap_or_else(|_| Err(CompactError::Busy(format!("no snapshot within {patience:?}"))))
     }
 
-    async fn compact_now(&self, up_to_index: u64) -> Result<Compacted, CompactError> {
+    async fn compact_now(&self, up_to_index: u64) -> Result<CompactionOutcome, CompactError> {
         if let Some(fatal) = self.failure() {
             return Err(fatal.into());
         }
@@ -45,7 +45,7 @@ impl Consensus {
         if let Some(purging) = purging {
             self.0.raft.trigger().purge_log(purging).await.map_err(|fatal| self.fatal(&fatal))?;
         }
-        Ok(Compacted { snapshot, purging })
+        Ok(CompactionOutcome { snapshot, purging })
     }
 
     /// Makes the application's snapshot the current one and returns its position.

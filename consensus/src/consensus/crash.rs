@@ -20,12 +20,12 @@ use crate::application::Application;
 use crate::codec::Membership;
 use crate::error::{Fatal, InstallError};
 use crate::raft::{
-    Offered, Snapshot, SnapshotMeta, StoredMembership, entry_from_wal, membership_to_raft, position_to_raft,
+    OfferOutcome, Snapshot, SnapshotMeta, StoredMembership, entry_from_wal, membership_to_raft, position_to_raft,
     vote_to_raft,
 };
-use crate::types::{ClusterId, Committed, EntryKind, LogPosition, Member, NodeId, Role, Status};
-use crate::wal::{Entry, RaftVote};
-use crate::{Config, Consensus, Dialer, Seams, Stream};
+use crate::types::{ClusterId, CommittedEntry, EntryKind, LogPosition, Member, NodeId, Role, Status};
+use crate::wal::{RaftVote, WalEntry};
+use crate::{Config, Consensus, ConsensusDeps, Dialer, Stream};
 
 const FOLDER: &str = "/node/raft";
 const APPLICATION: &str = "/node/application";
@@ -70,7 +70,7 @@ impl Application for Durable {
         self.applied
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         for entry in &entries {
             self.applied = Some(entry.position);
             if entry.kind == EntryKind::Normal {
@@ -109,7 +109,7 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 }
 
 async fn start(disk: &SimDisk) -> Result<Consensus, String> {
-    let seams = Seams {
+    let deps = ConsensusDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(ManualClock::at(1_000)),
         entropy: Arc::new(SeededEntropy::new(disk.changes() + 5)),
@@ -122,7 +122,7 @@ async fn start(disk: &SimDisk) -> Result<Consensus, String> {
         log_entries_kept: 1,
         ..Config::new(ME, CLUSTER, PathBuf::from(FOLDER))
     };
-    Consensus::start(config, seams, Durable::open(disk)).await.map_err(|error| error.to_string())
+    Consensus::start(config, deps, Durable::open(disk)).await.map_err(|error| error.to_string())
 }
 
 async fn wait(consensus: &Consensus, what: &str, enough: impl Fn(&Status) -> bool) -> Result<Status, String> {
@@ -142,7 +142,7 @@ fn member(id: u64) -> Member {
 
 /// The expected state after a step. It may be visible from disk operation `asked` on, and must be from `told` on.
 #[derive(Debug)]
-struct Told {
+struct ExpectedState {
     asked: usize,
     told: usize,
     payloads: usize,
@@ -153,13 +153,13 @@ struct Told {
 /// A scenario with a single voter: learners join and leave, the log is compacted, and the process restarts.
 struct Alone {
     disk: SimDisk,
-    told: Vec<Told>,
+    told: Vec<ExpectedState>,
 }
 
 impl Alone {
-    fn tell(&mut self, asked: usize, change: impl FnOnce(&mut Told)) {
-        let Told { payloads, members, snapshot, .. } = self.told.last().unwrap();
-        let mut next = Told {
+    fn acknowledge(&mut self, asked: usize, change: impl FnOnce(&mut ExpectedState)) {
+        let ExpectedState { payloads, members, snapshot, .. } = self.told.last().unwrap();
+        let mut next = ExpectedState {
             asked,
             told: self.disk.recorded(),
             payloads: *payloads,
@@ -175,33 +175,33 @@ impl Alone {
             let asked = self.disk.recorded();
             let number = self.told.last().unwrap().payloads;
             consensus.propose(payload(number)).await.unwrap();
-            self.tell(asked, |told| told.payloads += 1);
+            self.acknowledge(asked, |told| told.payloads += 1);
         }
     }
 
     async fn change(&mut self, change: impl Future<Output = LogPosition>, members: &[u64]) {
         let asked = self.disk.recorded();
         change.await;
-        self.tell(asked, |told| told.members = members.to_vec());
+        self.acknowledge(asked, |told| told.members = members.to_vec());
     }
 
     async fn compact(&mut self, consensus: &Consensus) {
         let asked = self.disk.recorded();
         let compacted = consensus.compact(u64::MAX).await.unwrap();
         wait(consensus, "a purged log", |status| status.purged >= compacted.purging).await.unwrap();
-        self.tell(asked, |told| told.snapshot = Some(compacted.snapshot.index));
+        self.acknowledge(asked, |told| told.snapshot = Some(compacted.snapshot.index));
     }
 
     async fn story() -> Self {
         let disk = SimDisk::new(1);
         disk.record();
         let consensus = start(&disk).await.unwrap();
-        let nothing = Told { asked: 0, told: 0, payloads: 0, members: vec![], snapshot: None };
+        let nothing = ExpectedState { asked: 0, told: 0, payloads: 0, members: vec![], snapshot: None };
         let mut story = Self { disk, told: vec![nothing] };
         let asked = story.disk.recorded();
         consensus.initialize(vec![member(1)]).await.unwrap();
         wait(&consensus, "leadership", |status| status.role == Role::Leader && ids(status) == [1]).await.unwrap();
-        story.tell(asked, |told| told.members = vec![1]);
+        story.acknowledge(asked, |told| told.members = vec![1]);
         story.propose(&consensus, 2).await;
         story.change(async { consensus.add_learner(member(2)).await.unwrap() }, &[1, 2]).await;
         story.propose(&consensus, 3).await;
@@ -312,12 +312,12 @@ fn members_at(index: u64) -> (u64, &'static [u64]) {
     }
 }
 
-fn entry(index: u64) -> Entry {
+fn entry(index: u64) -> WalEntry {
     let (kind, payload) = match members_at(index) {
         (at, ids) if at == index => (EntryKind::Membership, membership(ids).encode().into()),
         _ => (EntryKind::Normal, payload(index as usize)),
     };
-    Entry { position: at(index), kind, payload }
+    WalEntry { position: at(index), kind, payload }
 }
 
 /// Returns the application's state after applying everything up to `index`.
@@ -338,7 +338,7 @@ async fn offer(consensus: &Consensus, index: u64) -> Result<(), String> {
     let meta = SnapshotMeta { last_log_id: Some(position_to_raft(at(index))), last_membership };
     let snapshot = Snapshot { meta, snapshot: held(index).join("\n").into() };
     match consensus.0.installer.offer(vote_to_raft(ballot(TERM)), snapshot).await {
-        Offered::Answer(_) => Ok(()),
+        OfferOutcome::Answer(_) => Ok(()),
         other => Err(format!("the offer of {index}: {other:?}")),
     }
 }
@@ -353,7 +353,7 @@ async fn append(consensus: &Consensus, indexes: std::ops::RangeInclusive<u64>) -
 async fn append_in(
     consensus: &Consensus,
     term: u64,
-    entries: Vec<Entry>,
+    entries: Vec<WalEntry>,
     committed: LogPosition,
 ) -> Result<(), String> {
     let first = entries[0].position.index;
@@ -370,7 +370,7 @@ async fn append_in(
 }
 
 impl Follower {
-    fn tell(&mut self, index: u64) {
+    fn acknowledge(&mut self, index: u64) {
         self.told.push((self.disk.recorded(), index));
     }
 
@@ -382,21 +382,21 @@ impl Follower {
         let mut story = Self { disk, told: Vec::new() };
         let consensus = start(&story.disk).await.unwrap();
         append(&consensus, 0..=3).await.unwrap();
-        story.tell(3);
+        story.acknowledge(3);
         let in_vain = |index| {
             let position = LogPosition { term: VAIN_TERM, leader: NodeId(3), index };
-            Entry { position, kind: EntryKind::Normal, payload: Bytes::from_static(b"in vain") }
+            WalEntry { position, kind: EntryKind::Normal, payload: Bytes::from_static(b"in vain") }
         };
         append_in(&consensus, VAIN_TERM, (4..=12).map(in_vain).collect(), at(3)).await.unwrap();
         offer(&consensus, 10).await.unwrap();
-        story.tell(10);
+        story.acknowledge(10);
         append(&consensus, 11..=20).await.unwrap();
-        story.tell(20);
+        story.acknowledge(20);
         consensus.compact(18).await.unwrap();
         offer(&consensus, 30).await.unwrap();
-        story.tell(30);
+        story.acknowledge(30);
         append(&consensus, 31..=33).await.unwrap();
-        story.tell(33);
+        story.acknowledge(33);
         story
     }
 

@@ -17,10 +17,10 @@ use crate::error::{Fatal, HandOverError};
 use crate::types::{Member, NodeId, Role, Status};
 
 /// How often a leader that is low on disk space looks for a successor.
-const LOOK_FOR_ROOM: Duration = Duration::from_secs(5);
+const LOW_DISK_HANDOVER_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a leader that is marked unfit looks for a successor. This is shorter because it may be unable to propose
 /// anything in the meantime.
-const LOOK_FOR_FIT: Duration = Duration::from_secs(1);
+const UNFIT_HANDOVER_INTERVAL: Duration = Duration::from_secs(1);
 /// How many entries a successor may lag behind. It receives them before it takes over.
 const SUCCESSOR_LAG_MAX: u64 = 1_000;
 
@@ -46,7 +46,7 @@ impl Consensus {
     /// If a majority does this, the leader loses its quorum and another replica is elected. If only this replica does,
     /// it merely falls behind.
     pub fn shun(&self, leader: NodeId, period: Duration) {
-        self.0.shunned.set(leader, tokio::time::Instant::now() + period);
+        self.0.blocked_peers.set(leader, tokio::time::Instant::now() + period);
     }
 
     /// Starts transferring leadership to `successor` and returns without waiting. Has no effect unless this node is the
@@ -76,36 +76,36 @@ impl Consensus {
             HandOverError::NoSuccessor(what.to_owned())
         })?;
         self.transfer_leadership(successor.id).await?;
-        let patience = Duration::from_millis(self.0.config.election_ms_max.saturating_mul(2));
+        let timeout_limit = Duration::from_millis(self.0.config.election_ms_max.saturating_mul(2));
         let mut status = self.watch_status();
         let passed = status.wait_for(|status| {
             status.role == Role::Stopped || status.leader.as_ref().is_some_and(|leader| leader.id != status.id)
         });
-        match tokio::time::timeout(patience, passed).await {
+        match tokio::time::timeout(timeout_limit, passed).await {
             Ok(Ok(status)) if status.role == Role::Stopped => {
                 Err(self.failure().unwrap_or_else(|| Fatal::new("stopped while handing over")).into())
             }
             Ok(Ok(status)) => Ok(status.leader.clone()),
             Ok(Err(_)) => Err(Fatal::new("stopped while handing over").into()),
-            Err(_) => Err(HandOverError::TimedOut(patience)),
+            Err(_) => Err(HandOverError::TimedOut(timeout_limit)),
         }
     }
 
     /// Picks a voter that could lead next: `wanted` if given, otherwise the one with the longest log.
     pub(super) async fn successor(&self, status: &Status, wanted: Option<NodeId>) -> Option<Member> {
-        self.able(status, wanted).await.into_iter().next()
+        self.eligible_successors(status, wanted).await.into_iter().next()
     }
 
     /// Returns the other voters that respond, have disk space and have nearly the whole log, longest log first.
-    async fn able(&self, status: &Status, wanted: Option<NodeId>) -> Vec<Member> {
+    async fn eligible_successors(&self, status: &Status, wanted: Option<NodeId>) -> Vec<Member> {
         let next = |index: Option<u64>| index.map_or(0, |index| index.saturating_add(1));
         let last = next(status.last_log_index);
         let mut near: Vec<(u64, &Member)> = status
             .members
             .iter()
-            .filter(|known| known.voter && known.member.id != status.id)
-            .filter(|known| wanted.is_none_or(|wanted| known.member.id == wanted))
-            .map(|known| (last.saturating_sub(next(known.matched)), &known.member))
+            .filter(|member_status| member_status.voter && member_status.member.id != status.id)
+            .filter(|member_status| wanted.is_none_or(|wanted| member_status.member.id == wanted))
+            .map(|member_status| (last.saturating_sub(next(member_status.matched)), &member_status.member))
             .filter(|(lag, _)| *lag <= SUCCESSOR_LAG_MAX)
             .collect();
         near.sort();
@@ -116,22 +116,22 @@ impl Consensus {
 
     /// Picks the successor of a leader that should step down. A replica with a full disk refuses entries afterwards, so
     /// in that case the others must form a quorum without it.
-    async fn relief(&self, status: &Status) -> Option<Member> {
-        let voters = status.members.iter().filter(|known| known.voter).count();
-        let able = self.able(status, None).await;
+    async fn choose_replacement(&self, status: &Status) -> Option<Member> {
+        let voters = status.members.iter().filter(|member_status| member_status.voter).count();
+        let able = self.eligible_successors(status, None).await;
         let enough = if status.disk_full { voters / 2 + 1 } else { 1 };
         able.first().filter(|_| able.len() >= enough).cloned()
     }
 
     /// Starts the task that keeps this replica from leading while it is unfit or short of disk space.
-    pub(super) fn tend(&self) {
+    pub(super) fn spawn_leadership_guard(&self) {
         let consensus = self.clone();
         let status = self.watch_status();
         // The task ends when the status shows that openraft has stopped.
-        tokio::spawn(consensus.keep_away(status));
+        tokio::spawn(consensus.avoid_leadership(status));
     }
 
-    async fn keep_away(self, mut status: watch::Receiver<Status>) {
+    async fn avoid_leadership(self, mut status: watch::Receiver<Status>) {
         let mut unfit = self.0.unfit.subscribe();
         loop {
             let now = status.borrow_and_update().clone();
@@ -142,7 +142,7 @@ impl Consensus {
             let avoids = now.disk_full || is_unfit;
             self.0.raft.runtime_config().elect(!avoids);
             let hands_on = now.role == Role::Leader && (now.disk_low || is_unfit);
-            if hands_on && let Some(successor) = self.relief(&now).await {
+            if hands_on && let Some(successor) = self.choose_replacement(&now).await {
                 let disk_low = now.disk_low;
                 let unfit = is_unfit;
                 tracing::warn!(%successor, disk_low, unfit, "this replica should not lead: leadership is handed on");
@@ -152,8 +152,8 @@ impl Consensus {
             }
             // A replica that lost an election stays a candidate until it hears of another one.
             let last_resort = avoids && matches!(now.role, Role::Follower | Role::Candidate);
-            let patience = match (hands_on, last_resort) {
-                (true, _) => Some(if is_unfit { LOOK_FOR_FIT } else { LOOK_FOR_ROOM }),
+            let timeout_limit = match (hands_on, last_resort) {
+                (true, _) => Some(if is_unfit { UNFIT_HANDOVER_INTERVAL } else { LOW_DISK_HANDOVER_INTERVAL }),
                 (_, true) => Some(Duration::from_millis(self.0.config.election_ms_max.saturating_mul(2))),
                 _ => None,
             };
@@ -167,9 +167,9 @@ impl Consensus {
                     changed = unfit.wait_for(|unfit| *unfit != is_unfit) => changed.map(drop),
                 }
             };
-            let ended = match patience {
+            let ended = match timeout_limit {
                 None => changed.await.is_err(),
-                Some(patience) => match tokio::time::timeout(patience, changed).await {
+                Some(timeout_limit) => match tokio::time::timeout(timeout_limit, changed).await {
                     Ok(changed) => changed.is_err(),
                     Err(_) => last_resort && self.trigger_election().await.is_err(),
                 },

@@ -22,7 +22,7 @@ use crate::types::{ADDRESS_BYTES_MAX, LogPosition, MEMBERS_MAX, Member, MemberSt
 /// towards the quorum, and can stall commits until it catches up.
 const VOTER_LAG_MAX: u64 = 1_000;
 
-type Written = Result<ClientWriteResponse<TypeConfig>, RaftError<TypeConfig, ClientWriteError<TypeConfig>>>;
+type WriteResult = Result<ClientWriteResponse<TypeConfig>, RaftError<TypeConfig, ClientWriteError<TypeConfig>>>;
 
 impl Consensus {
     /// Initialises a new cluster with `members`, all of them voters.
@@ -34,23 +34,23 @@ impl Consensus {
     /// Returns [`MembershipError::Conflict`] if the cluster has different members, which is normal after a membership
     /// change and does not affect the cluster. Returns [`MembershipError::Refused`] if the list is invalid.
     pub async fn initialize(&self, members: Vec<Member>) -> Result<(), MembershipError> {
-        let given = self.checked(members)?;
+        let given = self.validate_members(members)?;
         if self.is_apart() {
             return Err(MembershipError::Refused(format!("{} takes no part yet", self.0.config.node)));
         }
-        if self.present(&given)? {
+        if self.is_current_membership(&given)? {
             return Ok(());
         }
         match self.0.raft.initialize(given.clone()).await {
             Ok(()) => Ok(()),
             // Entries or a vote request arrived first, from a node that was given the same list.
-            Err(RaftError::APIError(InitializeError::NotAllowed(_))) => self.present(&given).map(drop),
+            Err(RaftError::APIError(InitializeError::NotAllowed(_))) => self.is_current_membership(&given).map(drop),
             Err(RaftError::APIError(error)) => Err(MembershipError::Refused(error.to_string())),
             Err(RaftError::Fatal(fatal)) => Err(self.fatal(&fatal).into()),
         }
     }
 
-    fn checked(&self, members: Vec<Member>) -> Result<BTreeMap<u64, BasicNode>, MembershipError> {
+    fn validate_members(&self, members: Vec<Member>) -> Result<BTreeMap<u64, BasicNode>, MembershipError> {
         let count = members.len();
         if count == 0 || count > MEMBERS_MAX {
             return Err(MembershipError::Refused(format!("{count} members; there must be 1 to {MEMBERS_MAX}")));
@@ -69,7 +69,7 @@ impl Consensus {
     }
 
     /// Returns `true` if `given` is the current membership, `false` if there is none yet, and an error if it differs.
-    fn present(&self, given: &BTreeMap<u64, BasicNode>) -> Result<bool, MembershipError> {
+    fn is_current_membership(&self, given: &BTreeMap<u64, BasicNode>) -> Result<bool, MembershipError> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
         let present: BTreeMap<u64, BasicNode> = membership.nodes().map(|(id, node)| (*id, node.clone())).collect();
@@ -79,7 +79,7 @@ impl Consensus {
         if present == *given && membership.voter_ids().eq(given.keys().copied()) {
             return Ok(true);
         }
-        Err(MembershipError::Conflict { present: listed(&present), given: listed(given) })
+        Err(MembershipError::Conflict { present: format_members(&present), given: format_members(given) })
     }
 
     /// Adds a learner, which receives the log but does not vote. Does nothing if the node is already a member, so a
@@ -93,12 +93,12 @@ impl Consensus {
     /// invalid. An existing id with a different address is refused.
     pub async fn add_learner(&self, member: Member) -> Result<LogPosition, MembershipError> {
         check_address(&member)?;
-        let status = self.settled().await?;
-        if let Some(known) = find(&status, member.id) {
-            if known.member.address != member.address {
-                return Err(MembershipError::Refused(format!("{} is already a member", known.member)));
+        let status = self.finish_pending_change().await?;
+        if let Some(member_status) = find(&status, member.id) {
+            if member_status.member.address != member.address {
+                return Err(MembershipError::Refused(format!("{} is already a member", member_status.member)));
             }
-            return self.in_force().await;
+            return self.wait_until_committed().await;
         }
         if status.members.len() >= MEMBERS_MAX {
             return Err(MembershipError::Refused(format!("there are {MEMBERS_MAX} members already")));
@@ -111,9 +111,9 @@ impl Consensus {
     /// # Errors
     /// Returns [`MembershipError::Lagging`] until the learner has caught up and responds. A non-member is refused.
     pub async fn promote(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
-        let status = self.settled().await?;
-        if known(&status, node)?.voter {
-            return self.in_force().await;
+        let status = self.finish_pending_change().await?;
+        if member_status(&status, node)?.voter {
+            return self.wait_until_committed().await;
         }
         self.check_can_vote(&status, node).await?;
         self.change(ChangeMembers::AddVoterIds([node.0].into()), true).await
@@ -124,9 +124,9 @@ impl Consensus {
     /// # Errors
     /// Returns [`MembershipError::HandingOver`] if `node` is this leader. The last voter and non-members are refused.
     pub async fn demote(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
-        let status = self.settled().await?;
-        if !known(&status, node)?.voter {
-            return self.in_force().await;
+        let status = self.finish_pending_change().await?;
+        if !member_status(&status, node)?.voter {
+            return self.wait_until_committed().await;
         }
         self.check_can_leave(&status, node).await?;
         self.change(ChangeMembers::RemoveVoters([node.0].into()), true).await
@@ -138,8 +138,8 @@ impl Consensus {
     /// # Errors
     /// Returns [`MembershipError::HandingOver`] if `node` is this leader. Removing the last voter is refused.
     pub async fn remove(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
-        let status = self.settled().await?;
-        let Some(leaving) = find(&status, node) else { return self.in_force().await };
+        let status = self.finish_pending_change().await?;
+        let Some(leaving) = find(&status, node) else { return self.wait_until_committed().await };
         if !leaving.voter {
             return self.change(ChangeMembers::RemoveNodes([node.0].into()), true).await;
         }
@@ -165,17 +165,21 @@ impl Consensus {
         if voters.is_empty() {
             return Err(MembershipError::Refused("no voters are listed".to_owned()));
         }
-        let status = self.settled().await?;
-        let present: BTreeSet<NodeId> =
-            status.members.iter().filter(|known| known.voter).map(|known| known.member.id).collect();
+        let status = self.finish_pending_change().await?;
+        let present: BTreeSet<NodeId> = status
+            .members
+            .iter()
+            .filter(|member_status| member_status.voter)
+            .map(|member_status| member_status.member.id)
+            .collect();
         if present == voters {
-            return self.in_force().await;
+            return self.wait_until_committed().await;
         }
         for node in &voters {
             self.check_can_vote(&status, *node).await?;
         }
         if !voters.contains(&status.id) {
-            return Err(self.handing_over(&status).await);
+            return Err(self.start_handover(&status).await);
         }
         let voters = voters.into_iter().map(|node| node.0).collect();
         self.change(ChangeMembers::ReplaceAllVoters(voters), keep_others_as_learners).await
@@ -187,22 +191,22 @@ impl Consensus {
     /// Returns [`MembershipError`] if this node is not the leader or the change cannot be committed. It is safe to
     /// retry.
     pub async fn settle_membership(&self) -> Result<LogPosition, MembershipError> {
-        self.settled().await?;
-        self.in_force().await
+        self.finish_pending_change().await?;
+        self.wait_until_committed().await
     }
 
     /// Checks that this node is the leader, completes any unfinished change, and returns the status.
-    async fn settled(&self) -> Result<Status, MembershipError> {
-        let status = self.leading()?;
+    async fn finish_pending_change(&self) -> Result<Status, MembershipError> {
+        let status = self.require_leader()?;
         if !status.joint {
             return Ok(status);
         }
         // An empty change ends the joint configuration. Voters that are only in the old set become learners.
         self.change(ChangeMembers::AddVoterIds(BTreeSet::new()), true).await?;
-        self.leading()
+        self.require_leader()
     }
 
-    fn leading(&self) -> Result<Status, MembershipError> {
+    fn require_leader(&self) -> Result<Status, MembershipError> {
         let status = self.status();
         match status.role {
             Role::Leader => Ok(status),
@@ -211,7 +215,7 @@ impl Consensus {
     }
 
     /// Waits until the current membership is committed, and returns its position.
-    async fn in_force(&self) -> Result<LogPosition, MembershipError> {
+    async fn wait_until_committed(&self) -> Result<LogPosition, MembershipError> {
         let position = self.metrics().membership_config.log_id().map(position_from_raft);
         let position = position.ok_or_else(|| MembershipError::Refused("there are no members yet".to_owned()))?;
         let patience = Duration::from_millis(self.0.config.propose_timeout_ms);
@@ -230,13 +234,13 @@ impl Consensus {
         change: ChangeMembers<u64, BasicNode>,
         keep_others_as_learners: bool,
     ) -> Result<LogPosition, MembershipError> {
-        if self.0.local.room().low {
+        if self.0.local.disk_space().low {
             return Err(MembershipError::InProgress("the disk that holds the log is nearly full".to_owned()));
         }
         let patience = Duration::from_millis(self.0.config.propose_timeout_ms);
         let written = self.0.raft.change_membership(change, keep_others_as_learners);
         match tokio::time::timeout(patience, written).await {
-            Ok(written) => self.changed(written),
+            Ok(written) => self.change_result(written),
             Err(_) => Err(MembershipError::Unknown(format!("not committed within {patience:?}"))),
         }
     }
@@ -244,15 +248,15 @@ impl Consensus {
     /// Checks that `node` is a voter or can safely become one. It must be reachable, because both the promotion and any
     /// attempt to undo it need a quorum of the enlarged set of voters, which may depend on its vote.
     async fn check_can_vote(&self, status: &Status, node: NodeId) -> Result<(), MembershipError> {
-        let known = known(status, node)?;
-        if known.voter {
+        let member_status = member_status(status, node)?;
+        if member_status.voter {
             return Ok(());
         }
         let next = |index: Option<u64>| index.map_or(0, |index| index.saturating_add(1));
-        let lag = next(status.last_log_index).saturating_sub(next(known.matched));
+        let lag = next(status.last_log_index).saturating_sub(next(member_status.matched));
         // While the log is short, even a node that was never reached has little lag, so allow it none.
-        let max = if known.matched.is_some() { VOTER_LAG_MAX } else { 0 };
-        if lag > max || !self.0.peers.answers(&known.member).await {
+        let max = if member_status.matched.is_some() { VOTER_LAG_MAX } else { 0 };
+        if lag > max || !self.0.peers.answers(&member_status.member).await {
             return Err(MembershipError::Lagging { node, lag, max });
         }
         Ok(())
@@ -260,17 +264,17 @@ impl Consensus {
 
     /// Checks that the voter `node` can be demoted or removed.
     async fn check_can_leave(&self, status: &Status, node: NodeId) -> Result<(), MembershipError> {
-        if status.members.iter().filter(|known| known.voter).count() == 1 {
+        if status.members.iter().filter(|member_status| member_status.voter).count() == 1 {
             return Err(MembershipError::Refused(format!("{node} is the last voter")));
         }
         if node == status.id {
-            return Err(self.handing_over(status).await);
+            return Err(self.start_handover(status).await);
         }
         Ok(())
     }
 
     /// Starts a leadership transfer, so that the next leader can demote or remove this node.
-    async fn handing_over(&self, status: &Status) -> MembershipError {
+    async fn start_handover(&self, status: &Status) -> MembershipError {
         let successor = self.successor(status, None).await;
         if let Some(successor) = &successor
             && let Err(fatal) = self.transfer_leadership(successor.id).await
@@ -280,7 +284,7 @@ impl Consensus {
         MembershipError::HandingOver { successor }
     }
 
-    fn changed(&self, written: Written) -> Result<LogPosition, MembershipError> {
+    fn change_result(&self, written: WriteResult) -> Result<LogPosition, MembershipError> {
         match written {
             Ok(written) => Ok(position_from_raft(written.log_id)),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
@@ -303,10 +307,10 @@ impl Consensus {
 }
 
 fn find(status: &Status, node: NodeId) -> Option<&MemberStatus> {
-    status.members.iter().find(|known| known.member.id == node)
+    status.members.iter().find(|member_status| member_status.member.id == node)
 }
 
-fn known(status: &Status, node: NodeId) -> Result<&MemberStatus, MembershipError> {
+fn member_status(status: &Status, node: NodeId) -> Result<&MemberStatus, MembershipError> {
     find(status, node).ok_or_else(|| MembershipError::Refused(format!("{node} is no member; add it as a learner")))
 }
 
@@ -319,7 +323,7 @@ fn check_address(member: &Member) -> Result<(), MembershipError> {
     Ok(())
 }
 
-fn listed(members: &BTreeMap<u64, BasicNode>) -> String {
+fn format_members(members: &BTreeMap<u64, BasicNode>) -> String {
     let each: Vec<String> = members.iter().map(|(id, node)| format!("{} at {}", NodeId(*id), node.addr)).collect();
     each.join(", ")
 }

@@ -13,7 +13,8 @@ use tokio::sync::watch;
 
 use super::Consensus;
 use crate::{
-    Application, ClusterId, Committed, Config, EntryKind, Fatal, LogPosition, Member, NodeId, Seams, TcpDialer,
+    Application, ClusterId, CommittedEntry, Config, ConsensusDeps, EntryKind, Fatal, LogPosition, Member, NodeId,
+    TcpDialer,
 };
 
 /// An application whose `apply` calls block until the test releases them.
@@ -30,7 +31,7 @@ impl Application for Slow {
         None
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.calls.send_modify(|calls| calls.0 += 1);
         let number = self.calls.borrow().0;
         let _ = self.let_through.wait_for(|count| *count >= number).await;
@@ -47,14 +48,14 @@ async fn shutdown_waits_for_what_is_being_applied_and_nothing_is_applied_afterwa
     let me = NodeId(1);
     let config = Config::new(me, ClusterId([8; 32]), "/node");
     let config = Config { segment_bytes: 65_536, disk_reserve_bytes: 0, ..config };
-    let seams = Seams {
+    let deps = ConsensusDeps {
         disk: Arc::new(MemDisk::default()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SeededEntropy::new(1)),
         blocking: Arc::new(Inline),
         dialer: Arc::new(TcpDialer),
     };
-    let consensus = Consensus::start(config, seams, application).await.unwrap();
+    let consensus = Consensus::start(config, deps, application).await.unwrap();
     consensus.initialize(vec![Member { id: me, address: "me".to_owned() }]).await.unwrap();
     consensus.propose(Bytes::from_static(b"applied at once")).await.unwrap();
 

@@ -8,13 +8,13 @@ use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::{Semaphore, watch};
 
-use super::{Consensus, Inner, ROOM_KIB};
+use super::{Consensus, QUEUE_KIB_MAX, Replica};
 use crate::application::Application;
-use crate::config::{Config, Seams};
+use crate::config::{Config, ConsensusDeps};
 use crate::error::{Fatal, StartError};
-use crate::network::{LastHeard, Peers, Shunned};
-use crate::raft::{Files, Installer, Local, LogStore, Raft, StateMachine, TypeConfig, follow, status_of};
-use crate::wal::{Outside, Settings, View, Wal};
+use crate::network::{BlockedPeers, LastHeard, PeerConnections};
+use crate::raft::{Installer, Local, LogStore, MetadataFiles, Raft, StateMachine, TypeConfig, follow, status_of};
+use crate::wal::{Settings, View, Wal, WalDeps};
 
 impl Consensus {
     /// Opens the log, reapplies the entries that the application lacks, and starts the replica. Peers can only reach it
@@ -23,8 +23,8 @@ impl Consensus {
     /// # Errors
     /// Returns a [`StartError`] if the configuration is invalid, or the log cannot be opened or reapplied. Nothing is
     /// left running.
-    pub async fn start(config: Config, seams: Seams, application: impl Application) -> Result<Self, StartError> {
-        Self::start_boxed(config, seams, Box::new(application)).await
+    pub async fn start(config: Config, deps: ConsensusDeps, application: impl Application) -> Result<Self, StartError> {
+        Self::start_boxed(config, deps, Box::new(application)).await
     }
 
     /// Erases the future's type. An `async fn` is compiled in the crate that awaits it, so without this every caller's
@@ -32,25 +32,29 @@ impl Consensus {
     #[inline(never)]
     fn start_boxed(
         config: Config,
-        seams: Seams,
+        deps: ConsensusDeps,
         application: Box<dyn Application>,
     ) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(Self::start_parts(config, seams, application))
+        Box::pin(Self::start_parts(config, deps, application))
     }
 
-    async fn start_parts(config: Config, seams: Seams, application: Box<dyn Application>) -> Result<Self, StartError> {
+    async fn start_parts(
+        config: Config,
+        deps: ConsensusDeps,
+        application: Box<dyn Application>,
+    ) -> Result<Self, StartError> {
         config.check()?;
         let settings = config.openraft()?;
-        let wal = open_wal(&config, &seams).await?;
+        let wal = open_wal(&config, &deps).await?;
         // This must be read before openraft writes anything.
         let log_was_new = wal.with_view(View::is_untouched);
-        let files = Files::new(seams.disk, seams.blocking, config.folder.clone());
+        let files = MetadataFiles::new(deps.disk, deps.blocking, config.folder.clone());
         let machine = StateMachine::open(application, &wal, files).await?;
         let signals = machine.signals();
         let failures = [wal.watch_failed(), signals.failed.subscribe()];
 
         let timeout = Duration::from_millis(config.rpc_timeout_ms);
-        let peers = Peers::new(config.cluster, config.node, timeout, seams.dialer);
+        let peers = PeerConnections::new(config.cluster, config.node, timeout, deps.dialer);
         let store = LogStore::new(wal.clone(), config.observer.clone());
         // This applies the committed entries after the application's position, before any request is served.
         let started = Raft::new(config.node.0, settings, peers.clone(), store, machine).await;
@@ -77,11 +81,11 @@ impl Consensus {
         tokio::spawn(follow(raft.clone(), local.clone(), status));
         let fatal = guard(&raft, failures);
         let installer = Installer::new(raft.clone(), signals.clone(), timeout / 2);
-        let room = Semaphore::new(ROOM_KIB as usize);
+        let queue_permits = Semaphore::new(QUEUE_KIB_MAX as usize);
         let apart = Arc::new(AtomicBool::new(config.apart_while_new && log_was_new));
         let status = watched;
         let last_heard = LastHeard::new(config.silence_max());
-        let inner = Inner {
+        let inner = Replica {
             config,
             raft,
             wal,
@@ -89,7 +93,7 @@ impl Consensus {
             installer,
             status,
             local,
-            shunned: Shunned::default(),
+            blocked_peers: BlockedPeers::default(),
             held,
             unfit,
             streams: watch::Sender::new(0),
@@ -99,22 +103,22 @@ impl Consensus {
             apart,
             signals,
             fatal,
-            room,
+            queue_permits,
         };
         let consensus = Self(Arc::new(inner));
-        consensus.tend();
-        consensus.succeed();
-        consensus.listen();
+        consensus.spawn_leadership_guard();
+        consensus.spawn_succession_watch();
+        consensus.spawn_silence_watch();
         Ok(consensus)
     }
 }
 
-async fn open_wal(config: &Config, seams: &Seams) -> Result<Wal, StartError> {
-    let outside = Outside {
-        disk: Arc::clone(&seams.disk),
-        clock: Arc::clone(&seams.clock),
-        entropy: Arc::clone(&seams.entropy),
-        blocking: Arc::clone(&seams.blocking),
+async fn open_wal(config: &Config, deps: &ConsensusDeps) -> Result<Wal, StartError> {
+    let deps = WalDeps {
+        disk: Arc::clone(&deps.disk),
+        clock: Arc::clone(&deps.clock),
+        entropy: Arc::clone(&deps.entropy),
+        blocking: Arc::clone(&deps.blocking),
     };
     let settings = Settings {
         folder: config.folder.join("wal"),
@@ -125,7 +129,7 @@ async fn open_wal(config: &Config, seams: &Seams) -> Result<Wal, StartError> {
         disk_reserve_bytes: config.disk_reserve_bytes,
         must_exist: config.log_must_exist,
     };
-    Ok(Wal::open(outside, settings).await?)
+    Ok(Wal::open(deps, settings).await?)
 }
 
 /// Spawns a task that waits for the first failure of the log, the application or openraft, publishes it and stops

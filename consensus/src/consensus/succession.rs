@@ -18,7 +18,7 @@ use crate::types::{Member, NodeId, Role, Status};
 
 /// Delays in milliseconds between probes of the leader's address after its streams have closed. One probe is not
 /// enough, because an exiting process may close its connections before it stops listening.
-const LOOKS: [u64; 5] = [0, 20, 50, 100, 300];
+const PROBE_DELAYS_MS: [u64; 5] = [0, 20, 50, 100, 300];
 /// How long each follower's turn lasts before the next one starts an election.
 const TURN: Duration = Duration::from_millis(600);
 /// Election attempts per turn. The other followers may notice the loss slightly later and reject the first ones.
@@ -26,7 +26,7 @@ const ATTEMPTS: u32 = 4;
 
 impl Consensus {
     /// Starts the task that checks on the leader whenever one of its streams closes.
-    pub(super) fn succeed(&self) {
+    pub(super) fn spawn_succession_watch(&self) {
         tokio::spawn(self.clone().replace_lost_leaders(self.0.streams.subscribe()));
     }
 
@@ -49,7 +49,7 @@ impl Consensus {
 
     /// Returns the current status and leader if all of the leader's streams are closed and it refuses connections.
     async fn lost_leader(&self, streams: &mut watch::Receiver<usize>) -> Option<(Status, Member)> {
-        for pause in LOOKS {
+        for pause in PROBE_DELAYS_MS {
             tokio::time::sleep(Duration::from_millis(pause)).await;
             let now = self.status();
             let leader =

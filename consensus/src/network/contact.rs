@@ -17,7 +17,7 @@ pub const LOG_DIRECTIVES: &str = "openraft=warn,openraft::core::heartbeat=error,
 
 /// A replica counts as recovered after this long without a failed call. One that answers heartbeats but rejects entries
 /// is therefore reported only once.
-const SETTLED: Duration = Duration::from_secs(5);
+const RECOVERED_AFTER: Duration = Duration::from_secs(5);
 
 /// The unreachable replicas, each with the time of its latest failure.
 #[derive(Debug, Default)]
@@ -37,7 +37,7 @@ impl Contact {
     /// Records a successful call to `node`. Returns `true` if it has now recovered.
     pub(super) fn answered(&self, node: NodeId) -> bool {
         let mut silent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let news = silent.get(&node).is_some_and(|failed| failed.elapsed() >= SETTLED);
+        let news = silent.get(&node).is_some_and(|failed| failed.elapsed() >= RECOVERED_AFTER);
         if news {
             silent.remove(&node);
             tracing::info!(%node, "the replica takes calls again");
@@ -60,10 +60,10 @@ mod tests {
         // It answers heartbeats and refuses entries.
         for _ in 0..20 {
             assert!(!contact.answered(node));
-            tokio::time::advance(SETTLED / 2).await;
+            tokio::time::advance(RECOVERED_AFTER / 2).await;
             assert!(!fails());
         }
-        tokio::time::advance(SETTLED).await;
+        tokio::time::advance(RECOVERED_AFTER).await;
         assert_eq!([contact.answered(node), contact.answered(node)], [true, false]);
         assert!(fails(), "the next time is news again");
     }

@@ -22,10 +22,10 @@ pub(crate) mod wires;
 
 pub use contact::LOG_DIRECTIVES;
 pub use dialer::{Dialer, Stream, TcpDialer};
-pub(crate) use peer::{Peers, ReadIndex};
+pub(crate) use peer::{PeerConnections, ReadIndex};
 pub use proto::raft_server::RaftServer;
 pub use service::Service;
-pub(crate) use service::{Gate, LastHeard, Shunned};
+pub(crate) use service::{BlockedPeers, Gate, LastHeard};
 
 /// Generated from `proto/raft.proto`.
 #[allow(

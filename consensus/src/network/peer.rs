@@ -27,16 +27,16 @@ use super::dialer::Dialer;
 use super::pipeline::Pipeline;
 use super::proto::{self, raft_client::RaftClient};
 use super::wire;
-use crate::error::Malformed;
+use crate::error::DecodeError;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId};
 
 /// The connections to all peers: one HTTP/2 connection each, opened on demand and reopened after a failure.
 #[derive(Debug, Clone)]
-pub(crate) struct Peers(Arc<Shared>);
+pub(crate) struct PeerConnections(Arc<ConnectionPool>);
 
 #[derive(Debug)]
-struct Shared {
+struct ConnectionPool {
     cluster: ClusterId,
     node: NodeId,
     timeout: Duration,
@@ -45,11 +45,11 @@ struct Shared {
     contact: Contact,
 }
 
-impl Peers {
+impl PeerConnections {
     pub(crate) fn new(cluster: ClusterId, node: NodeId, timeout: Duration, dialer: Arc<dyn Dialer>) -> Self {
         let channels = Mutex::default();
         let contact = Contact::default();
-        Self(Arc::new(Shared { cluster, node, timeout, dialer, channels, contact }))
+        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact }))
     }
 
     fn peer(&self, target: &Member) -> Peer {
@@ -103,7 +103,7 @@ impl Peers {
 
     /// Returns whether `member` refuses connections, which means that its process has exited. A timeout does not count
     /// as a refusal.
-    pub(crate) async fn refuses(&self, member: &Member) -> bool {
+    pub(crate) async fn refuses_connections(&self, member: &Member) -> bool {
         let dialed = tokio::time::timeout(self.0.timeout, self.0.dialer.dial(member.id, &member.address)).await;
         matches!(dialed, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
@@ -139,7 +139,7 @@ fn client(channel: Channel) -> RaftClient<Channel> {
     RaftClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX).max_encoding_message_size(MESSAGE_BYTES_MAX)
 }
 
-impl RaftNetworkFactory<TypeConfig> for Peers {
+impl RaftNetworkFactory<TypeConfig> for PeerConnections {
     type Network = Peer;
 
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> Peer {
@@ -150,7 +150,7 @@ impl RaftNetworkFactory<TypeConfig> for Peers {
 /// The client through which openraft calls one peer.
 #[derive(Debug, Clone)]
 pub(crate) struct Peer {
-    peers: Peers,
+    peers: PeerConnections,
     target: NodeId,
     client: RaftClient<Channel>,
 }
@@ -166,7 +166,7 @@ impl Peer {
 
     /// Returns the timeout for a call. openraft allows heartbeats and appends only one heartbeat interval. A message of
     /// several MiB to a stalled disk needs longer, and timing out early would only send it twice.
-    fn patience(&self, option: &RPCOption) -> Duration {
+    fn timeout_limit(&self, option: &RPCOption) -> Duration {
         option.soft_ttl().max(self.peers.0.timeout)
     }
 
@@ -200,7 +200,7 @@ fn unreachable(status: &Status) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(format!("{:?}: {}", status.code(), status.message())))
 }
 
-fn malformed(error: Malformed) -> RPCError<TypeConfig> {
+fn malformed(error: DecodeError) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(format!("unusable reply: {error}")))
 }
 
@@ -216,7 +216,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = wire::append_request(self.envelope(), request);
         let mut client = self.client.clone();
-        let reply = self.call(RPCTypes::AppendEntries, self.patience(&option), client.append(message)).await?;
+        let reply = self.call(RPCTypes::AppendEntries, self.timeout_limit(&option), client.append(message)).await?;
         wire::append_reply_back(reply).map_err(malformed)
     }
 
@@ -229,7 +229,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            let patience = self.patience(&option);
+            let timeout_limit = self.timeout_limit(&option);
             let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
             // openraft's pause after a failure happens while its first request is taken. Without this line, a refused
             // connection would be retried thousands of times a second.
@@ -238,9 +238,9 @@ impl RaftNetworkV2<TypeConfig> for Peer {
                 return Ok(stream::empty().boxed());
             }
             let mut client = self.client.clone();
-            let call = self.call(RPCTypes::AppendEntries, patience, client.append_stream(messages));
+            let call = self.call(RPCTypes::AppendEntries, timeout_limit, client.append_stream(messages));
             let replies = pipeline.send_until(call).await?;
-            let state = Some(AppendCall { pipeline, replies, patience });
+            let state = Some(AppendCall { pipeline, replies, timeout_limit });
             let this = &*self;
             Ok(stream::unfold(state, move |state| this.next_reply(state)).boxed())
         })
@@ -292,7 +292,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = wire::transfer_request(self.envelope(), &request);
         let mut client = self.client.clone();
-        let reply = self.call(RPCTypes::TransferLeader, self.patience(&option), client.transfer_leader(message));
+        let reply = self.call(RPCTypes::TransferLeader, self.timeout_limit(&option), client.transfer_leader(message));
         wire::transfer_reply_back(reply.await?).map_err(malformed)
     }
 }
@@ -301,7 +301,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
 struct AppendCall<S> {
     pipeline: Pipeline<S>,
     replies: tonic::Streaming<proto::AppendStreamReply>,
-    patience: Duration,
+    timeout_limit: Duration,
 }
 
 type NextReply<S> = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
@@ -316,7 +316,7 @@ impl Peer {
         let mut call = call?;
         loop {
             let asked_before = call.pipeline.awaits_reply();
-            let reply = tokio::time::timeout(call.patience, call.replies.message());
+            let reply = tokio::time::timeout(call.timeout_limit, call.replies.message());
             match call.pipeline.send_until(reply).await {
                 Ok(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
                     Ok(Ok(matching)) => {
@@ -331,7 +331,7 @@ impl Peer {
                 Ok(Err(status)) => return Some((Err(self.refused(&status)), None)),
                 Err(_) if asked_before => {
                     tracing::debug!(target = %self.target, "no reply to an append");
-                    return Some((Err(self.timed_out(RPCTypes::AppendEntries, call.patience)), None));
+                    return Some((Err(self.timed_out(RPCTypes::AppendEntries, call.timeout_limit)), None));
                 }
                 Err(_) => {}
             }

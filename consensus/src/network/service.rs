@@ -20,8 +20,8 @@ use super::pipeline::has_later_commit;
 use super::proto::{self, raft_server};
 use super::wire;
 use crate::application::Observer;
-use crate::error::Malformed;
-use crate::raft::{EntryPayload, Installer, Local, Offered, Raft, TypeConfig, Vote, position_from_raft};
+use crate::error::DecodeError;
+use crate::raft::{EntryPayload, Installer, Local, OfferOutcome, Raft, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, NodeId, PeerIdentity};
 
 /// The server side of the peer protocol, created by [`Consensus::raft_service`](crate::Consensus::raft_service).
@@ -59,13 +59,13 @@ pub(crate) struct Gate {
     pub(crate) local: Local,
     /// Set while this replica does not participate yet.
     pub(crate) apart: Arc<AtomicBool>,
-    pub(crate) shunned: Shunned,
+    pub(crate) blocked_peers: BlockedPeers,
     /// Checks the payloads that a leader proposes.
     pub(crate) observer: Option<Arc<dyn Observer>>,
     /// How many streams of entries are open.
     pub(crate) streams: watch::Sender<usize>,
     pub(crate) last_heard: LastHeard,
-    /// Feeds [`Local::newest_leader`].
+    /// Publishes the term and id of the newest leader to [`Local::newest_leader`].
     pub(crate) newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     /// How long a leader is blocked after its proposal was refused. This is long enough for the others to elect a new
     /// one.
@@ -74,18 +74,18 @@ pub(crate) struct Gate {
 
 /// The nodes whose entries and vote requests are refused, each with the time at which the block expires.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Shunned(Arc<Mutex<BTreeMap<NodeId, Instant>>>);
+pub(crate) struct BlockedPeers(Arc<Mutex<BTreeMap<NodeId, Instant>>>);
 
-impl Shunned {
+impl BlockedPeers {
     pub(crate) fn set(&self, node: NodeId, until: Instant) {
-        let mut shunned = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        shunned.retain(|_, until| Instant::now() < *until);
-        shunned.insert(node, until);
+        let mut blocked_peers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        blocked_peers.retain(|_, until| Instant::now() < *until);
+        blocked_peers.insert(node, until);
     }
 
     fn holds(&self, node: NodeId) -> bool {
-        let shunned = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        shunned.get(&node).is_some_and(|until| Instant::now() < *until)
+        let blocked_peers = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        blocked_peers.get(&node).is_some_and(|until| Instant::now() < *until)
     }
 }
 
@@ -97,11 +97,11 @@ impl Shunned {
 #[derive(Debug, Clone)]
 pub(crate) struct LastHeard {
     silence_max: Duration,
-    heard: Arc<Mutex<BTreeMap<NodeId, Heard>>>,
+    heard: Arc<Mutex<BTreeMap<NodeId, LastMessage>>>,
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Heard {
+struct LastMessage {
     at: Instant,
     /// Whether the replica has been marked as lost since then.
     lost: bool,
@@ -112,28 +112,28 @@ impl LastHeard {
         Self { silence_max, heard: Arc::default() }
     }
 
-    fn of<T>(&self, node: NodeId, look: impl FnOnce(&mut Heard) -> T) -> T {
+    fn with_entry<T>(&self, node: NodeId, update: impl FnOnce(&mut LastMessage) -> T) -> T {
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        look(heard.entry(node).or_insert(Heard { at: Instant::now(), lost: false }))
+        update(heard.entry(node).or_insert(LastMessage { at: Instant::now(), lost: false }))
     }
 
     fn hear(&self, node: NodeId) {
-        self.of(node, |heard| *heard = Heard { at: Instant::now(), lost: false });
+        self.with_entry(node, |heard| *heard = LastMessage { at: Instant::now(), lost: false });
     }
 
     /// Returns the time since the last message from `node`. If there has been none, counting starts at the first call.
     pub(crate) fn silence(&self, node: NodeId) -> Duration {
-        self.of(node, |heard| heard.at.elapsed())
+        self.with_entry(node, |heard| heard.at.elapsed())
     }
 
     /// Returns whether `node` was heard from recently and has not been marked as lost since.
     pub(crate) fn hears(&self, node: NodeId) -> bool {
-        self.of(node, |heard| !heard.lost && heard.at.elapsed() < self.silence_max)
+        self.with_entry(node, |heard| !heard.lost && heard.at.elapsed() < self.silence_max)
     }
 
     /// Marks `node` as lost until its next append or heartbeat.
     pub(crate) fn lose(&self, node: NodeId) {
-        self.of(node, |heard| heard.lost = true);
+        self.with_entry(node, |heard| heard.lost = true);
     }
 }
 
@@ -172,8 +172,8 @@ impl Gate {
     }
 
     /// Refuses a sender that is currently blocked, as if this replica were unreachable.
-    fn heeds(&self, sender: NodeId) -> Result<(), Status> {
-        if self.shunned.holds(sender) {
+    fn refuse_if_blocked(&self, sender: NodeId) -> Result<(), Status> {
+        if self.blocked_peers.holds(sender) {
             return Err(Status::unavailable(format!("{sender} is shunned here for a while: see this node's log")));
         }
         Ok(())
@@ -204,7 +204,7 @@ impl Gate {
             }
             if let Err(why) = observer.check(position, &payload.0) {
                 tracing::error!(%position, why, "a leader's entry is refused, and the leader shunned for a while");
-                self.shunned.set(sender, Instant::now() + self.shun_for);
+                self.blocked_peers.set(sender, Instant::now() + self.shun_for);
                 return Err(Status::unavailable(format!("{position} is refused: {why}")));
             }
         }
@@ -213,8 +213,12 @@ impl Gate {
 
     /// Refuses a request that needs disk space while the disk is full. The leader treats this replica as unreachable,
     /// continues without it and retries later.
-    fn room(&self) -> Result<(), Status> {
-        if self.local.room().full { Err(Status::unavailable("the disk that holds the log is full")) } else { Ok(()) }
+    fn check_disk_space(&self) -> Result<(), Status> {
+        if self.local.disk_space().full {
+            Err(Status::unavailable("the disk that holds the log is full"))
+        } else {
+            Ok(())
+        }
     }
 }
 
@@ -227,7 +231,7 @@ fn own(sender: NodeId, vote: &Vote) -> Result<(), Status> {
     Err(Status::permission_denied(format!("{sender} sent a ballot of {owner}")))
 }
 
-fn malformed(error: Malformed) -> Status {
+fn malformed(error: DecodeError) -> Status {
     Status::invalid_argument(error.to_string())
 }
 
@@ -236,16 +240,16 @@ fn stopped(error: impl fmt::Display) -> Status {
 }
 
 /// A guard that counts an append stream as open until it is dropped.
-struct Open(watch::Sender<usize>);
+struct OpenStreamGuard(watch::Sender<usize>);
 
-impl Open {
+impl OpenStreamGuard {
     fn new(streams: watch::Sender<usize>) -> Self {
         streams.send_modify(|open| *open += 1);
         Self(streams)
     }
 }
 
-impl Drop for Open {
+impl Drop for OpenStreamGuard {
     fn drop(&mut self) {
         self.0.send_modify(|open| *open = open.saturating_sub(1));
     }
@@ -273,7 +277,7 @@ impl raft_server::Raft for Service {
         // The error that ended the input early. It is sent after the replies to the earlier requests.
         let refusal = Arc::new(Mutex::new(None));
         let slot = Arc::clone(&refusal);
-        let open = Open::new(gate.streams.clone());
+        let open = OpenStreamGuard::new(gate.streams.clone());
         let input = request.into_inner().map(move |message| {
             // Move the guard into the closure, so that it is dropped with the stream.
             let _ = &open;
@@ -296,7 +300,7 @@ impl raft_server::Raft for Service {
         let identity = self.gate.identity(&request)?;
         let request = request.into_inner();
         let sender = self.gate.admit(identity, request.envelope.as_ref())?;
-        self.gate.heeds(sender)?;
+        self.gate.refuse_if_blocked(sender)?;
         let pre_vote = request.pre_vote;
         let request = wire::vote_request_back(request).map_err(malformed)?;
         own(sender, &request.vote)?;
@@ -319,11 +323,11 @@ impl raft_server::Raft for Service {
         let sender = self.gate.admit(identity, request.envelope.as_ref())?;
         let (vote, snapshot) = wire::snapshot_request_back(request).map_err(malformed)?;
         own(sender, &vote)?;
-        self.gate.room()?;
+        self.gate.check_disk_space()?;
         match self.installer.offer(vote, snapshot).await {
-            Offered::Answer(response) => Ok(Response::new(wire::snapshot_reply(&response))),
-            Offered::Later(why) => Err(Status::unavailable(why)),
-            Offered::Stopped(why) => Err(stopped(why)),
+            OfferOutcome::Answer(response) => Ok(Response::new(wire::snapshot_reply(&response))),
+            OfferOutcome::Later(why) => Err(Status::unavailable(why)),
+            OfferOutcome::Stopped(why) => Err(stopped(why)),
         }
     }
 
@@ -366,7 +370,7 @@ impl raft_server::Raft for Service {
         self.raft.metrics().borrow_watched().running_state.clone().map_err(stopped)?;
         let local = &self.gate.local;
         let installing = local.installing.borrow().is_some();
-        Ok(Response::new(proto::HealthReply { roomy: !local.room().low && !*local.unfit.borrow(), installing }))
+        Ok(Response::new(proto::HealthReply { roomy: !local.disk_space().low && !*local.unfit.borrow(), installing }))
     }
 }
 
@@ -387,7 +391,7 @@ fn checked_append(
     message: proto::AppendRequest,
 ) -> Result<AppendEntriesRequest<TypeConfig>, Status> {
     let sender = gate.admit(identity, message.envelope.as_ref())?;
-    gate.heeds(sender)?;
+    gate.refuse_if_blocked(sender)?;
     let request = wire::append_request_back(message).map_err(malformed)?;
     own(sender, &request.vote)?;
     if has_later_commit(&request) {
@@ -395,7 +399,7 @@ fn checked_append(
     }
     gate.last_heard.hear(sender);
     if !request.entries.is_empty() {
-        gate.room()?;
+        gate.check_disk_space()?;
         gate.check_proposals(sender, &request)?;
     }
     gate.record_leader(request.vote.leader_id.term, sender);

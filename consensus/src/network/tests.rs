@@ -14,8 +14,8 @@ use tonic::{Code, Request};
 use super::proto::raft_server::Raft as _;
 use super::{Service, TcpDialer, proto, wire};
 use crate::{
-    Application, ClusterId, Committed, Config, Consensus, EntryKind, Fatal, LogPosition, Member, NodeId, Observer,
-    PeerIdentity, Seams, StartError, WalError,
+    Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, EntryKind, Fatal, LogPosition, Member,
+    NodeId, Observer, PeerIdentity, StartError, WalError,
 };
 
 struct Idle;
@@ -26,7 +26,7 @@ impl Application for Idle {
         None
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
 }
@@ -44,8 +44,8 @@ fn config() -> Config {
     Config { segment_bytes: 65_536, disk_reserve_bytes: 0, ..Config::new(ME, CLUSTER, "/node") }
 }
 
-fn seams() -> Seams {
-    Seams {
+fn deps() -> ConsensusDeps {
+    ConsensusDeps {
         disk: Arc::new(MemDisk::default()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SeededEntropy::new(1)),
@@ -55,8 +55,8 @@ fn seams() -> Seams {
 }
 
 async fn service_on(disk: &Arc<MemDisk>, config: Config) -> (Consensus, Service) {
-    let seams = Seams { disk: Arc::clone(disk) as _, ..seams() };
-    let consensus = Consensus::start(config, seams, Idle).await.unwrap();
+    let deps = ConsensusDeps { disk: Arc::clone(disk) as _, ..deps() };
+    let consensus = Consensus::start(config, deps, Idle).await.unwrap();
     let service = consensus.service();
     (consensus, service)
 }
@@ -208,8 +208,8 @@ async fn an_append_with_the_commit_of_a_later_leader_is_refused_and_commits_noth
 async fn a_log_that_must_be_there_is_not_begun_anew() {
     let disk = Arc::new(MemDisk::default());
     let start = |disk: &Arc<MemDisk>| {
-        let seams = Seams { disk: Arc::clone(disk) as _, ..seams() };
-        Consensus::start(Config { log_must_exist: true, ..config() }, seams, Idle)
+        let deps = ConsensusDeps { disk: Arc::clone(disk) as _, ..deps() };
+        Consensus::start(Config { log_must_exist: true, ..config() }, deps, Idle)
     };
     for _again in 0..2 {
         assert!(matches!(start(&disk).await, Err(StartError::Log(WalError::Gone { .. }))));

@@ -8,7 +8,7 @@ use openraft::raft::{
 
 use super::proto;
 use crate::codec::Membership;
-use crate::error::Malformed;
+use crate::error::DecodeError;
 use crate::raft::{
     Entry, LogId, Snapshot, SnapshotMeta, StoredMembership, TypeConfig, Vote, entry_from_wal, entry_to_wal,
     membership_from_raft, membership_to_raft, position_from_raft, position_to_raft, vote_from_raft, vote_to_raft,
@@ -39,8 +39,8 @@ pub(super) const fn log_id(position: &proto::Position) -> LogId {
     position_to_raft(LogPosition { term: position.term, leader: NodeId(position.leader), index: position.index })
 }
 
-fn some_log_id(position: Option<proto::Position>, what: &'static str) -> Result<LogId, Malformed> {
-    position.as_ref().map(log_id).ok_or(Malformed::Missing(what))
+fn some_log_id(position: Option<proto::Position>, what: &'static str) -> Result<LogId, DecodeError> {
+    position.as_ref().map(log_id).ok_or(DecodeError::Missing(what))
 }
 
 pub(super) fn ballot(vote: &Vote) -> proto::Ballot {
@@ -48,26 +48,26 @@ pub(super) fn ballot(vote: &Vote) -> proto::Ballot {
     proto::Ballot { term, node: node.0, committed }
 }
 
-pub(super) fn vote(ballot: Option<proto::Ballot>) -> Result<Vote, Malformed> {
-    let proto::Ballot { term, node, committed } = ballot.ok_or(Malformed::Missing("ballot"))?;
+pub(super) fn vote(ballot: Option<proto::Ballot>) -> Result<Vote, DecodeError> {
+    let proto::Ballot { term, node, committed } = ballot.ok_or(DecodeError::Missing("ballot"))?;
     Ok(vote_to_raft(wal::RaftVote { term, node: NodeId(node), committed }))
 }
 
 fn entry(entry: Entry) -> proto::Entry {
     let position = position(entry.log_id);
-    let wal::Entry { kind, payload, .. } = entry_to_wal(entry);
+    let wal::WalEntry { kind, payload, .. } = entry_to_wal(entry);
     proto::Entry { position: Some(position), kind: wal::kind_code(kind).into(), payload }
 }
 
-fn entry_back(entry: proto::Entry) -> Result<Entry, Malformed> {
+fn entry_back(entry: proto::Entry) -> Result<Entry, DecodeError> {
     let position = position_from_raft(some_log_id(entry.position, "position of an entry")?);
-    let code = u8::try_from(entry.kind).map_err(|_| Malformed::Kind("entry", entry.kind))?;
+    let code = u8::try_from(entry.kind).map_err(|_| DecodeError::Kind("entry", entry.kind))?;
     bounded("payload", entry.payload.len(), PAYLOAD_BYTES_MAX)?;
-    entry_from_wal(wal::Entry { position, kind: wal::kind_of(code)?, payload: entry.payload })
+    entry_from_wal(wal::WalEntry { position, kind: wal::kind_of(code)?, payload: entry.payload })
 }
 
-const fn bounded(what: &'static str, bytes: usize, max: usize) -> Result<(), Malformed> {
-    if bytes > max { Err(Malformed::TooLarge { what, bytes, max }) } else { Ok(()) }
+const fn check_size(what: &'static str, bytes: usize, max: usize) -> Result<(), DecodeError> {
+    if bytes > max { Err(DecodeError::TooLarge { what, bytes, max }) } else { Ok(()) }
 }
 
 pub(super) fn append_request(
@@ -85,7 +85,7 @@ pub(super) fn append_request(
 
 pub(super) fn append_request_back(
     request: proto::AppendRequest,
-) -> Result<AppendEntriesRequest<TypeConfig>, Malformed> {
+) -> Result<AppendEntriesRequest<TypeConfig>, DecodeError> {
     bounded("entries of a message", request.entries.len(), ENTRIES_MAX)?;
     let previous = request.previous.as_ref().map(log_id);
     let entries = request.entries.into_iter().map(entry_back).collect::<Result<Vec<_>, _>>()?;
@@ -95,7 +95,7 @@ pub(super) fn append_request_back(
         if entry.log_id.index != expected {
             let none = LogPosition { term: 0, leader: NodeId(0), index: 0 };
             let previous = before.map_or(none, position_from_raft);
-            return Err(Malformed::Gap { previous, found: position_from_raft(entry.log_id) });
+            return Err(DecodeError::Gap { previous, found: position_from_raft(entry.log_id) });
         }
         expected = expected.saturating_add(1);
         before = Some(entry.log_id);
@@ -119,13 +119,13 @@ pub(super) fn append_reply(response: AppendEntriesResponse<TypeConfig>) -> proto
     proto::AppendReply { outcome, matching, ballot }
 }
 
-pub(super) fn append_reply_back(reply: proto::AppendReply) -> Result<AppendEntriesResponse<TypeConfig>, Malformed> {
+pub(super) fn append_reply_back(reply: proto::AppendReply) -> Result<AppendEntriesResponse<TypeConfig>, DecodeError> {
     match reply.outcome {
         outcome::SUCCESS => Ok(AppendEntriesResponse::Success),
         outcome::PARTIAL => Ok(AppendEntriesResponse::PartialSuccess(reply.matching.as_ref().map(log_id))),
         outcome::CONFLICT => Ok(AppendEntriesResponse::Conflict),
         outcome::HIGHER => Ok(AppendEntriesResponse::HigherVote(vote(reply.ballot)?)),
-        other => Err(Malformed::Kind("outcome of an append", other)),
+        other => Err(DecodeError::Kind("outcome of an append", other)),
     }
 }
 
@@ -138,14 +138,16 @@ pub(super) fn stream_reply(result: StreamAppendResult<TypeConfig>) -> proto::App
     proto::AppendStreamReply { outcome, position, ballot }
 }
 
-pub(super) fn stream_reply_back(reply: proto::AppendStreamReply) -> Result<StreamAppendResult<TypeConfig>, Malformed> {
+pub(super) fn stream_reply_back(
+    reply: proto::AppendStreamReply,
+) -> Result<StreamAppendResult<TypeConfig>, DecodeError> {
     match reply.outcome {
         outcome::SUCCESS => Ok(Ok(reply.position.as_ref().map(log_id))),
         outcome::CONFLICT => {
             Ok(Err(StreamAppendError::Conflict(some_log_id(reply.position, "position of a conflict")?)))
         }
         outcome::HIGHER => Ok(Err(StreamAppendError::HigherVote(vote(reply.ballot)?))),
-        other => Err(Malformed::Kind("outcome of an append", other)),
+        other => Err(DecodeError::Kind("outcome of an append", other)),
     }
 }
 
@@ -163,7 +165,7 @@ pub(super) fn vote_request(
     }
 }
 
-pub(super) fn vote_request_back(request: proto::VoteRequest) -> Result<VoteRequest<TypeConfig>, Malformed> {
+pub(super) fn vote_request_back(request: proto::VoteRequest) -> Result<VoteRequest<TypeConfig>, DecodeError> {
     let mut back = VoteRequest::new(vote(request.ballot)?, request.last.as_ref().map(log_id));
     back.leadership_transfer = request.leadership_transfer;
     Ok(back)
@@ -177,7 +179,7 @@ pub(super) fn vote_reply(response: VoteResponse<TypeConfig>) -> proto::VoteReply
     }
 }
 
-pub(super) fn vote_reply_back(reply: proto::VoteReply) -> Result<VoteResponse<TypeConfig>, Malformed> {
+pub(super) fn vote_reply_back(reply: proto::VoteReply) -> Result<VoteResponse<TypeConfig>, DecodeError> {
     Ok(VoteResponse::new(vote(reply.ballot)?, reply.last.as_ref().map(log_id), reply.granted))
 }
 
@@ -196,7 +198,7 @@ pub(super) fn snapshot_request(
     }
 }
 
-pub(super) fn snapshot_request_back(request: proto::SnapshotRequest) -> Result<(Vote, Snapshot), Malformed> {
+pub(super) fn snapshot_request_back(request: proto::SnapshotRequest) -> Result<(Vote, Snapshot), DecodeError> {
     bounded("state of a snapshot", request.state.len(), SNAPSHOT_BYTES_MAX)?;
     bounded("members of a snapshot", request.membership.len(), 1024 * MEMBERS_MAX)?;
     let membership = Membership::decode(&request.membership)?;
@@ -211,7 +213,7 @@ pub(super) fn snapshot_reply(response: &SnapshotResponse<TypeConfig>) -> proto::
     proto::SnapshotReply { ballot: Some(ballot(&response.vote)) }
 }
 
-pub(super) fn snapshot_reply_back(reply: proto::SnapshotReply) -> Result<SnapshotResponse<TypeConfig>, Malformed> {
+pub(super) fn snapshot_reply_back(reply: proto::SnapshotReply) -> Result<SnapshotResponse<TypeConfig>, DecodeError> {
     Ok(SnapshotResponse::new(vote(reply.ballot)?))
 }
 
@@ -229,7 +231,7 @@ pub(super) fn transfer_request(
 
 pub(super) fn transfer_request_back(
     request: proto::TransferLeaderRequest,
-) -> Result<TransferLeaderRequest<TypeConfig>, Malformed> {
+) -> Result<TransferLeaderRequest<TypeConfig>, DecodeError> {
     let last = request.last.as_ref().map(log_id);
     Ok(TransferLeaderRequest::new(vote(request.ballot)?, request.successor, last))
 }
@@ -254,7 +256,7 @@ pub(super) fn transfer_reply(response: TransferLeaderResponse<TypeConfig>) -> pr
 
 pub(super) fn transfer_reply_back(
     reply: proto::TransferLeaderReply,
-) -> Result<TransferLeaderResponse<TypeConfig>, Malformed> {
+) -> Result<TransferLeaderResponse<TypeConfig>, DecodeError> {
     match reply.outcome {
         outcome::DONE => Ok(Ok(())),
         outcome::BALLOT_CHANGED => Ok(Err(TransferLeaderError::VoteChanged {
@@ -265,7 +267,7 @@ pub(super) fn transfer_reply_back(
             expected: reply.expected_position.as_ref().map(log_id),
             actual: reply.actual_position.as_ref().map(log_id),
         })),
-        other => Err(Malformed::Kind("outcome of a transfer", other)),
+        other => Err(DecodeError::Kind("outcome of a transfer", other)),
     }
 }
 

@@ -18,7 +18,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::{Dialer, Stream};
 use crate::{
-    Application, ClusterId, Committed, Config, Consensus, Fatal, LogPosition, Member, NodeId, ProposeError, Seams,
+    Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, Fatal, LogPosition, Member, NodeId,
+    ProposeError,
 };
 
 /// Makes a replica's disk access wait while the test says that its disk hangs.
@@ -56,7 +57,7 @@ impl Application for PositionOnly {
         self.applied
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.disk.clone().pass().await;
         self.applied = entries.last().map(|last| last.position).or(self.applied);
         Ok(entries.iter().filter(|entry| entry.kind == crate::EntryKind::Normal).map(|_| Bytes::new()).collect())
@@ -182,14 +183,14 @@ async fn start(wires: &Arc<Wires>, id: u64) -> Consensus {
         ..Config::new(NodeId(id), ClusterId([6; 32]), "/node")
     };
     let disk = DiskGate { node: NodeId(id), hung: wires.hung_disks.subscribe() };
-    let seams = Seams {
+    let deps = ConsensusDeps {
         disk: Arc::new(MemDisk::default()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SeededEntropy::new(id)),
         blocking: Arc::new(disk.clone()),
         dialer: Arc::new(From(NodeId(id), Arc::clone(wires))),
     };
-    let consensus = Consensus::start(config, seams, PositionOnly { applied: None, disk }).await.unwrap();
+    let consensus = Consensus::start(config, deps, PositionOnly { applied: None, disk }).await.unwrap();
     let (sender, receiver) = mpsc::unbounded_channel();
     let incoming = stream::unfold(receiver, async |mut receiver: mpsc::UnboundedReceiver<DuplexStream>| {
         Some((Ok::<_, io::Error>(receiver.recv().await?), receiver))

@@ -11,28 +11,30 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 
-use super::{Files, Snapshot, SnapshotMeta, StateMachine, StoredMembership, membership_to_raft, position_to_raft};
+use super::{
+    MetadataFiles, Snapshot, SnapshotMeta, StateMachine, StoredMembership, membership_to_raft, position_to_raft,
+};
 use crate::application::Application;
 use crate::codec::Membership;
 use crate::error::{Fatal, InstallError, StartError};
-use crate::types::{ClusterId, Committed, EntryKind, LogPosition, NodeId, Status};
-use crate::wal::{Entry, Outside, Settings, Wal};
-use crate::{Config, Consensus, Seams, TcpDialer};
+use crate::types::{ClusterId, CommittedEntry, EntryKind, LogPosition, NodeId, Status};
+use crate::wal::{Settings, Wal, WalDeps, WalEntry};
+use crate::{Config, Consensus, ConsensusDeps, TcpDialer};
 
 const FOLDER: &str = "/node";
 const CLUSTER: ClusterId = ClusterId([5; 32]);
 const ME: NodeId = NodeId(1);
 
 /// An application whose only state is its applied position.
-struct At(Option<LogPosition>);
+struct PositionOnly(Option<LogPosition>);
 
 #[async_trait]
-impl Application for At {
+impl Application for PositionOnly {
     fn applied(&self) -> Option<LogPosition> {
         self.0
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.0 = entries.last().map(|last| last.position).or(self.0);
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
@@ -57,7 +59,7 @@ fn members() -> Membership {
 }
 
 async fn open(disk: &MemDisk) -> Wal {
-    let outside = Outside {
+    let deps = WalDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SeededEntropy::new(3)),
@@ -72,7 +74,7 @@ async fn open(disk: &MemDisk) -> Wal {
         disk_reserve_bytes: 0,
         must_exist: false,
     };
-    Wal::open(outside, settings).await.unwrap()
+    Wal::open(deps, settings).await.unwrap()
 }
 
 /// Writes a log with the given (term, index) entries. The entry at index 0 sets the membership.
@@ -83,7 +85,7 @@ async fn log(disk: &MemDisk, entries: &[(u64, u64)], purged: Option<LogPosition>
             0 => (EntryKind::Membership, members().encode().into()),
             _ => (EntryKind::Normal, Bytes::from_static(b"payload")),
         };
-        wal.append(vec![Entry { position: at(*term, *index), kind, payload }], Box::new(|_| ())).await.unwrap();
+        wal.append(vec![WalEntry { position: at(*term, *index), kind, payload }], Box::new(|_| ())).await.unwrap();
     }
     if let Some(purged) = purged {
         wal.purge(purged).await.unwrap();
@@ -98,8 +100,8 @@ fn snapshot(position: LogPosition) -> Snapshot {
     Snapshot { meta, snapshot: Bytes::from_static(b"a way there") }
 }
 
-fn files(disk: &MemDisk) -> Files {
-    Files::new(Arc::new(disk.clone()), Arc::new(Inline), FOLDER.into())
+fn files(disk: &MemDisk) -> MetadataFiles {
+    MetadataFiles::new(Arc::new(disk.clone()), Arc::new(Inline), FOLDER.into())
 }
 
 /// Writes the offer file for a snapshot at `position`, as happens before an installation.
@@ -109,7 +111,7 @@ async fn offer(disk: &MemDisk, position: LogPosition) {
 
 /// Starts a replica on `disk` and returns its status once the members are known.
 async fn start(disk: &MemDisk, applied: Option<LogPosition>) -> Result<Status, StartError> {
-    let seams = Seams {
+    let deps = ConsensusDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(SeededEntropy::new(4)),
@@ -117,7 +119,7 @@ async fn start(disk: &MemDisk, applied: Option<LogPosition>) -> Result<Status, S
         dialer: Arc::new(TcpDialer),
     };
     let config = Config { segment_bytes: 16_384, disk_reserve_bytes: 0, ..Config::new(ME, CLUSTER, FOLDER) };
-    let consensus = Consensus::start(config, seams, At(applied)).await?;
+    let consensus = Consensus::start(config, deps, PositionOnly(applied)).await?;
     let mut status = consensus.watch_status();
     let status = status.wait_for(|status| status.members.len() == 3).await.unwrap().clone();
     consensus.shutdown().await;
@@ -156,7 +158,7 @@ async fn an_application_brought_beyond_the_log_or_past_entries_that_were_never_c
 async fn the_members_at_a_snapshot_that_was_reached_outlast_the_next_offer() {
     let disk = MemDisk::default();
     let wal = open(&disk).await;
-    let mut machine = StateMachine::open(Box::new(At(None)), &wal, files(&disk)).await.unwrap();
+    let mut machine = StateMachine::open(Box::new(PositionOnly(None)), &wal, files(&disk)).await.unwrap();
     machine.prepare(&snapshot(at(3, 10))).await.unwrap();
     let next = machine.prepare(&snapshot(at(4, 20))).await;
     assert!(matches!(next, Err(InstallError::Interrupted(_))), "{next:?}");
@@ -174,13 +176,13 @@ async fn members_that_were_never_committed_do_not_outlive_the_way_to_a_snapshot(
     log(&disk, &run(1, 0..=4), None).await;
     let wal = open(&disk).await;
     let vain = Membership { voters: vec![[1].into()], addresses: [(1, "a".to_owned())].into() };
-    let vain = Entry { position: at(1, 5), kind: EntryKind::Membership, payload: vain.encode().into() };
+    let vain = WalEntry { position: at(1, 5), kind: EntryKind::Membership, payload: vain.encode().into() };
     wal.append(vec![vain], Box::new(|_| ())).await.unwrap();
     wal.close().await.unwrap();
     offer(&disk, at(3, 10)).await;
 
     let wal = open(&disk).await;
-    let mut machine = StateMachine::open(Box::new(At(Some(at(3, 10)))), &wal, files(&disk)).await.unwrap();
+    let mut machine = StateMachine::open(Box::new(PositionOnly(Some(at(3, 10)))), &wal, files(&disk)).await.unwrap();
     let (applied, known) = machine.applied_state().await.unwrap();
     assert_eq!((applied, *known.log_id()), (Some(position_to_raft(at(3, 10))), Some(position_to_raft(at(1, 0)))));
     assert_eq!(*known.membership(), membership_to_raft(members()).unwrap());

@@ -8,7 +8,7 @@ use openraft::impls::leader_id_adv::LeaderId;
 
 use super::{Entry, EntryPayload, LogId, Payload, RaftMembership, Vote};
 use crate::codec::Membership;
-use crate::error::Malformed;
+use crate::error::DecodeError;
 use crate::types::{EntryKind, LogPosition, NodeId};
 use crate::wal;
 
@@ -33,13 +33,13 @@ pub(crate) fn membership_from_raft(membership: &RaftMembership) -> Membership {
     Membership { voters: membership.get_joint_config().clone(), addresses }
 }
 
-pub(crate) fn membership_to_raft(membership: Membership) -> Result<RaftMembership, Malformed> {
+pub(crate) fn membership_to_raft(membership: Membership) -> Result<RaftMembership, DecodeError> {
     let nodes: BTreeMap<u64, BasicNode> =
         membership.addresses.into_iter().map(|(id, addr)| (id, BasicNode { addr })).collect();
-    RaftMembership::new(membership.voters, nodes).map_err(|_| Malformed::Missing("a voter of a membership"))
+    RaftMembership::new(membership.voters, nodes).map_err(|_| DecodeError::Missing("a voter of a membership"))
 }
 
-pub(crate) fn entry_to_wal(entry: Entry) -> wal::Entry {
+pub(crate) fn entry_to_wal(entry: Entry) -> wal::WalEntry {
     let position = position_from_raft(entry.log_id);
     let (kind, payload) = match entry.payload {
         EntryPayload::Blank => (EntryKind::Blank, Bytes::new()),
@@ -48,10 +48,10 @@ pub(crate) fn entry_to_wal(entry: Entry) -> wal::Entry {
             (EntryKind::Membership, membership_from_raft(&membership).encode().into())
         }
     };
-    wal::Entry { position, kind, payload }
+    wal::WalEntry { position, kind, payload }
 }
 
-pub(crate) fn entry_from_wal(entry: wal::Entry) -> Result<Entry, Malformed> {
+pub(crate) fn entry_from_wal(entry: wal::WalEntry) -> Result<Entry, DecodeError> {
     let payload = match entry.kind {
         EntryKind::Blank => EntryPayload::Blank,
         EntryKind::Normal => EntryPayload::Normal(Payload(entry.payload)),

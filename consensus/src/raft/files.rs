@@ -10,7 +10,7 @@
 //!
 //! A crash during installation leaves an offer that is ahead of the application, and it is ignored. A crash after
 //! installation leaves an offer at or before the application's position. The offer then *becomes* the snapshot, and
-//! supplies the membership at that position ([`Files::read`]).
+//! supplies the membership at that position ([`MetadataFiles::read`]).
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -25,7 +25,7 @@ use super::{
     position_to_raft,
 };
 use crate::codec::{Membership, Reader, put_position};
-use crate::error::{Fatal, Malformed};
+use crate::error::{DecodeError, Fatal};
 use crate::types::{LogPosition, Member, NodeId, SNAPSHOT_BYTES_MAX};
 
 /// An upper bound on an encoded membership, which has at most 128 members with 256-byte addresses.
@@ -36,35 +36,35 @@ const SNAPSHOT_MAGIC: &[u8; 8] = b"TAMGASNP";
 
 /// The contents of the files that could be read.
 #[derive(Debug, Default)]
-pub(super) struct Found {
+pub(super) struct StoredMetadata {
     pub(super) membership: Option<StoredMembership>,
-    /// Never ahead of the application.
+    /// The current snapshot. It is never ahead of the application.
     pub(super) snapshot: Option<Snapshot>,
 }
 
-/// The files of one replica.
+/// Reads and writes a replica's membership and snapshot files.
 #[derive(Debug, Clone)]
-pub(crate) struct Files {
+pub(crate) struct MetadataFiles {
     disk: Arc<dyn Disk>,
     blocking: Arc<dyn Blocking>,
     folder: PathBuf,
 }
 
-impl Files {
+impl MetadataFiles {
     pub(crate) fn new(disk: Arc<dyn Disk>, blocking: Arc<dyn Blocking>, folder: PathBuf) -> Self {
         Self { disk, blocking, folder }
     }
 
     /// Reads the files that exist. `applied` is the application's position.
-    pub(super) async fn read(&self, applied: Option<LogPosition>) -> Result<Found, Fatal> {
+    pub(super) async fn read(&self, applied: Option<LogPosition>) -> Result<StoredMetadata, Fatal> {
         let membership = self.load("membership", decode_membership).await;
-        let snapshot = self.settle_offer(applied).await.map_err(|error| self.fatal("snapshot", &error))?;
-        Ok(Found { membership, snapshot })
+        let snapshot = self.adopt_offer_if_reached(applied).await.map_err(|error| self.fatal("snapshot", &error))?;
+        Ok(StoredMetadata { membership, snapshot })
     }
 
     /// Returns the newest snapshot that the application has reached. If that is the offer, it is saved as the snapshot,
     /// so that its membership is not lost when the next offer overwrites it.
-    pub(super) async fn settle_offer(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
+    pub(super) async fn adopt_offer_if_reached(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;
         let reached = |found: &Snapshot| position_of(found) <= applied.map(|applied| applied.index);
@@ -80,7 +80,7 @@ impl Files {
         Ok(snapshot)
     }
 
-    async fn load<T>(&self, name: &'static str, decode: fn(&[u8]) -> Result<T, Malformed>) -> Option<T> {
+    async fn load<T>(&self, name: &'static str, decode: fn(&[u8]) -> Result<T, DecodeError>) -> Option<T> {
         let disk = Arc::clone(&self.disk);
         let path = self.folder.join(name);
         let shown = path.clone();
@@ -120,7 +120,11 @@ impl Files {
 }
 
 /// Encodes a `snapshot` file whose membership takes effect at the snapshot's own position.
-pub(crate) fn snapshot_file(position: LogPosition, members: Membership, metadata: Bytes) -> Result<Vec<u8>, Malformed> {
+pub(crate) fn snapshot_file(
+    position: LogPosition,
+    members: Membership,
+    metadata: Bytes,
+) -> Result<Vec<u8>, DecodeError> {
     let at = Some(position_to_raft(position));
     let last_membership = StoredMembership::new(at, membership_to_raft(members)?);
     let snapshot = Snapshot { meta: SnapshotMeta { last_log_id: at, last_membership }, snapshot: metadata };
@@ -147,14 +151,14 @@ fn seal(magic: &[u8; 8], body: &[u8]) -> Vec<u8> {
 }
 
 /// Checks a file's magic number and checksum, and returns its body.
-fn unseal<'a>(what: &'static str, magic: &[u8; 8], bytes: &'a [u8]) -> Result<&'a [u8], Malformed> {
+fn unseal<'a>(what: &'static str, magic: &[u8; 8], bytes: &'a [u8]) -> Result<&'a [u8], DecodeError> {
     let mut reader = Reader::new(what, bytes);
     if reader.take(magic.len())? != magic {
-        return Err(Malformed::Missing("magic at the head of a file"));
+        return Err(DecodeError::Missing("magic at the head of a file"));
     }
     let crc = reader.u32()?;
     let body = reader.rest();
-    if crc32c::crc32c(body) == crc { Ok(body) } else { Err(Malformed::Missing("a matching checksum of a file")) }
+    if crc32c::crc32c(body) == crc { Ok(body) } else { Err(DecodeError::Missing("a matching checksum of a file")) }
 }
 
 /// Encodes `position of the entry ‖ membership`.
@@ -165,7 +169,7 @@ fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
     seal(MEMBERSHIP_MAGIC, &body)
 }
 
-fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, Malformed> {
+fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, DecodeError> {
     const WHAT: &str = "file of the members";
     let mut body = Reader::new(WHAT, unseal(WHAT, MEMBERSHIP_MAGIC, bytes)?);
     let position = body.position()?.map(position_to_raft);
@@ -184,7 +188,7 @@ fn encode_snapshot(snapshot: &Snapshot) -> Vec<u8> {
     seal(SNAPSHOT_MAGIC, &body)
 }
 
-fn decode_snapshot(bytes: &[u8]) -> Result<Snapshot, Malformed> {
+fn decode_snapshot(bytes: &[u8]) -> Result<Snapshot, DecodeError> {
     const WHAT: &str = "file of a snapshot";
     let mut body = Reader::new(WHAT, unseal(WHAT, SNAPSHOT_MAGIC, bytes)?);
     let last_log_id = body.position()?.map(position_to_raft);

@@ -22,7 +22,7 @@ use crate::error::{Fatal, InstallError};
 
 /// The outcome of a snapshot offer.
 #[derive(Debug)]
-pub(crate) enum Offered {
+pub(crate) enum OfferOutcome {
     /// openraft's answer.
     Answer(SnapshotResponse<TypeConfig>),
     /// The snapshot is not installed yet, for the given reason. The leader should retry.
@@ -37,18 +37,18 @@ pub(crate) struct Installer {
     raft: Raft,
     signals: Signals,
     /// How long to wait for an installation before telling the leader to retry.
-    patience: Duration,
+    timeout_limit: Duration,
     /// Locked while an installation is running.
     busy: Arc<Mutex<()>>,
 }
 
 impl Installer {
-    pub(crate) fn new(raft: Raft, signals: Signals, patience: Duration) -> Self {
-        Self { raft, signals, patience, busy: Arc::default() }
+    pub(crate) fn new(raft: Raft, signals: Signals, timeout_limit: Duration) -> Self {
+        Self { raft, signals, timeout_limit, busy: Arc::default() }
     }
 
     /// Handles a snapshot offered by the leader with this `vote`.
-    pub(crate) async fn offer(&self, vote: Vote, snapshot: Snapshot) -> Offered {
+    pub(crate) async fn offer(&self, vote: Vote, snapshot: Snapshot) -> OfferOutcome {
         let stale = {
             let metrics = self.raft.metrics();
             let metrics = metrics.borrow_watched();
@@ -56,10 +56,10 @@ impl Installer {
         };
         if stale {
             // There is nothing to install, so openraft answers immediately.
-            return self.tell(vote, snapshot).await;
+            return self.notify_raft(vote, snapshot).await;
         }
         let Ok(busy) = Arc::clone(&self.busy).try_lock_owned() else {
-            return Offered::Later(self.under_way());
+            return OfferOutcome::Later(self.under_way());
         };
         let this = self.clone();
         // Use a separate task, so that the installation survives a timeout or a dropped connection.
@@ -68,10 +68,10 @@ impl Installer {
             drop(busy);
             offered
         });
-        match tokio::time::timeout(self.patience, &mut work).await {
+        match tokio::time::timeout(self.timeout_limit, &mut work).await {
             Ok(Ok(offered)) => offered,
-            Ok(Err(error)) => Offered::Stopped(format!("the installation ended: {error}")),
-            Err(_) => Offered::Later(self.under_way()),
+            Ok(Err(error)) => OfferOutcome::Stopped(format!("the installation ended: {error}")),
+            Err(_) => OfferOutcome::Later(self.under_way()),
         }
     }
 
@@ -80,37 +80,37 @@ impl Installer {
         installing.map_or_else(|| "installing".to_owned(), |position| format!("installing {position}"))
     }
 
-    async fn install(&self, vote: Vote, snapshot: Snapshot) -> Offered {
+    async fn install(&self, vote: Vote, snapshot: Snapshot) -> OfferOutcome {
         let position = snapshot.meta.last_log_id.map(position_from_raft);
         let bytes = snapshot.clone();
         tracing::info!(?position, "the leader's log begins behind this node's: installing its snapshot");
         let prepared =
             self.raft.with_state_machine(move |machine| Box::pin(async move { machine.prepare(&bytes).await }));
         match prepared.await {
-            Ok(Ok(())) => self.tell(vote, snapshot).await,
+            Ok(Ok(())) => self.notify_raft(vote, snapshot).await,
             Ok(Err(InstallError::Interrupted(why))) => {
                 tracing::warn!(?position, why, "the snapshot was not installed; it is tried again when offered again");
-                Offered::Later(why)
+                OfferOutcome::Later(why)
             }
-            Ok(Err(InstallError::Fatal(fatal))) => Offered::Stopped(fatal.to_string()),
+            Ok(Err(InstallError::Fatal(fatal))) => OfferOutcome::Stopped(fatal.to_string()),
             Err(fatal) => self.ended(&fatal.to_string()),
         }
     }
 
     /// Handles the loss of the state machine, caused by a shutdown or by a panic in the application. A panic is
     /// reported here because openraft would not notice it until the next entry is applied.
-    fn ended(&self, why: &str) -> Offered {
+    fn ended(&self, why: &str) -> OfferOutcome {
         let story = Fatal::new(format!("the state machine ended while a snapshot was being installed ({why})"));
         if !*self.signals.stop.borrow() {
             self.signals.failed.send_if_modified(|failed| failed.is_none() && failed.replace(story.clone()).is_none());
         }
-        Offered::Stopped(story.to_string())
+        OfferOutcome::Stopped(story.to_string())
     }
 
-    async fn tell(&self, vote: Vote, snapshot: Snapshot) -> Offered {
+    async fn notify_raft(&self, vote: Vote, snapshot: Snapshot) -> OfferOutcome {
         match self.raft.install_full_snapshot(vote, snapshot).await {
-            Ok(response) => Offered::Answer(response),
-            Err(fatal) => Offered::Stopped(fatal.to_string()),
+            Ok(response) => OfferOutcome::Answer(response),
+            Err(fatal) => OfferOutcome::Stopped(fatal.to_string()),
         }
     }
 }

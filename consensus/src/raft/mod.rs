@@ -22,8 +22,8 @@ pub(crate) use convert::{
     entry_from_wal, entry_to_wal, membership_from_raft, membership_to_raft, position_from_raft, position_to_raft,
     vote_from_raft, vote_to_raft,
 };
-pub(crate) use files::{Files, known_members, snapshot_file};
-pub(crate) use installer::{Installer, Offered};
+pub(crate) use files::{MetadataFiles, known_members, snapshot_file};
+pub(crate) use installer::{Installer, OfferOutcome};
 pub(crate) use log_store::LogStore;
 pub(crate) use snapshot::SnapshotState;
 pub(crate) use state_machine::{Signals, StateMachine};
@@ -33,7 +33,7 @@ openraft::declare_raft_types!(
     /// openraft's type configuration: payloads are opaque bytes, and each member has an address.
     pub(crate) TypeConfig:
         D = Payload,
-        R = Answer,
+        R = ProposalOutcome,
         NodeId = u64,
         Node = openraft::BasicNode,
         AsyncRuntime = openraft::impls::TokioRuntime,
@@ -51,7 +51,7 @@ pub(crate) type RaftMembership = openraft::Membership<u64, openraft::BasicNode>;
 
 /// The outcome of a committed proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Answer {
+pub(crate) enum ProposalOutcome {
     /// The application's response.
     Applied(Bytes),
     /// The entry was covered by an installed snapshot, so the application's response is unknown.

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use openraft::RaftSnapshotBuilder;
 
-use super::files::Files;
+use super::files::MetadataFiles;
 use super::state_machine::Writes;
 use super::{Snapshot, TypeConfig};
 
@@ -37,7 +37,7 @@ pub(crate) fn usable(snapshot: &Snapshot) -> bool {
 pub(crate) struct Builder {
     pub(super) snapshot: Snapshot,
     pub(super) current: SnapshotState,
-    pub(super) files: Files,
+    pub(super) files: MetadataFiles,
     pub(super) _writes: Writes,
 }
 

@@ -1,9 +1,9 @@
 //! Implements openraft's state machine on top of the caller's application, and tracks the applied membership.
 //!
-//! The application stores its own position. The membership is stored in [`Files`], and is written **before** the
-//! application sees the entry. After any crash, the file is therefore at least as new as the application, as openraft
-//! requires (it scans the log after the applied position anyway). If the file is lost or damaged, the membership is
-//! recovered from the log or the snapshot.
+//! The application stores its own position. The membership is stored in [`MetadataFiles`], and is written **before**
+//! the application sees the entry. After any crash, the file is therefore at least as new as the application, as
+//! openraft requires (it scans the log after the applied position anyway). If the file is lost or damaged, the
+//! membership is recovered from the log or the snapshot.
 //!
 //! Another replica's snapshot is installed in two steps. First, [`StateMachine::prepare`] brings the application up to
 //! it without involving openraft, however long that takes. Then we notify openraft, and [`install_snapshot`] returns
@@ -20,16 +20,16 @@ use openraft::OptionalSend;
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use tokio::sync::{Mutex, watch};
 
-use super::files::{Files, Found};
+use super::files::{Found, MetadataFiles};
 use super::snapshot::{Builder, usable};
 use super::{
-    Answer, EntryPayload, LogId, Snapshot, SnapshotMeta, SnapshotState, StoredMembership, TypeConfig, entry_to_wal,
-    membership_to_raft, position_from_raft, position_to_raft,
+    EntryPayload, LogId, ProposalOutcome, Snapshot, SnapshotMeta, SnapshotState, StoredMembership, TypeConfig,
+    entry_to_wal, membership_to_raft, position_from_raft, position_to_raft,
 };
 use crate::application::Application;
 use crate::codec::Membership;
 use crate::error::{Fatal, InstallError};
-use crate::types::{Committed, EntryKind, LogPosition, SNAPSHOT_BYTES_MAX};
+use crate::types::{CommittedEntry, EntryKind, LogPosition, SNAPSHOT_BYTES_MAX};
 use crate::wal::Wal;
 
 /// Maximum number of entries per call to the application.
@@ -78,7 +78,7 @@ pub(crate) struct StateMachine {
     /// The position after which the log started when it was opened. A snapshot must reach at least this far.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
-    files: Files,
+    files: MetadataFiles,
     signals: Signals,
     writes: Writes,
 }
@@ -111,7 +111,11 @@ fn forget_uncommitted(memberships: &mut Vec<StoredMembership>, snapshot: &Snapsh
 
 impl StateMachine {
     /// Takes ownership of the application and recovers the membership at its position.
-    pub(crate) async fn open(application: Box<dyn Application>, wal: &Wal, files: Files) -> Result<Self, Fatal> {
+    pub(crate) async fn open(
+        application: Box<dyn Application>,
+        wal: &Wal,
+        files: MetadataFiles,
+    ) -> Result<Self, Fatal> {
         let applied = application.applied();
         drop_uncommitted(wal, applied)?;
         let Found { membership, snapshot } = files.read(applied).await?;
@@ -190,13 +194,13 @@ impl StateMachine {
             }
             if self.applied.is_some_and(|applied| entry.log_id.index <= applied.index) {
                 // An installed snapshot already covers this entry, so the application's response is unknown.
-                responder.into_iter().for_each(|responder| responder.send(Answer::Superseded));
+                responder.into_iter().for_each(|responder| responder.send(ProposalOutcome::Superseded));
                 continue;
             }
             let entry = entry_to_wal(entry);
             let payload = if entry.kind == EntryKind::Normal { entry.payload } else { Bytes::new() };
             responders.push((entry.kind, responder));
-            entries.push(Committed { position: entry.position, kind: entry.kind, payload });
+            entries.push(CommittedEntry { position: entry.position, kind: entry.kind, payload });
         }
         let Some(last) = entries.last().map(|entry| entry.position) else { return Ok(()) };
         let expected = responders.iter().filter(|(kind, _)| *kind == EntryKind::Normal).count();
@@ -211,7 +215,7 @@ impl StateMachine {
         for (kind, responder) in responders {
             let response = if kind == EntryKind::Normal { responses.next() } else { None };
             if let Some(responder) = responder {
-                responder.send(Answer::Applied(response.unwrap_or_default()));
+                responder.send(ProposalOutcome::Applied(response.unwrap_or_default()));
             }
         }
         Ok(())
@@ -264,7 +268,7 @@ impl StateMachine {
             return Err(InstallError::Interrupted(what));
         }
         let ahead = self.applied != self.known;
-        let settled = if ahead { self.files.settle_offer(self.applied).await.map(drop) } else { Ok(()) };
+        let settled = if ahead { self.files.adopt_offer_if_reached(self.applied).await.map(drop) } else { Ok(()) };
         let written = if settled.is_ok() { self.files.write_offer(offered).await } else { settled };
         match written {
             Ok(()) => {}

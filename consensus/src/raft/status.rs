@@ -23,8 +23,9 @@ pub(crate) struct Local {
 
 impl Local {
     /// Returns the log's disk space status, or "full" if the caller cannot store entries.
-    pub(crate) fn room(&self) -> DiskSpace {
-        let (space, held) = (*self.space.borrow(), *self.held.borrow());
+    pub(crate) fn disk_space(&self) -> DiskSpace {
+        let space = *self.space.borrow();
+        let held = *self.held.borrow();
         DiskSpace { low: space.low || held, full: space.full || held }
     }
 
@@ -37,7 +38,7 @@ impl Local {
         metrics.state == ServerState::Leader && *self.newest_leader.borrow() > Some(own)
     }
 
-    async fn changed(&mut self) -> bool {
+    async fn wait_for_change(&mut self) -> bool {
         let changed = tokio::select! {
             biased;
             changed = self.space.changed() => changed,
@@ -58,7 +59,7 @@ pub(crate) fn leader_of(metrics: &RaftMetrics<TypeConfig>) -> Option<Member> {
 
 /// Builds the status from openraft's metrics and the local state.
 pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Status {
-    let room = local.room();
+    let space = local.disk_space();
     let is_deposed = local.is_deposed(metrics);
     let role = match metrics.state {
         _ if metrics.running_state.is_err() => Role::Stopped,
@@ -92,8 +93,8 @@ pub(crate) fn status_of(metrics: &RaftMetrics<TypeConfig>, local: &Local) -> Sta
         snapshot: metrics.snapshot.map(position_from_raft),
         purged: metrics.purged.map(|purged| purged.index),
         installing: *local.installing.borrow(),
-        disk_low: room.low,
-        disk_full: room.full,
+        disk_low: space.low,
+        disk_full: space.full,
     }
 }
 
@@ -112,7 +113,7 @@ pub(crate) async fn follow(raft: Raft, mut local: Local, status: watch::Sender<S
         let gone = tokio::select! {
             biased;
             changed = metrics.changed() => changed.is_err(),
-            changed = local.changed() => !changed,
+            changed = local.wait_for_change() => !changed,
         };
         if gone {
             break;

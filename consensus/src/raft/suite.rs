@@ -14,11 +14,11 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, MemDisk, OsDisk};
 use tamga_platform::entropy::SeededEntropy;
 
-use super::{Files, LogStore, StateMachine, TypeConfig, position_to_raft};
+use super::{LogStore, MetadataFiles, StateMachine, TypeConfig, position_to_raft};
 use crate::application::Application;
 use crate::error::{Fatal, InstallError};
-use crate::types::{ClusterId, Committed, EntryKind, LogPosition, NodeId};
-use crate::wal::{Outside, Settings, Wal};
+use crate::types::{ClusterId, CommittedEntry, EntryKind, LogPosition, NodeId};
+use crate::wal::{Settings, Wal, WalDeps};
 
 #[derive(Default)]
 struct Plain(Option<LogPosition>);
@@ -29,7 +29,7 @@ impl Application for Plain {
         self.0
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.0 = entries.last().map(|last| last.position).or(self.0);
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
@@ -73,15 +73,15 @@ impl StoreBuilder<TypeConfig, LogStore, StateMachine, Option<tempfile::TempDir>>
             disk_reserve_bytes: 0,
             must_exist: false,
         };
-        let outside = Outside {
+        let deps = WalDeps {
             disk: Arc::clone(&disk),
             clock: Arc::new(SystemClock),
             entropy: Arc::new(SeededEntropy::new(1)),
             blocking: Arc::clone(&blocking),
         };
-        let wal = Wal::open(outside, settings).await.unwrap();
+        let wal = Wal::open(deps, settings).await.unwrap();
         let application = Box::<Plain>::default();
-        let machine = StateMachine::open(application, &wal, Files::new(disk, blocking, root)).await.unwrap();
+        let machine = StateMachine::open(application, &wal, MetadataFiles::new(disk, blocking, root)).await.unwrap();
         Ok((guard, LogStore::new(wal, None), machine))
     }
 }

@@ -4,10 +4,10 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
 use super::error::WalError;
-use super::record::{RaftVote, Record};
+use super::record::{RaftVote, WalRecord};
 use super::repair::LogPlace;
 use super::repair::rewrite::write_first;
-use super::segment::{Label, io, path_of};
+use super::segment::{SegmentHeader, io, path_of};
 use crate::types::LogPosition;
 
 /// Durably writes a log in which everything up to `position` is committed and purged. It records that the node voted
@@ -21,7 +21,7 @@ pub(crate) fn begin_log_behind(
 ) -> Result<(), WalError> {
     let folder = place.wal();
     disk.create_dir_all(&folder).map_err(io("creating", &folder))?;
-    let label = Label {
+    let label = SegmentHeader {
         cluster: place.cluster,
         node: place.node,
         sequence: 1,
@@ -30,7 +30,7 @@ pub(crate) fn begin_log_behind(
         created_ms: now_ms,
     };
     let vote = RaftVote { term: position.term, node: place.node, committed: false };
-    let head = Record::Head { vote: Some(vote), committed: Some(position), purged: Some(position) };
+    let head = WalRecord::Head { vote: Some(vote), committed: Some(position), purged: Some(position) };
     write_first(disk, &path_of(&folder, 1), label, &head)?;
     disk.sync_dir(&folder).map_err(io("syncing", &folder))
 }

@@ -1,6 +1,6 @@
 //! Frames, each holding one group commit, and the logic that tells a torn write from corruption.
 
-use crate::error::Malformed;
+use crate::error::DecodeError;
 
 const MAGIC: [u8; 4] = *b"tmgF";
 /// Bytes before a frame's body.
@@ -61,7 +61,7 @@ impl Header {
 
 /// The kind of data found at an offset in a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Found<'a> {
+pub(crate) enum FrameStatus<'a> {
     /// A valid frame.
     Frame { number: u64, body: &'a [u8], end: usize },
     /// Zeros up to the end of the segment.
@@ -79,25 +79,25 @@ pub(crate) fn used_bytes(segment: &[u8]) -> usize {
 
 /// Classifies the data at `offset` in `segment`. `used` comes from [`used_bytes`], and `last` says whether this is the
 /// newest segment.
-pub(crate) fn find(seed: u32, segment: &[u8], offset: usize, used: usize, last: bool) -> Found<'_> {
+pub(crate) fn find(seed: u32, segment: &[u8], offset: usize, used: usize, last: bool) -> FrameStatus<'_> {
     if offset >= used {
-        return Found::End;
+        return FrameStatus::End;
     }
     let header = Header::read(seed, segment, offset);
     if let Some((frame, end)) = header.and_then(|header| complete(seed, segment, offset, header)) {
-        return Found::Frame { number: frame.0, body: frame.1, end };
+        return FrameStatus::Frame { number: frame.0, body: frame.1, end };
     }
     if !last {
-        return Found::Damaged("a bad frame, although the log goes on in the next segment");
+        return FrameStatus::Damaged("a bad frame, although the log goes on in the next segment");
     }
     let behind = header.map_or(offset + ALIGN, |header| offset + frame_bytes(header.body));
     if any_frame(seed, segment, behind, used) {
-        return Found::Damaged("a bad frame with a good one behind it");
+        return FrameStatus::Damaged("a bad frame with a good one behind it");
     }
     if unfinished(segment, offset, used, header) {
-        Found::Torn
+        FrameStatus::Torn
     } else {
-        Found::Damaged("a frame that was written to its end but does not match its checksum")
+        FrameStatus::Damaged("a frame that was written to its end but does not match its checksum")
     }
 }
 
@@ -154,11 +154,11 @@ fn zero_sector(segment: &[u8], start: usize, end: usize, from: usize, to: usize)
 }
 
 /// Splits a frame's body into records, each with its offset in the body and its length.
-pub(crate) fn records(seed: u32, body: &[u8]) -> Result<Vec<(super::record::Record, usize, usize)>, Malformed> {
+pub(crate) fn records(seed: u32, body: &[u8]) -> Result<Vec<(super::record::WalRecord, usize, usize)>, DecodeError> {
     let mut found = Vec::new();
     let mut at = 0;
     while at < body.len() {
-        let (record, length) = super::record::Record::decode(seed, &body[at..])?;
+        let (record, length) = super::record::WalRecord::decode(seed, &body[at..])?;
         found.push((record, at, length));
         at += length;
     }

@@ -15,14 +15,14 @@ use tamga_platform::planted;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use super::error::WalError;
-use super::record::{Entry, RaftVote, Record, entry_record_bytes};
+use super::record::{RaftVote, WalEntry, WalRecord, entry_record_bytes};
 use super::recovery;
-use super::segment::Segment;
+use super::segment::WalSegment;
 #[cfg(test)]
 use super::segment_pool::PoolRequest;
 use super::segment_pool::{DiskSpace, SegmentPool};
 use super::view::{Location, View};
-use super::writer::Writer;
+use super::writer::WalWriter;
 use crate::error::Fatal;
 use crate::types::{ClusterId, LogPosition, NodeId};
 
@@ -41,7 +41,7 @@ pub(crate) struct Settings {
 
 /// The log's injected dependencies.
 #[derive(Debug, Clone)]
-pub(crate) struct Outside {
+pub(crate) struct WalDeps {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Arc<dyn Entropy>,
@@ -53,7 +53,7 @@ pub(crate) type Done = Box<dyn FnOnce(Result<(), Fatal>) + Send>;
 
 /// A step queued for the writer.
 pub(super) enum Op {
-    Append { entries: Vec<Entry>, done: Option<Done> },
+    Append { entries: Vec<WalEntry>, done: Option<Done> },
     Vote { vote: RaftVote, done: Done },
     Committed(Option<LogPosition>),
     Truncate(Option<u64>),
@@ -61,35 +61,35 @@ pub(super) enum Op {
     Close { done: Done },
 }
 
-pub(super) struct Queued {
+pub(super) struct QueuedStep {
     pub(super) step: u64,
     pub(super) op: Op,
-    /// The number of [`Shared::room`] permits that this step holds.
+    /// The number of [`WalState::room`] permits that this step holds.
     pub(super) permits: u32,
 }
 
 /// State shared between the handles and the writer.
-pub(super) struct Shared {
+pub(super) struct WalState {
     view: Mutex<View>,
-    segments: Mutex<BTreeMap<u64, Segment>>,
+    segments: Mutex<BTreeMap<u64, WalSegment>>,
     /// Limits the queued data, with one permit per KiB. A slow disk then causes backpressure instead of using up
     /// memory.
-    pub(super) room: Semaphore,
+    pub(super) queue_permits: Semaphore,
     pub(super) failed: watch::Sender<Option<Fatal>>,
     pub(super) space: watch::Sender<DiskSpace>,
 }
 
 /// Maximum amount of data queued for the writer, in KiB.
-const ROOM_KIB: u32 = 64 * 1024;
+const QUEUE_KIB_MAX: u32 = 64 * 1024;
 /// Maximum size of the entries in one step. This also bounds the size of a frame.
 pub(super) const STEP_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-impl Shared {
+impl WalState {
     pub(super) fn view(&self) -> MutexGuard<'_, View> {
         self.view.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn segments(&self) -> MutexGuard<'_, BTreeMap<u64, Segment>> {
+    pub(super) fn segments(&self) -> MutexGuard<'_, BTreeMap<u64, WalSegment>> {
         self.segments.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -115,12 +115,12 @@ impl Shared {
 /// A handle to the write-ahead log. Clones are cheap and refer to the same log.
 #[derive(Clone)]
 pub(crate) struct Wal {
-    shared: Arc<Shared>,
-    queue: mpsc::UnboundedSender<Queued>,
+    shared: Arc<WalState>,
+    queue: mpsc::UnboundedSender<QueuedStep>,
     blocking: Arc<dyn Blocking>,
     /// A weak sender, so that handles do not keep the segment pool running after the writer stops.
     #[cfg(test)]
-    stock: mpsc::WeakUnboundedSender<PoolRequest>,
+    pool: mpsc::WeakUnboundedSender<PoolRequest>,
 }
 
 impl fmt::Debug for Wal {
@@ -131,33 +131,33 @@ impl fmt::Debug for Wal {
 
 impl Wal {
     /// Recovers the log from disk and starts its writer on the current runtime.
-    pub(crate) async fn open(outside: Outside, settings: Settings) -> Result<Self, WalError> {
-        let disk = Arc::clone(&outside.disk);
-        let entropy = Arc::clone(&outside.entropy);
+    pub(crate) async fn open(deps: WalDeps, settings: Settings) -> Result<Self, WalError> {
+        let disk = Arc::clone(&deps.disk);
+        let entropy = Arc::clone(&deps.entropy);
         let scan = settings.clone();
-        let now_ms = outside.clock.now_ms();
-        let found = outside.blocking.run(move || recovery::open(&*disk, &*entropy, &scan, now_ms)).await?;
+        let now_ms = deps.clock.now_ms();
+        let found = deps.blocking.run(move || recovery::open(&*disk, &*entropy, &scan, now_ms)).await?;
         let (queue, steps) = mpsc::unbounded_channel();
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(WalState {
             view: Mutex::new(found.view),
             segments: Mutex::new(found.segments),
-            room: Semaphore::new(ROOM_KIB as usize),
+            queue_permits: Semaphore::new(QUEUE_KIB_MAX as usize),
             failed: watch::Sender::new(None),
             space: watch::Sender::new(DiskSpace::default()),
         });
-        let blocking = Arc::clone(&outside.blocking);
+        let blocking = Arc::clone(&deps.blocking);
         let (order, orders) = mpsc::unbounded_channel();
         #[cfg(test)]
-        let stock = order.downgrade();
-        tokio::spawn(SegmentPool::new(Arc::clone(&shared), outside.clone(), settings.clone(), orders).run());
+        let pool = order.downgrade();
+        tokio::spawn(SegmentPool::new(Arc::clone(&shared), deps.clone(), settings.clone(), orders).run());
         let place = (found.active, found.offset, found.frame);
-        tokio::spawn(Writer::new(Arc::clone(&shared), outside, settings, steps, order, place).run());
+        tokio::spawn(WalWriter::new(Arc::clone(&shared), deps, settings, steps, order, place).run());
         Ok(Self {
             shared,
             queue,
             blocking,
             #[cfg(test)]
-            stock,
+            pool,
         })
     }
 
@@ -165,8 +165,8 @@ impl Wal {
     #[cfg(test)]
     pub(crate) async fn pool_is_idle(&self) {
         let (reply, done) = oneshot::channel();
-        if let Some(stock) = self.stock.upgrade() {
-            let _ = stock.send(PoolRequest::Settle(reply));
+        if let Some(pool) = self.pool.upgrade() {
+            let _ = pool.send(PoolRequest::WaitIdle(reply));
             let _ = done.await;
         }
     }
@@ -188,7 +188,7 @@ impl Wal {
 
     /// Appends entries, waiting only for queue capacity. They are readable immediately, and `done` is called once they
     /// are durable.
-    pub(crate) async fn append(&self, entries: Vec<Entry>, done: Done) -> Result<(), Fatal> {
+    pub(crate) async fn append(&self, entries: Vec<WalEntry>, done: Done) -> Result<(), Fatal> {
         let mut steps = split(entries);
         let last = steps.pop().unwrap_or_default();
         for entries in steps {
@@ -197,14 +197,14 @@ impl Wal {
         self.append_step(last, Some(done)).await
     }
 
-    async fn append_step(&self, entries: Vec<Entry>, done: Option<Done>) -> Result<(), Fatal> {
+    async fn append_step(&self, entries: Vec<WalEntry>, done: Option<Done>) -> Result<(), Fatal> {
         let bytes: usize = entries.iter().map(entry_record_bytes).sum();
-        let permits = u32::try_from(bytes / 1024 + 1).unwrap_or(ROOM_KIB).min(ROOM_KIB);
-        let Ok(room) = self.shared.room.acquire_many(permits).await else {
+        let permits = u32::try_from(bytes / 1024 + 1).unwrap_or(QUEUE_KIB_MAX).min(QUEUE_KIB_MAX);
+        let Ok(queue_permits) = self.shared.queue_permits.acquire_many(permits).await else {
             return Err(self.gone());
         };
         // The writer returns the permits once the step is written.
-        room.forget();
+        queue_permits.forget();
         let mut view = self.shared.view();
         let step = view.next_step();
         for entry in &entries {
@@ -215,7 +215,7 @@ impl Wal {
             }
             view.append(step, entry.clone());
         }
-        self.send(Queued { step, op: Op::Append { entries, done }, permits })
+        self.send(QueuedStep { step, op: Op::Append { entries, done }, permits })
     }
 
     /// Makes a vote durable.
@@ -264,10 +264,10 @@ impl Wal {
         let step = view.next_step();
         live(&mut view);
         // Send while holding the lock, so that steps are queued in the order they were applied to the view.
-        self.send(Queued { step, op, permits: 0 })
+        self.send(QueuedStep { step, op, permits: 0 })
     }
 
-    fn send(&self, queued: Queued) -> Result<(), Fatal> {
+    fn send(&self, queued: QueuedStep) -> Result<(), Fatal> {
         match self.shared.failure() {
             Some(fatal) => Err(fatal),
             None => self.queue.send(queued).map_err(|_| self.gone()),
@@ -283,13 +283,13 @@ impl Wal {
     }
 
     /// Reads live entries from the start of `range`, up to `bytes_max` in total. Returns at least one if any exists.
-    pub(crate) async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Entry>, Fatal> {
+    pub(crate) async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<WalEntry>, Fatal> {
         if let Some(fatal) = self.shared.failure() {
             return Err(fatal);
         }
         let found = self.locate(range, bytes_max);
-        if found.iter().all(|found| matches!(found, Found::Cached(_))) {
-            return Ok(found.into_iter().filter_map(Found::cached).collect());
+        if found.iter().all(|found| matches!(found, EntrySource::Cached(_))) {
+            return Ok(found.into_iter().filter_map(EntrySource::cached).collect());
         }
         let shared = Arc::clone(&self.shared);
         let read = move || {
@@ -299,15 +299,15 @@ impl Wal {
         self.blocking.run(read).await.map_err(|error| self.shared.fail(error))
     }
 
-    fn locate(&self, range: Range<u64>, bytes_max: usize) -> Vec<Found> {
+    fn locate(&self, range: Range<u64>, bytes_max: usize) -> Vec<EntrySource> {
         let view = self.shared.view();
         let live = view.range();
         let mut bytes = 0;
         let mut found = Vec::new();
         for index in range.start.max(live.start)..range.end.min(live.end) {
             let next = match (view.cached(index), view.location(index)) {
-                (Some(entry), _) => Found::Cached(entry.clone()),
-                (None, Some(location)) => Found::Placed(index, location),
+                (Some(entry), _) => EntrySource::Cached(entry.clone()),
+                (None, Some(location)) => EntrySource::Placed(index, location),
                 (None, None) => break,
             };
             bytes += next.bytes();
@@ -321,12 +321,12 @@ impl Wal {
 }
 
 /// Where an entry was found.
-enum Found {
-    Cached(Entry),
+enum EntrySource {
+    Cached(WalEntry),
     Placed(u64, Location),
 }
 
-impl Found {
+impl EntrySource {
     fn bytes(&self) -> usize {
         match self {
             Self::Cached(entry) => entry_record_bytes(entry),
@@ -334,7 +334,7 @@ impl Found {
         }
     }
 
-    fn cached(self) -> Option<Entry> {
+    fn cached(self) -> Option<WalEntry> {
         match self {
             Self::Cached(entry) => Some(entry),
             Self::Placed(..) => None,
@@ -343,7 +343,7 @@ impl Found {
 
     /// Loads the entry. Returns `None` if the read fails because the entry has been purged since it was located, in
     /// which case its segment may have been reused.
-    fn load_live(self, shared: &Shared) -> Result<Option<Entry>, WalError> {
+    fn load_live(self, shared: &WalState) -> Result<Option<WalEntry>, WalError> {
         let Self::Placed(index, _) = self else { return self.load(shared).map(Some) };
         match self.load(shared) {
             Err(_) if shared.view().range().start > index => Ok(None),
@@ -351,13 +351,13 @@ impl Found {
         }
     }
 
-    fn load(self, shared: &Shared) -> Result<Entry, WalError> {
+    fn load(self, shared: &WalState) -> Result<WalEntry, WalError> {
         let (index, location) = match self {
             Self::Cached(entry) => return Ok(entry),
             Self::Placed(index, location) => (index, location),
         };
         let segment = shared.segments().get(&location.segment).cloned();
-        let Some(Segment { label, path, file, .. }) = segment else {
+        let Some(WalSegment { label, path, file, .. }) = segment else {
             return Err(WalError::Damaged {
                 path: format!("segment {}", location.segment).into(),
                 offset: location.offset.into(),
@@ -367,8 +367,8 @@ impl Found {
         let mut bytes = vec![0; location.length as usize];
         file.read_exact_at(&mut bytes, location.offset.into()).map_err(super::segment::io("reading", &path))?;
         let damaged = |what| WalError::Damaged { path: path.clone(), offset: location.offset.into(), what };
-        match Record::decode(label.seed(), &bytes) {
-            Ok((Record::Entry(entry), _)) if entry.position.index == index => Ok(entry),
+        match WalRecord::decode(label.seed(), &bytes) {
+            Ok((WalRecord::Entry(entry), _)) if entry.position.index == index => Ok(entry),
             Ok((other, _)) => Err(damaged(format!("{other:?} stands where entry {index} should"))),
             Err(error) => Err(damaged(format!("entry {index}: {error}"))),
         }
@@ -377,8 +377,8 @@ impl Found {
 
 /// Splits entries into steps of at most [`STEP_BYTES_MAX`]. Always returns at least one step, and a step is only empty
 /// if `entries` is.
-fn split(entries: Vec<Entry>) -> Vec<Vec<Entry>> {
-    let mut steps: Vec<Vec<Entry>> = vec![Vec::new()];
+fn split(entries: Vec<WalEntry>) -> Vec<Vec<WalEntry>> {
+    let mut steps: Vec<Vec<WalEntry>> = vec![Vec::new()];
     let mut bytes = 0;
     for entry in entries {
         bytes += entry_record_bytes(&entry);

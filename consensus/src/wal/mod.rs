@@ -73,7 +73,7 @@ mod tests;
 
 pub(crate) use bootstrap::begin_log_behind;
 pub use error::WalError;
-pub(crate) use log::{Outside, Settings, Wal};
-pub(crate) use record::{Entry, RaftVote, kind_code, kind_of};
+pub(crate) use log::{Settings, Wal, WalDeps};
+pub(crate) use record::{RaftVote, WalEntry, kind_code, kind_of};
 pub(crate) use segment_pool::DiskSpace;
 pub(crate) use view::View;

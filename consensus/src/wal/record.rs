@@ -6,7 +6,7 @@
 use bytes::{BufMut, Bytes};
 
 use crate::codec::{Reader, put_position};
-use crate::error::Malformed;
+use crate::error::DecodeError;
 use crate::types::{EntryKind, LogPosition, NodeId, PAYLOAD_BYTES_MAX};
 
 /// Raft's vote, as stored.
@@ -20,7 +20,7 @@ pub(crate) struct RaftVote {
 
 /// A log entry. A membership entry's payload is the membership as encoded by `codec`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Entry {
+pub(crate) struct WalEntry {
     pub(crate) position: LogPosition,
     pub(crate) kind: EntryKind,
     pub(crate) payload: Bytes,
@@ -28,8 +28,8 @@ pub(crate) struct Entry {
 
 /// One change to the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Record {
-    Entry(Entry),
+pub(crate) enum WalRecord {
+    Entry(WalEntry),
     Vote(RaftVote),
     Committed(Option<LogPosition>),
     /// Removes the entries after this index, or all entries for `None`.
@@ -52,11 +52,11 @@ const ENTRY_FIXED_BYTES: usize = 25;
 pub(crate) const RECORD_BYTES_MAX: usize = RECORD_HEADER_BYTES + ENTRY_FIXED_BYTES + PAYLOAD_BYTES_MAX;
 
 /// Length of an entry's record, header included.
-pub(crate) fn entry_record_bytes(entry: &Entry) -> usize {
+pub(crate) fn entry_record_bytes(entry: &WalEntry) -> usize {
     RECORD_HEADER_BYTES + ENTRY_FIXED_BYTES + entry.payload.len()
 }
 
-impl Record {
+impl WalRecord {
     const fn kind(&self) -> u8 {
         match self {
             Self::Entry(_) => 1,
@@ -116,43 +116,43 @@ impl Record {
 
     /// Decodes the record at the start of `bytes` and returns it with its length. Payloads are copied so that they do
     /// not keep a whole segment's buffer alive.
-    pub(crate) fn decode(seed: u32, bytes: &[u8]) -> Result<(Self, usize), Malformed> {
+    pub(crate) fn decode(seed: u32, bytes: &[u8]) -> Result<(Self, usize), DecodeError> {
         let mut reader = Reader::new("record", bytes);
         let kind = reader.u8()?;
         if reader.take(3)? != [0; 3] {
-            return Err(Malformed::Kind("reserved bytes of a record", kind.into()));
+            return Err(DecodeError::Kind("reserved bytes of a record", kind.into()));
         }
         let length = usize::try_from(reader.u32()?).unwrap_or(usize::MAX);
         let max = RECORD_BYTES_MAX - RECORD_HEADER_BYTES;
         if length > max {
-            return Err(Malformed::TooLarge { what: "record", bytes: length, max });
+            return Err(DecodeError::TooLarge { what: "record", bytes: length, max });
         }
         let crc = reader.u32()?;
         let body = reader.take(length)?;
         if checksum(seed, kind, body) != crc {
-            return Err(Malformed::Missing("a matching checksum of a record"));
+            return Err(DecodeError::Missing("a matching checksum of a record"));
         }
         Ok((Self::decode_body(kind, body)?, RECORD_HEADER_BYTES + length))
     }
 
-    fn decode_body(kind: u8, body: &[u8]) -> Result<Self, Malformed> {
+    fn decode_body(kind: u8, body: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new("body of a record", body);
         if kind == 1 {
             let position = LogPosition { term: reader.u64()?, leader: NodeId(reader.u64()?), index: reader.u64()? };
             let kind = kind_of(reader.u8()?)?;
-            return Ok(Self::Entry(Entry { position, kind, payload: Bytes::copy_from_slice(reader.rest()) }));
+            return Ok(Self::Entry(WalEntry { position, kind, payload: Bytes::copy_from_slice(reader.rest()) }));
         }
         let record = match kind {
-            2 => Self::Vote(vote(&mut reader)?.ok_or(Malformed::Missing("vote"))?),
+            2 => Self::Vote(vote(&mut reader)?.ok_or(DecodeError::Missing("vote"))?),
             3 => Self::Committed(reader.position()?),
             4 => {
                 let some = reader.flag()?;
                 let after = reader.u64()?;
                 Self::Truncate(some.then_some(after))
             }
-            5 => Self::Purge(reader.position()?.ok_or(Malformed::Missing("position of a purge"))?),
+            5 => Self::Purge(reader.position()?.ok_or(DecodeError::Missing("position of a purge"))?),
             6 => Self::Head { vote: vote(&mut reader)?, committed: reader.position()?, purged: reader.position()? },
-            other => return Err(Malformed::Kind("record", other.into())),
+            other => return Err(DecodeError::Kind("record", other.into())),
         };
         reader.end()?;
         Ok(record)
@@ -173,7 +173,7 @@ fn put_vote(out: &mut Vec<u8>, vote: Option<RaftVote>) {
     }
 }
 
-fn vote(reader: &mut Reader<'_>) -> Result<Option<RaftVote>, Malformed> {
+fn vote(reader: &mut Reader<'_>) -> Result<Option<RaftVote>, DecodeError> {
     if !reader.flag()? {
         return Ok(None);
     }
@@ -190,12 +190,12 @@ pub(crate) const fn kind_code(kind: EntryKind) -> u8 {
 }
 
 /// The inverse of [`kind_code`].
-pub(crate) fn kind_of(code: u8) -> Result<EntryKind, Malformed> {
+pub(crate) fn kind_of(code: u8) -> Result<EntryKind, DecodeError> {
     match code {
         0 => Ok(EntryKind::Blank),
         1 => Ok(EntryKind::Normal),
         2 => Ok(EntryKind::Membership),
-        other => Err(Malformed::Kind("entry", other.into())),
+        other => Err(DecodeError::Kind("entry", other.into())),
     }
 }
 
@@ -207,25 +207,25 @@ mod tests {
     fn every_record_reads_back_and_every_flipped_bit_is_seen() {
         let at = |index| LogPosition { term: 3, leader: NodeId(7), index };
         let vote = RaftVote { term: 3, node: NodeId(7), committed: true };
-        let entry = Entry { position: at(9), kind: EntryKind::Normal, payload: Bytes::from_static(b"abc") };
+        let entry = WalEntry { position: at(9), kind: EntryKind::Normal, payload: Bytes::from_static(b"abc") };
         let records = [
-            Record::Entry(entry),
-            Record::Vote(vote),
-            Record::Committed(Some(at(1))),
-            Record::Committed(None),
-            Record::Truncate(None),
-            Record::Truncate(Some(4)),
-            Record::Purge(at(2)),
-            Record::Head { vote: Some(vote), committed: None, purged: Some(at(2)) },
+            WalRecord::Entry(entry),
+            WalRecord::Vote(vote),
+            WalRecord::Committed(Some(at(1))),
+            WalRecord::Committed(None),
+            WalRecord::Truncate(None),
+            WalRecord::Truncate(Some(4)),
+            WalRecord::Purge(at(2)),
+            WalRecord::Head { vote: Some(vote), committed: None, purged: Some(at(2)) },
         ];
         for record in records {
             let mut bytes = Vec::new();
             record.encode(5, &mut bytes);
-            assert_eq!(Record::decode(5, &bytes), Ok((record.clone(), bytes.len())));
-            assert!(Record::decode(6, &bytes).is_err(), "another salt must not pass");
+            assert_eq!(WalRecord::decode(5, &bytes), Ok((record.clone(), bytes.len())));
+            assert!(WalRecord::decode(6, &bytes).is_err(), "another salt must not pass");
             for bit in 0..bytes.len() * 8 {
                 bytes[bit / 8] ^= 1 << (bit % 8);
-                assert!(Record::decode(5, &bytes).is_err(), "{record:?} with bit {bit} flipped");
+                assert!(WalRecord::decode(5, &bytes).is_err(), "{record:?} with bit {bit} flipped");
                 bytes[bit / 8] ^= 1 << (bit % 8);
             }
         }

@@ -9,17 +9,17 @@ use tamga_platform::disk::{Disk, Open};
 use tamga_platform::entropy::{Entropy, random_bytes};
 
 use super::error::WalError;
-use super::frame::{self, FRAME_HEADER_BYTES, Found};
+use super::frame::{self, FRAME_HEADER_BYTES, FrameStatus};
 use super::log::Settings;
-use super::record::Record;
-use super::segment::{self, Label, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES, Segment, io};
-use super::view::{Location, Placed, View};
+use super::record::WalRecord;
+use super::segment::{self, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES, SegmentHeader, WalSegment, io};
+use super::view::{Location, LocationChange, View};
 
 /// The state recovered from disk.
 #[derive(Debug)]
-pub(crate) struct Recovered {
+pub(crate) struct RecoveredLog {
     pub(crate) view: View,
-    pub(crate) segments: BTreeMap<u64, Segment>,
+    pub(crate) segments: BTreeMap<u64, WalSegment>,
     /// The sequence number of the segment to append to.
     pub(crate) active: u64,
     /// The offset in that segment at which to append.
@@ -34,7 +34,7 @@ pub(crate) fn open(
     entropy: &dyn Entropy,
     settings: &Settings,
     now_ms: u64,
-) -> Result<Recovered, WalError> {
+) -> Result<RecoveredLog, WalError> {
     let folder = settings.folder.as_path();
     disk.create_dir_all(folder).map_err(io("creating", folder))?;
     // Both this folder and its parent may be new, so sync the two folders above it.
@@ -50,7 +50,7 @@ pub(crate) fn open(
         }
         return begin(disk, entropy, settings, now_ms);
     };
-    let mut log = Recovered {
+    let mut log = RecoveredLog {
         view: View::new(settings.cache_bytes),
         segments: BTreeMap::new(),
         active: newest,
@@ -68,9 +68,9 @@ pub(crate) fn open(
     Ok(log)
 }
 
-fn begin(disk: &dyn Disk, entropy: &dyn Entropy, settings: &Settings, now_ms: u64) -> Result<Recovered, WalError> {
+fn begin(disk: &dyn Disk, entropy: &dyn Entropy, settings: &Settings, now_ms: u64) -> Result<RecoveredLog, WalError> {
     let spare = segment::prepare(disk, &settings.folder, settings.segment_bytes, random_bytes(entropy))?;
-    let label = Label {
+    let label = SegmentHeader {
         cluster: settings.cluster,
         node: settings.node,
         sequence: 1,
@@ -79,7 +79,7 @@ fn begin(disk: &dyn Disk, entropy: &dyn Entropy, settings: &Settings, now_ms: u6
         created_ms: now_ms,
     };
     let first = segment::activate(disk, &settings.folder, spare, label)?;
-    Ok(Recovered {
+    Ok(RecoveredLog {
         view: View::new(settings.cache_bytes),
         segments: BTreeMap::from([(1, first)]),
         active: 1,
@@ -88,7 +88,7 @@ fn begin(disk: &dyn Disk, entropy: &dyn Entropy, settings: &Settings, now_ms: u6
     })
 }
 
-impl Recovered {
+impl RecoveredLog {
     fn read_segment(
         &mut self,
         disk: &dyn Disk,
@@ -107,7 +107,7 @@ impl Recovered {
         }
         let mut bytes = vec![0; usize::try_from(capacity).unwrap_or_default()];
         file.read_exact_at(&mut bytes, 0).map_err(io("reading", &path))?;
-        let label = Label::decode(&path, &bytes, (settings.cluster, settings.node, sequence))?;
+        let label = SegmentHeader::decode(&path, &bytes, (settings.cluster, settings.node, sequence))?;
         if oldest {
             self.frame = label.first_frame;
         } else if label.first_frame != self.frame {
@@ -120,25 +120,25 @@ impl Recovered {
                 "the newest segment is missing, and with it what this node voted and acknowledged last".to_owned();
             return Err(WalError::Damaged { path, offset: 0, what });
         }
-        let mut segment = Segment { label, path: path.clone(), file: Arc::from(file), capacity, highest: None };
+        let mut segment = WalSegment { label, path: path.clone(), file: Arc::from(file), capacity, highest: None };
         let used = frame::used_bytes(&bytes);
         let mut offset = SEGMENT_HEADER_BYTES;
         loop {
             match frame::find(label.seed(), &bytes, offset, used, newest) {
-                Found::End => break,
-                Found::Frame { number, .. } if number != self.frame => {
+                FrameStatus::End => break,
+                FrameStatus::Frame { number, .. } if number != self.frame => {
                     return Err(damaged(offset, format!("frame {number} stands where {} should", self.frame)));
                 }
-                Found::Frame { body, end, .. } => {
+                FrameStatus::Frame { body, end, .. } => {
                     self.replay(&mut segment, offset, body).map_err(|what| damaged(offset, what))?;
                     self.frame += 1;
                     offset = end;
                 }
-                Found::Torn => {
+                FrameStatus::Torn => {
                     cut(&segment, offset..used)?;
                     break;
                 }
-                Found::Damaged(what) => return Err(damaged(offset, what.to_owned())),
+                FrameStatus::Damaged(what) => return Err(damaged(offset, what.to_owned())),
             }
         }
         // If the process died between write and sync, the last frame is only in the page cache. If its sync failed, the
@@ -152,12 +152,12 @@ impl Recovered {
         Ok(())
     }
 
-    fn replay(&mut self, segment: &mut Segment, offset: usize, body: &[u8]) -> Result<(), String> {
+    fn replay(&mut self, segment: &mut WalSegment, offset: usize, body: &[u8]) -> Result<(), String> {
         let view = &mut self.view;
         let records = frame::records(segment.label.seed(), body).map_err(|error| error.to_string())?;
         for (record, at, length) in records {
             match record {
-                Record::Entry(entry) => {
+                WalRecord::Entry(entry) => {
                     let index = entry.position.index;
                     if !view.is_empty() && !view.continues(index) {
                         return Err(format!("entry {} does not follow {:?}", entry.position, view.last()));
@@ -169,29 +169,29 @@ impl Recovered {
                         length: narrow(length)?,
                     };
                     view.append(0, entry);
-                    view.place(Placed::Entry { index, location });
+                    view.place(LocationChange::Entry { index, location });
                     segment.highest = segment.highest.max(Some(index));
                 }
-                Record::Vote(vote) => view.vote = Some(vote),
-                Record::Committed(committed) => view.committed = committed,
-                Record::Truncate(after) => {
+                WalRecord::Vote(vote) => view.vote = Some(vote),
+                WalRecord::Committed(committed) => view.committed = committed,
+                WalRecord::Truncate(after) => {
                     view.truncate(after);
-                    view.place(Placed::Truncate(after));
+                    view.place(LocationChange::Truncate(after));
                 }
-                Record::Purge(upto) => {
+                WalRecord::Purge(upto) => {
                     view.purge(upto);
-                    view.place(Placed::Purge(upto.index));
+                    view.place(LocationChange::Purge(upto.index));
                 }
-                Record::Head { vote, committed, purged } => {
+                WalRecord::Head { vote, committed, purged } => {
                     (view.vote, view.committed) = (vote, committed);
                     if let Some(purged) = purged {
                         view.purge(purged);
-                        view.place(Placed::Purge(purged.index));
+                        view.place(LocationChange::Purge(purged.index));
                     }
                 }
             }
         }
-        view.placed(0);
+        view.mark_durable(0);
         Ok(())
     }
 
@@ -213,7 +213,7 @@ impl Recovered {
 }
 
 /// Zeroes an unfinished write, so that no stale bytes follow the next frame.
-fn cut(segment: &Segment, range: Range<usize>) -> Result<(), WalError> {
+fn cut(segment: &WalSegment, range: Range<usize>) -> Result<(), WalError> {
     let path = &segment.path;
     tracing::warn!(
         path = %path.display(), offset = range.start, bytes = range.len(),

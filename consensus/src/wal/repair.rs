@@ -55,7 +55,7 @@ use tamga_platform::entropy::Entropy;
 use super::error::WalError;
 use crate::types::{ClusterId, LogPosition, NodeId};
 
-use self::scan::Reading;
+use self::scan::LogScan;
 
 /// The location and owner of a log.
 #[derive(Debug, Clone)]
@@ -120,7 +120,7 @@ pub enum LogRemedy {
 
 /// The contents of a log and the damage found in it.
 #[derive(Debug)]
-pub struct LogReport(Reading);
+pub struct LogReport(LogScan);
 
 impl LogReport {
     /// Returns the damaged regions.
@@ -185,8 +185,8 @@ pub fn payloads_behind(
     place: &LogPlace,
     applied: Option<LogPosition>,
 ) -> Result<Vec<bytes::Bytes>, WalError> {
-    let reading = scan::read_log(disk, place)?;
-    let entries = rewrite::entries_behind(disk, &reading, applied.map(|applied| applied.index))?;
+    let scan = scan::read_log(disk, place)?;
+    let entries = rewrite::entries_behind(disk, &scan, applied.map(|applied| applied.index))?;
     let payloads = entries.into_iter().filter(|entry| entry.kind == crate::types::EntryKind::Normal);
     Ok(payloads.map(|entry| entry.payload).collect())
 }
@@ -222,12 +222,12 @@ pub struct LogRepair<'a> {
 /// Returns a [`LogRepairError`] if disk access fails, the log belongs to another node or no repair is safe. In the last
 /// case ([`NewIdentity`]) nothing has been changed.
 pub fn repair_log(disk: &dyn Disk, place: &LogPlace, repair: &LogRepair<'_>) -> Result<LogRemedy, LogRepairError> {
-    let reading = scan::read_log(disk, place)?;
-    let remedy = reading.remedy(repair.applied)?;
+    let scan = scan::read_log(disk, place)?;
+    let remedy = scan.remedy(repair.applied)?;
     match &remedy {
         LogRemedy::Nothing => {}
-        LogRemedy::InPlace(_) => rewrite::in_place(disk, &reading, repair)?,
-        LogRemedy::BeginBehind { purge, .. } => rewrite::begin_behind(disk, place, &reading, *purge, repair)?,
+        LogRemedy::InPlace(_) => rewrite::in_place(disk, &scan, repair)?,
+        LogRemedy::BeginBehind { purge, .. } => rewrite::begin_behind(disk, place, &scan, *purge, repair)?,
     }
     Ok(remedy)
 }

@@ -25,7 +25,7 @@ pub(crate) const SEGMENT_BYTES_MAX: u64 = 2 << 30;
 
 /// The fields of a segment header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Label {
+pub(crate) struct SegmentHeader {
     pub(crate) cluster: ClusterId,
     pub(crate) node: NodeId,
     pub(crate) sequence: u64,
@@ -36,7 +36,7 @@ pub(crate) struct Label {
     pub(crate) created_ms: u64,
 }
 
-impl Label {
+impl SegmentHeader {
     /// Returns the seed for all frame and record checksums in this segment.
     pub(crate) fn seed(&self) -> u32 {
         crc32c::crc32c_append(crc32c::crc32c(&self.salt), &self.sequence.to_le_bytes())
@@ -79,7 +79,7 @@ impl Label {
             return Err(damaged("this is not a segment of the log"));
         }
         let mut reader = crate::codec::Reader::new("header of a segment", &header[8..]);
-        let mut read = || -> Result<_, crate::error::Malformed> {
+        let mut read = || -> Result<_, crate::error::DecodeError> {
             let version = reader.u32()?;
             reader.u32()?;
             let cluster = ClusterId(reader.take(32)?.try_into().unwrap_or_default());
@@ -116,8 +116,8 @@ impl Label {
 
 /// An open segment.
 #[derive(Debug, Clone)]
-pub(crate) struct Segment {
-    pub(crate) label: Label,
+pub(crate) struct WalSegment {
+    pub(crate) label: SegmentHeader,
     pub(crate) path: PathBuf,
     pub(crate) file: Arc<dyn DiskFile>,
     pub(crate) capacity: u64,
@@ -131,8 +131,8 @@ pub(crate) fn path_of(folder: &Path, sequence: u64) -> PathBuf {
 
 /// Durably marks a segment as having a successor. Without the marker, a log that lost its newest segment would look
 /// complete while missing a vote or entries that other replicas rely on.
-pub(crate) fn say_followed(segment: &Segment) -> Result<(), WalError> {
-    let Segment { label, path, file, .. } = segment;
+pub(crate) fn mark_followed(segment: &WalSegment) -> Result<(), WalError> {
+    let WalSegment { label, path, file, .. } = segment;
     file.write_all_at(&label.followed(), FOLLOWED_AT as u64).map_err(io("writing the header of", path))?;
     file.sync_data().map_err(io("syncing", path))
 }
@@ -165,9 +165,9 @@ pub(crate) struct Spare {
     capacity: u64,
 }
 
-impl From<Segment> for Spare {
+impl From<WalSegment> for Spare {
     /// Converts a purged segment. The result must still be zeroed.
-    fn from(Segment { path, file, capacity, .. }: Segment) -> Self {
+    fn from(WalSegment { path, file, capacity, .. }: WalSegment) -> Self {
         Self { path, file, capacity }
     }
 }
@@ -224,11 +224,16 @@ fn zero(spare: Spare) -> Result<Spare, WalError> {
 }
 
 /// Takes a purged segment out of the log by renaming it to a spare, which the next start would remove.
-pub(crate) fn retire(disk: &dyn Disk, folder: &Path, segment: Segment, unique: [u8; 8]) -> Result<Segment, WalError> {
+pub(crate) fn retire(
+    disk: &dyn Disk,
+    folder: &Path,
+    segment: WalSegment,
+    unique: [u8; 8],
+) -> Result<WalSegment, WalError> {
     let path = name_of(folder, SPARE, unique);
     disk.rename(&segment.path, &path).map_err(io("retiring", &segment.path))?;
     disk.sync_dir(folder).map_err(io("syncing", folder))?;
-    Ok(Segment { path, ..segment })
+    Ok(WalSegment { path, ..segment })
 }
 
 /// Renames a spare to be the reserve, which is kept across restarts.
@@ -260,7 +265,12 @@ pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Res
 }
 
 /// Makes `spare` the segment that `label` describes.
-pub(crate) fn activate(disk: &dyn Disk, folder: &Path, spare: Spare, label: Label) -> Result<Segment, WalError> {
+pub(crate) fn activate(
+    disk: &dyn Disk,
+    folder: &Path,
+    spare: Spare,
+    label: SegmentHeader,
+) -> Result<WalSegment, WalError> {
     let path = path_of(folder, label.sequence);
     spare.file.write_all_at(&label.encode(), 0).map_err(io("writing the header of", &spare.path))?;
     spare.file.sync_data().map_err(io("syncing", &spare.path))?;
@@ -268,5 +278,5 @@ pub(crate) fn activate(disk: &dyn Disk, folder: &Path, spare: Spare, label: Labe
     disk.rename(&spare.path, &path).map_err(io("naming", &path))?;
     // A crash here leaves either name. The next start uses an empty segment and removes a spare.
     disk.sync_dir(folder).map_err(io("syncing", folder))?;
-    Ok(Segment { label, path, file: spare.file, capacity: spare.capacity, highest: None })
+    Ok(WalSegment { label, path, file: spare.file, capacity: spare.capacity, highest: None })
 }

@@ -30,8 +30,8 @@ use tamga_platform::entropy::random_bytes;
 use tokio::sync::{mpsc, oneshot};
 
 use super::error::WalError;
-use super::log::{Outside, Settings, Shared};
-use super::segment::{self, Segment, Spare, io};
+use super::log::{Settings, WalDeps, WalState};
+use super::segment::{self, Spare, WalSegment, io};
 
 /// How often the free space is measured.
 const MEASURE: Duration = Duration::from_secs(1);
@@ -52,30 +52,30 @@ pub(super) enum PoolRequest {
     /// Supply a spare of at least `need` bytes now.
     Take { need: u64, reply: oneshot::Sender<Result<Spare, WalError>> },
     /// Remove or recycle these purged segments, which are listed oldest first.
-    Retire(Vec<Segment>),
+    Retire(Vec<WalSegment>),
     /// Reply once all earlier requests are done.
     Finish(oneshot::Sender<()>),
     /// Reply once all earlier requests are done and, if disk space allows, the spare and the reserve are prepared.
     #[cfg(test)]
-    Settle(oneshot::Sender<()>),
+    WaitIdle(oneshot::Sender<()>),
 }
 
 pub(super) struct SegmentPool {
-    shared: Arc<Shared>,
-    outside: Outside,
+    shared: Arc<WalState>,
+    deps: WalDeps,
     settings: Settings,
     orders: mpsc::UnboundedReceiver<PoolRequest>,
     spare: Option<Spare>,
     reserve: Option<Spare>,
-    retired: VecDeque<Segment>,
+    retired: VecDeque<WalSegment>,
     /// Free bytes at the last measurement.
     free: u64,
     /// Whether the last attempt to create the spare or the reserve failed for lack of space.
-    lacks: Lacks,
+    lacks: MissingFiles,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
-struct Lacks {
+struct MissingFiles {
     spare: bool,
     reserve: bool,
 }
@@ -89,16 +89,16 @@ enum Use {
 
 impl SegmentPool {
     pub(super) fn new(
-        shared: Arc<Shared>,
-        outside: Outside,
+        shared: Arc<WalState>,
+        deps: WalDeps,
         settings: Settings,
         orders: mpsc::UnboundedReceiver<PoolRequest>,
     ) -> Self {
         let spare = None;
         let reserve = None;
         let retired = VecDeque::new();
-        let lacks = Lacks::default();
-        Self { shared, outside, settings, orders, spare, reserve, retired, free: u64::MAX, lacks }
+        let lacks = MissingFiles::default();
+        Self { shared, deps, settings, orders, spare, reserve, retired, free: u64::MAX, lacks }
     }
 
     /// Runs until the writer has ended or the disk has failed.
@@ -146,7 +146,7 @@ impl SegmentPool {
                 let _ = reply.send(());
             }
             #[cfg(test)]
-            PoolRequest::Settle(reply) => {
+            PoolRequest::WaitIdle(reply) => {
                 while self.fill().await? {}
                 let _ = reply.send(());
             }
@@ -192,7 +192,7 @@ impl SegmentPool {
         // Try anyway, in case the measurement was too pessimistic. If this fails, the full disk stops the log.
         let (disk, folder, unique) = self.place();
         let prepare = move || segment::prepare(&*disk, &folder, capacity, unique);
-        self.outside.blocking.run(prepare).await
+        self.deps.blocking.run(prepare).await
     }
 
     /// Recycles a retired segment, or creates a zero-filled file if that leaves at least `keep` bytes free.
@@ -214,14 +214,14 @@ impl SegmentPool {
                 spare => spare.map(Some),
             }
         };
-        let made = self.outside.blocking.run(prepare).await?;
+        let made = self.deps.blocking.run(prepare).await?;
         self.measure().await?;
         Ok(made)
     }
 
     /// Takes segments out of the log, oldest first. Each removal is synced before the next, so that a crash never
     /// leaves a gap.
-    async fn retire(&mut self, segments: Vec<Segment>) -> Result<(), WalError> {
+    async fn retire(&mut self, segments: Vec<WalSegment>) -> Result<(), WalError> {
         for segment in segments {
             let (disk, folder, unique) = self.place();
             let fits = segment.capacity == self.settings.segment_bytes;
@@ -236,7 +236,7 @@ impl SegmentPool {
                     Ok(None)
                 }
             };
-            self.retired.extend(self.outside.blocking.run(retire).await?);
+            self.retired.extend(self.deps.blocking.run(retire).await?);
         }
         self.measure().await
     }
@@ -245,19 +245,19 @@ impl SegmentPool {
     async fn adopt_reserve(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let capacity = self.settings.segment_bytes;
-        self.reserve = self.outside.blocking.run(move || segment::find_reserve(&*disk, &folder, capacity)).await?;
+        self.reserve = self.deps.blocking.run(move || segment::find_reserve(&*disk, &folder, capacity)).await?;
         Ok(())
     }
 
     async fn discard(&self, spare: Spare) -> Result<(), WalError> {
-        let disk = Arc::clone(&self.outside.disk);
-        self.outside.blocking.run(move || spare.discard(&*disk)).await
+        let disk = Arc::clone(&self.deps.disk);
+        self.deps.blocking.run(move || spare.discard(&*disk)).await
     }
 
     async fn measure(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let free = move || disk.free_bytes(&folder).map_err(io("measuring the free space of", &folder));
-        self.free = self.outside.blocking.run(free).await?;
+        self.free = self.deps.blocking.run(free).await?;
         if self.free < self.settings.disk_reserve_bytes {
             // Retired segments are only kept for speed, so free their space.
             for retired in std::mem::take(&mut self.retired) {
@@ -296,6 +296,6 @@ impl SegmentPool {
     }
 
     fn place(&self) -> (Arc<dyn tamga_platform::disk::Disk>, PathBuf, [u8; 8]) {
-        (Arc::clone(&self.outside.disk), self.settings.folder.clone(), random_bytes(&*self.outside.entropy))
+        (Arc::clone(&self.deps.disk), self.settings.folder.clone(), random_bytes(&*self.deps.entropy))
     }
 }

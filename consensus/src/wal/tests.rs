@@ -2,11 +2,11 @@
 
 mod crash;
 mod damage;
+mod disk_space;
 mod enumerate;
 mod failing;
 mod life;
 mod repair;
-mod disk_space;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use tamga_platform::disk::{Disk, MemDisk, Open};
 use tamga_platform::entropy::SeededEntropy;
 use tokio::sync::oneshot;
 
-use super::{Entry, Outside, RaftVote, Settings, Wal, WalError};
+use super::{RaftVote, Settings, Wal, WalDeps, WalEntry, WalError};
 use crate::error::Fatal;
 use crate::types::{ClusterId, EntryKind, LogPosition, NodeId};
 
@@ -37,13 +37,13 @@ fn settings(segment_bytes: u64) -> Settings {
 }
 
 async fn open_with(disk: &MemDisk, settings: Settings) -> Result<Wal, WalError> {
-    let outside = Outside {
+    let deps = WalDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(ManualClock::at(1_000)),
         entropy: Arc::new(SeededEntropy::new(9)),
         blocking: Arc::new(Inline),
     };
-    Wal::open(outside, settings).await
+    Wal::open(deps, settings).await
 }
 
 async fn open(disk: &MemDisk) -> Result<Wal, WalError> {
@@ -54,10 +54,10 @@ const fn at(term: u64, index: u64) -> LogPosition {
     LogPosition { term, leader: NodeId(1), index }
 }
 
-fn entry(term: u64, index: u64) -> Entry {
+fn entry(term: u64, index: u64) -> WalEntry {
     // Lengths differ, so that records and frames fall on all alignments.
     let payload = Bytes::from(format!("entry {index} of term {term} ").repeat(1 + index as usize % 5));
-    Entry { position: at(term, index), kind: EntryKind::Normal, payload }
+    WalEntry { position: at(term, index), kind: EntryKind::Normal, payload }
 }
 
 const fn vote(term: u64) -> RaftVote {
@@ -65,7 +65,7 @@ const fn vote(term: u64) -> RaftVote {
 }
 
 /// Queues entries and returns a receiver for the result of writing them.
-async fn queue(wal: &Wal, entries: Vec<Entry>) -> Result<oneshot::Receiver<Result<(), Fatal>>, Fatal> {
+async fn queue(wal: &Wal, entries: Vec<WalEntry>) -> Result<oneshot::Receiver<Result<(), Fatal>>, Fatal> {
     let (send, durable) = oneshot::channel();
     let done = Box::new(move |result| {
         let _ = send.send(result);
@@ -80,11 +80,11 @@ async fn append(wal: &Wal, term: u64, indexes: impl IntoIterator<Item = u64>) {
     }
 }
 
-async fn all(wal: &Wal) -> Vec<Entry> {
+async fn all(wal: &Wal) -> Vec<WalEntry> {
     wal.read(0..u64::MAX, usize::MAX).await.unwrap()
 }
 
-fn entries(term: u64, indexes: impl IntoIterator<Item = u64>) -> Vec<Entry> {
+fn entries(term: u64, indexes: impl IntoIterator<Item = u64>) -> Vec<WalEntry> {
     indexes.into_iter().map(|index| entry(term, index)).collect()
 }
 

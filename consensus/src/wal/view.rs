@@ -12,7 +12,7 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
 
-use super::record::{Entry, RaftVote, entry_record_bytes};
+use super::record::{RaftVote, WalEntry, entry_record_bytes};
 use crate::types::{EntryKind, LogPosition, NodeId};
 
 /// The location of an entry's record on disk.
@@ -28,7 +28,7 @@ pub(crate) struct Location {
 
 /// The effect of a durable step on `locations`.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Placed {
+pub(crate) enum LocationChange {
     Entry { index: u64, location: Location },
     Truncate(Option<u64>),
     Purge(u64),
@@ -51,7 +51,7 @@ pub(crate) struct View {
     next: u64,
     runs: VecDeque<Run>,
     memberships: BTreeSet<u64>,
-    cache: VecDeque<(u64, Entry)>,
+    cache: VecDeque<(u64, WalEntry)>,
     cache_first: u64,
     cache_bytes: usize,
     cache_bytes_max: usize,
@@ -167,7 +167,7 @@ impl View {
     }
 
     /// Appends an entry to the live part. The entry must satisfy [`continues`](Self::continues).
-    pub(crate) fn append(&mut self, step: u64, entry: Entry) {
+    pub(crate) fn append(&mut self, step: u64, entry: WalEntry) {
         let LogPosition { term, leader, index } = entry.position;
         if self.is_empty() {
             (self.first, self.next, self.cache_first) = (index, index, index);
@@ -224,20 +224,20 @@ impl View {
     }
 
     /// Updates the placed part for a record that has become durable.
-    pub(crate) fn place(&mut self, placed: Placed) {
+    pub(crate) fn place(&mut self, placed: LocationChange) {
         match placed {
-            Placed::Entry { index, location } => {
+            LocationChange::Entry { index, location } => {
                 if self.locations.is_empty() {
                     self.locations_first = index;
                 }
                 self.locations.push_back(location);
             }
-            Placed::Truncate(None) => self.locations.clear(),
-            Placed::Truncate(Some(after)) => {
+            LocationChange::Truncate(None) => self.locations.clear(),
+            LocationChange::Truncate(Some(after)) => {
                 let keep = after.saturating_add(1).saturating_sub(self.locations_first);
                 self.locations.truncate(usize::try_from(keep).unwrap_or(usize::MAX));
             }
-            Placed::Purge(upto) => {
+            LocationChange::Purge(upto) => {
                 while self.locations_first <= upto && self.locations.pop_front().is_some() {
                     self.locations_first += 1;
                 }
@@ -246,7 +246,7 @@ impl View {
     }
 
     /// Records that all steps up to `step` are durable, and shrinks the cache towards its limit.
-    pub(crate) fn placed(&mut self, step: u64) {
+    pub(crate) fn mark_durable(&mut self, step: u64) {
         self.placed_step = self.placed_step.max(step);
         while self.cache_bytes > self.cache_bytes_max
             && self.cache.front().is_some_and(|(step, _)| *step <= self.placed_step)
@@ -263,7 +263,7 @@ impl View {
     }
 
     /// The entry at `index`, if it is in memory.
-    pub(crate) fn cached(&self, index: u64) -> Option<&Entry> {
+    pub(crate) fn cached(&self, index: u64) -> Option<&WalEntry> {
         let at = usize::try_from(index.checked_sub(self.cache_first)?).ok()?;
         self.cache.get(at).map(|(_, entry)| entry)
     }
@@ -284,15 +284,15 @@ mod tests {
 
     use super::*;
 
-    fn entry(term: u64, index: u64) -> Entry {
+    fn entry(term: u64, index: u64) -> WalEntry {
         let position = LogPosition { term, leader: NodeId(1), index };
-        Entry { position, kind: EntryKind::Normal, payload: Bytes::from_static(b"0123456789") }
+        WalEntry { position, kind: EntryKind::Normal, payload: Bytes::from_static(b"0123456789") }
     }
 
     fn place(view: &mut View, step: u64, index: u64) {
         let location = Location { segment: 1, offset: u32::try_from(step).unwrap(), length: 1 };
-        view.place(Placed::Entry { index, location });
-        view.placed(step);
+        view.place(LocationChange::Entry { index, location });
+        view.mark_durable(step);
     }
 
     #[test]
@@ -309,7 +309,7 @@ mod tests {
         view.append(4, entry(2, 1));
         place(&mut view, 2, 1);
         assert_eq!(view.cached(1), Some(&entry(2, 1)));
-        view.place(Placed::Truncate(Some(0)));
+        view.place(LocationChange::Truncate(Some(0)));
         place(&mut view, 4, 1);
         assert_eq!(view.location(1).map(|location| location.offset), Some(4));
         assert_eq!(view.last(), Some(entry(2, 1).position));

@@ -14,11 +14,11 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::error::WalError;
 use super::frame::{self, FRAME_HEADER_BYTES, frame_bytes};
-use super::log::{Done, Op, Outside, Queued, STEP_BYTES_MAX, Settings, Shared};
-use super::record::{RaftVote, Record};
-use super::segment::{self, Label, SEGMENT_HEADER_BYTES, Segment, Spare, io};
+use super::log::{Done, Op, QueuedStep, STEP_BYTES_MAX, Settings, WalDeps, WalState};
+use super::record::{RaftVote, WalRecord};
+use super::segment::{self, SEGMENT_HEADER_BYTES, SegmentHeader, Spare, WalSegment, io};
 use super::segment_pool::PoolRequest;
-use super::view::{Location, Placed};
+use super::view::{Location, LocationChange};
 use crate::error::Fatal;
 use crate::types::LogPosition;
 
@@ -35,24 +35,24 @@ struct Marks {
     purged: Option<LogPosition>,
 }
 
-pub(super) struct Writer {
-    shared: Arc<Shared>,
-    outside: Outside,
+pub(super) struct WalWriter {
+    shared: Arc<WalState>,
+    deps: WalDeps,
     settings: Settings,
-    steps: mpsc::UnboundedReceiver<Queued>,
+    steps: mpsc::UnboundedReceiver<QueuedStep>,
     active: u64,
     offset: u64,
     frame: u64,
     marks: Marks,
     /// A commit mark that is waiting to be written with the next frame.
     committed: Option<Option<LogPosition>>,
-    stock: mpsc::UnboundedSender<PoolRequest>,
+    pool: mpsc::UnboundedSender<PoolRequest>,
 }
 
 /// The records and callbacks of a batch of steps.
 #[derive(Default)]
 struct Batch {
-    records: Vec<Record>,
+    records: Vec<WalRecord>,
     done: Vec<Done>,
     last_step: u64,
     permits: u32,
@@ -60,19 +60,19 @@ struct Batch {
     close: bool,
 }
 
-impl Writer {
+impl WalWriter {
     pub(super) fn new(
-        shared: Arc<Shared>,
-        outside: Outside,
+        shared: Arc<WalState>,
+        deps: WalDeps,
         settings: Settings,
-        steps: mpsc::UnboundedReceiver<Queued>,
-        stock: mpsc::UnboundedSender<PoolRequest>,
+        steps: mpsc::UnboundedReceiver<QueuedStep>,
+        pool: mpsc::UnboundedSender<PoolRequest>,
         (active, offset, frame): (u64, u64, u64),
     ) -> Self {
         let view = shared.view();
         let marks = Marks { vote: view.vote, committed: view.committed, purged: view.purged };
         drop(view);
-        Self { shared, outside, settings, steps, active, offset, frame, marks, committed: None, stock }
+        Self { shared, deps, settings, steps, active, offset, frame, marks, committed: None, pool }
     }
 
     pub(super) async fn run(mut self) {
@@ -84,10 +84,10 @@ impl Writer {
                 let fatal = self.shared.fail(error);
                 return self.refuse(batch.done, &fatal);
             }
-            self.shared.room.add_permits(permits as usize);
+            self.shared.queue_permits.add_permits(permits as usize);
             if close {
                 // Finish removing segments before another process can open the folder.
-                self.finish_stock().await;
+                self.finish_pool().await;
             }
             // A crash between the sync and this line leaves steps that are durable but unacknowledged. They are kept.
             batch.done.into_iter().for_each(|done| done(Ok(())));
@@ -98,16 +98,16 @@ impl Writer {
         self.refuse(Vec::new(), &Fatal::new("the log is closed"));
     }
 
-    async fn finish_stock(&self) {
+    async fn finish_pool(&self) {
         let (reply, finished) = oneshot::channel();
         // If the pool has stopped, it has no work in progress, so errors can be ignored.
-        let _ = self.stock.send(PoolRequest::Finish(reply));
+        let _ = self.pool.send(PoolRequest::Finish(reply));
         let _ = finished.await;
     }
 
     /// Closes the queue and fails `done` and all queued steps with `fatal`.
     fn refuse(mut self, done: Vec<Done>, fatal: &Fatal) {
-        self.shared.room.close();
+        self.shared.queue_permits.close();
         self.steps.close();
         let mut batch = Batch { done, ..Batch::default() };
         while let Ok(queued) = self.steps.try_recv() {
@@ -120,7 +120,7 @@ impl Writer {
     ///
     /// Returns an empty list when a pending commit mark should be written on its own, and `None` when all handles are
     /// gone and nothing is left to write.
-    async fn gather(&mut self) -> Option<Vec<Queued>> {
+    async fn gather(&mut self) -> Option<Vec<QueuedStep>> {
         let first = if self.committed.is_none() {
             self.steps.recv().await
         } else {
@@ -144,7 +144,7 @@ impl Writer {
 
     /// Converts steps into records. A commit mark is only included if a frame is being written anyway, or if the log is
     /// idle or closing.
-    fn batch(&mut self, queued: Vec<Queued>) -> Batch {
+    fn batch(&mut self, queued: Vec<QueuedStep>) -> Batch {
         let idle = queued.is_empty();
         let mut batch = Batch::default();
         for queued in queued {
@@ -156,7 +156,7 @@ impl Writer {
             && let Some(committed) = self.committed.take()
             && committed != self.marks.committed
         {
-            batch.records.push(Record::Committed(committed));
+            batch.records.push(WalRecord::Committed(committed));
         }
         batch
     }
@@ -168,7 +168,7 @@ impl Writer {
             return Err(WalError::Io { doing: "writing to", path: self.settings.folder.clone(), source });
         }
         if !batch.records.is_empty() {
-            let body: usize = batch.records.iter().map(Record::bytes_max).sum();
+            let body: usize = batch.records.iter().map(WalRecord::bytes_max).sum();
             if self.offset + frame_bytes(body) as u64 > self.segment()?.capacity {
                 self.roll(body).await?;
             }
@@ -180,7 +180,7 @@ impl Writer {
         Ok(())
     }
 
-    fn segment(&self) -> Result<Segment, WalError> {
+    fn segment(&self) -> Result<WalSegment, WalError> {
         let segment = self.shared.segments().get(&self.active).cloned();
         segment.ok_or_else(|| WalError::Damaged {
             path: segment::path_of(&self.settings.folder, self.active),
@@ -189,13 +189,13 @@ impl Writer {
         })
     }
 
-    async fn write_frame(&mut self, records: Vec<Record>, last_step: u64) -> Result<(), WalError> {
+    async fn write_frame(&mut self, records: Vec<WalRecord>, last_step: u64) -> Result<(), WalError> {
         let segment = self.segment()?;
         let seed = segment.label.seed();
         let mut bytes = vec![0; FRAME_HEADER_BYTES];
         if self.offset == SEGMENT_HEADER_BYTES as u64 {
             let Marks { vote, committed, purged } = self.marks;
-            Record::Head { vote, committed, purged }.encode(seed, &mut bytes);
+            WalRecord::Head { vote, committed, purged }.encode(seed, &mut bytes);
         }
         let mut places = Vec::with_capacity(records.len());
         for record in &records {
@@ -216,7 +216,7 @@ impl Writer {
             // A crash here may leave any part of the frame on disk. The next start discards a partial frame.
             if planted::is("wal-sync-skipped") { Ok(()) } else { file.sync_data().map_err(io("syncing", &path)) }
         };
-        self.outside.blocking.run(write).await?;
+        self.deps.blocking.run(write).await?;
         // From here on, the frame is durable and survives a crash.
         self.offset = end;
         self.frame += 1;
@@ -225,27 +225,27 @@ impl Writer {
     }
 
     /// Updates the view and the marks with the records of a durable frame.
-    fn place(&mut self, records: Vec<Record>, places: Vec<Location>, last_step: u64) {
+    fn place(&mut self, records: Vec<WalRecord>, places: Vec<Location>, last_step: u64) {
         let mut highest = None;
         let mut view = self.shared.view();
         for (record, location) in records.into_iter().zip(places) {
             match record {
-                Record::Entry(entry) => {
+                WalRecord::Entry(entry) => {
                     let index = entry.position.index;
                     highest = highest.max(Some(index));
-                    view.place(Placed::Entry { index, location });
+                    view.place(LocationChange::Entry { index, location });
                 }
-                Record::Truncate(after) => view.place(Placed::Truncate(after)),
-                Record::Purge(upto) => {
-                    view.place(Placed::Purge(upto.index));
+                WalRecord::Truncate(after) => view.place(LocationChange::Truncate(after)),
+                WalRecord::Purge(upto) => {
+                    view.place(LocationChange::Purge(upto.index));
                     self.marks.purged = self.marks.purged.max(Some(upto));
                 }
-                Record::Vote(vote) => self.marks.vote = Some(vote),
-                Record::Committed(committed) => self.marks.committed = committed,
-                Record::Head { .. } => {}
+                WalRecord::Vote(vote) => self.marks.vote = Some(vote),
+                WalRecord::Committed(committed) => self.marks.committed = committed,
+                WalRecord::Head { .. } => {}
             }
         }
-        view.placed(last_step);
+        view.mark_durable(last_step);
         drop(view);
         if let Some(segment) = self.shared.segments().get_mut(&self.active) {
             segment.highest = segment.highest.max(highest);
@@ -258,24 +258,24 @@ impl Writer {
         let need = (SEGMENT_HEADER_BYTES + frame_bytes(body + HEAD_BYTES_MAX)) as u64;
         let spare = self.take_spare(need).await?;
         let before = self.segment()?;
-        let disk = Arc::clone(&self.outside.disk);
+        let disk = Arc::clone(&self.deps.disk);
         let folder = self.settings.folder.clone();
-        let label = Label {
+        let label = SegmentHeader {
             cluster: self.settings.cluster,
             node: self.settings.node,
             sequence: self.active + 1,
             first_frame: self.frame,
-            salt: random_bytes(&*self.outside.entropy),
-            created_ms: self.outside.clock.now_ms(),
+            salt: random_bytes(&*self.deps.entropy),
+            created_ms: self.deps.clock.now_ms(),
         };
-        let activate = move || -> Result<Segment, WalError> {
+        let activate = move || -> Result<WalSegment, WalError> {
             let next = segment::activate(&*disk, &folder, spare, label)?;
             // After a crash here, the new segment is used but the old one is never marked. Losing the new segment would
             // then go undetected, as in versions without the marker.
-            segment::say_followed(&before)?;
+            segment::mark_followed(&before)?;
             Ok(next)
         };
-        let segment = self.outside.blocking.run(activate).await?;
+        let segment = self.deps.blocking.run(activate).await?;
         self.shared.segments().insert(label.sequence, segment);
         self.active = label.sequence;
         self.offset = SEGMENT_HEADER_BYTES as u64;
@@ -285,7 +285,7 @@ impl Writer {
     async fn take_spare(&self, need: u64) -> Result<Spare, WalError> {
         let (reply, taken) = oneshot::channel();
         // If the pool has stopped, it has failed, and the reply channel is dropped.
-        let _ = self.stock.send(PoolRequest::Take { need, reply });
+        let _ = self.pool.send(PoolRequest::Take { need, reply });
         taken.await.unwrap_or_else(|_| {
             let source = std::io::Error::other(self.shared.fail("the stock of segments has ended"));
             Err(WalError::Io { doing: "preparing a segment in", path: self.settings.folder.clone(), source })
@@ -297,35 +297,35 @@ impl Writer {
     fn retire_purged(&self) {
         let Some(purged) = self.marks.purged else { return };
         let mut segments = self.shared.segments();
-        let dead = |segment: &&Segment| {
+        let dead = |segment: &&WalSegment| {
             segment.label.sequence != self.active && segment.highest.is_none_or(|highest| highest <= purged.index)
         };
-        let gone: Vec<Segment> = segments.values().take_while(dead).cloned().collect();
+        let gone: Vec<WalSegment> = segments.values().take_while(dead).cloned().collect();
         segments.retain(|sequence, _| gone.iter().all(|segment| segment.label.sequence != *sequence));
         drop(segments);
         // If the pool has stopped, it has failed. The files are then found and purged again after the next start.
-        let _ = self.stock.send(PoolRequest::Retire(gone));
+        let _ = self.pool.send(PoolRequest::Retire(gone));
     }
 }
 
 impl Batch {
     /// Adds a step to the batch. A commit mark is returned instead, because the caller handles it separately.
-    fn take(&mut self, queued: Queued) -> Option<Option<LogPosition>> {
+    fn take(&mut self, queued: QueuedStep) -> Option<Option<LogPosition>> {
         self.last_step = queued.step;
         self.permits = self.permits.saturating_add(queued.permits);
         match queued.op {
             Op::Append { entries, done } => {
-                self.records.extend(entries.into_iter().map(Record::Entry));
+                self.records.extend(entries.into_iter().map(WalRecord::Entry));
                 self.done.extend(done);
             }
             Op::Vote { vote, done } => {
-                self.records.push(Record::Vote(vote));
+                self.records.push(WalRecord::Vote(vote));
                 self.done.push(done);
             }
             Op::Committed(committed) => return Some(committed),
-            Op::Truncate(after) => self.records.push(Record::Truncate(after)),
+            Op::Truncate(after) => self.records.push(WalRecord::Truncate(after)),
             Op::Purge { upto, done } => {
-                self.records.push(Record::Purge(upto));
+                self.records.push(WalRecord::Purge(upto));
                 self.done.push(done);
                 self.purged = true;
             }

@@ -4,18 +4,18 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tamga_consensus::{Config, ProposeError, Role, Seams};
+use tamga_consensus::{Config, ConsensusDeps, ProposeError, Role};
 use tamga_platform::tight_disk::TightDisk;
 
-use crate::harness::{Cluster, Node, PATIENCE, config, seams};
+use crate::harness::{Cluster, Node, PATIENCE, config, deps};
 
 const RESERVE: u64 = 1 << 20;
 
 /// Returns the configuration and dependencies that run `node` on `disk`.
-fn on(disk: &TightDisk, node: &Node) -> (Config, Seams) {
+fn on(disk: &TightDisk, node: &Node) -> (Config, ConsensusDeps) {
     let config = config(node.member.id, node.folder());
     let config = Config { disk_reserve_bytes: RESERVE, propose_timeout_ms: 3_000, ..config };
-    (config, Seams { disk: Arc::new(disk.clone()), ..seams() })
+    (config, ConsensusDeps { disk: Arc::new(disk.clone()), ..deps() })
 }
 
 /// Starts three replicas, each with its own disk.
@@ -25,8 +25,8 @@ async fn cluster() -> (Cluster, Vec<TightDisk>) {
     for id in 1..=3 {
         let mut node = Node::new(id).await;
         let disk = TightDisk::default();
-        let (config, seams) = on(&disk, &node);
-        node.start_on(config, seams).await;
+        let (config, deps) = on(&disk, &node);
+        node.start_on(config, deps).await;
         nodes.push(node);
         disks.push(disk);
     }
@@ -120,8 +120,8 @@ async fn a_full_replica_that_alone_has_the_latest_entry_leads_so_that_all_can_re
     disks[full].has(0);
     cluster.0[full].wait("a full disk", |status| status.disk_full).await;
     cluster.0[leader].kill().await;
-    let (config, seams) = on(&disks[away], &cluster.0[away]);
-    cluster.0[away].start_on(config, seams).await;
+    let (config, deps) = on(&disks[away], &cluster.0[away]);
+    cluster.0[away].start_on(config, deps).await;
     // The returning replica lacks the entry, so it cannot be elected.
     cluster.0[full].wait("leadership", |status| status.role == Role::Leader).await;
     for node in [&cluster.0[full], &cluster.0[away]] {

@@ -10,8 +10,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use tamga_consensus::{
-    Accepted, Application, ClusterId, Committed, CompactError, Config, Consensus, EntryKind, Fatal, InstallError,
-    LogPosition, Member, NodeId, ProposeError, ReadError, Role, Seams, Status, TcpDialer,
+    Application, AppliedProposal, ClusterId, CommittedEntry, CompactError, Config, Consensus, ConsensusDeps, EntryKind,
+    Fatal, InstallError, LogPosition, Member, NodeId, ProposeError, ReadError, Role, Status, TcpDialer,
 };
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
@@ -27,13 +27,13 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The application state that a replica keeps across restarts.
 #[derive(Debug, Clone)]
-pub(crate) struct Kept(Arc<Inner>);
+pub(crate) struct RecordingApplication(Arc<RecordedState>);
 
 #[derive(Debug)]
-struct Inner {
+struct RecordedState {
     state: Mutex<State>,
     /// The replicas whose state an installation may copy. It uses the first one that is far enough ahead.
-    sources: Mutex<Vec<Kept>>,
+    sources: Mutex<Vec<RecordingApplication>>,
     /// The obstacle that installations currently meet.
     meets: watch::Sender<Meets>,
     /// The number of installations that have begun.
@@ -61,17 +61,17 @@ pub(crate) enum Meets {
     Silence,
 }
 
-impl Default for Kept {
+impl Default for RecordingApplication {
     fn default() -> Self {
         let state = Mutex::default();
         let sources = Mutex::default();
         let meets = watch::Sender::new(Meets::Nothing);
         let installations = watch::Sender::new(0);
-        Self(Arc::new(Inner { state, sources, meets, installations }))
+        Self(Arc::new(RecordedState { state, sources, meets, installations }))
     }
 }
 
-impl Kept {
+impl RecordingApplication {
     pub(crate) fn payloads(&self) -> Vec<Bytes> {
         self.0.state.lock().unwrap().payloads.clone()
     }
@@ -108,7 +108,7 @@ impl Kept {
     }
 }
 
-struct Recorder(Kept);
+struct Recorder(RecordingApplication);
 
 #[async_trait]
 impl Application for Recorder {
@@ -116,7 +116,7 @@ impl Application for Recorder {
         self.0.applied()
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         let mut kept = self.0.0.state.lock().unwrap();
         let mut responses = Vec::new();
         for entry in entries {
@@ -161,7 +161,7 @@ impl Application for Recorder {
 /// One replica. Its folder, address and application outlive its process, which is a runtime here.
 pub(crate) struct Node {
     pub(crate) member: Member,
-    pub(crate) kept: Kept,
+    pub(crate) kept: RecordingApplication,
     folder: tempfile::TempDir,
     /// Holds the port, without listening, while the replica is not running. Callers are refused, and the system cannot
     /// assign the port to another process's outgoing connection.
@@ -183,8 +183,8 @@ pub(crate) fn config(id: NodeId, folder: &Path) -> Config {
     }
 }
 
-pub(crate) fn seams() -> Seams {
-    Seams {
+pub(crate) fn deps() -> ConsensusDeps {
+    ConsensusDeps {
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
@@ -200,7 +200,13 @@ impl Node {
         let address = socket.local_addr().unwrap().to_string();
         let member = Member { id: NodeId(id), address };
         let reserved = Some(socket);
-        Self { member, kept: Kept::default(), folder: tempfile::tempdir().unwrap(), reserved, running: None }
+        Self {
+            member,
+            kept: RecordingApplication::default(),
+            folder: tempfile::tempdir().unwrap(),
+            reserved,
+            running: None,
+        }
     }
 
     pub(crate) async fn start(&mut self) {
@@ -209,7 +215,7 @@ impl Node {
     }
 
     pub(crate) async fn start_with(&mut self, config: Config) {
-        self.start_on(config, seams()).await;
+        self.start_on(config, deps()).await;
     }
 
     pub(crate) fn folder(&self) -> &Path {
@@ -217,14 +223,14 @@ impl Node {
     }
 
     /// Starts the replica with the given configuration and dependencies.
-    pub(crate) async fn start_on(&mut self, config: Config, seams: Seams) {
+    pub(crate) async fn start_on(&mut self, config: Config, deps: ConsensusDeps) {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let application = self.kept.application();
         let reserved = self.reserved.take().expect("the replica does not run");
         let started = runtime.spawn(async move {
             // Create the listener on the runtime that will serve it.
             let listener = reserved.listen(1_024).unwrap();
-            let consensus = Consensus::start(config, seams, application).await.unwrap();
+            let consensus = Consensus::start(config, deps, application).await.unwrap();
             let server = tonic::transport::Server::builder().add_service(consensus.raft_service());
             tokio::spawn(server.serve_with_incoming(TcpIncoming::from(listener).with_nodelay(Some(true))));
             consensus
@@ -370,7 +376,7 @@ impl Cluster {
     }
 
     /// Proposes a payload to the current leader, retrying until it is accepted.
-    pub(crate) async fn propose(&self, payload: &str) -> Accepted {
+    pub(crate) async fn propose(&self, payload: &str) -> AppliedProposal {
         let accepted = async {
             loop {
                 let place = self.leader().await;

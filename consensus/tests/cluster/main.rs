@@ -14,9 +14,10 @@ mod members;
 use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
-use harness::{Cluster, Kept, Node, PATIENCE, config, seams};
+use harness::{Cluster, Node, PATIENCE, RecordingApplication, config, deps};
 use tamga_consensus::{
-    Config, Consensus, LogPosition, Member, NodeId, Observer, PAYLOAD_BYTES_MAX, ProposeError, ReadError, Role, Seams,
+    Config, Consensus, ConsensusDeps, LogPosition, Member, NodeId, Observer, PAYLOAD_BYTES_MAX, ProposeError,
+    ReadError, Role,
 };
 use tamga_platform::disk::MemDisk;
 
@@ -157,7 +158,7 @@ async fn an_application_that_fails_stops_its_replica() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_that_fails_stops_its_replica_and_nothing_is_acknowledged_afterwards() {
     let disk = MemDisk::default();
-    let kept = Kept::default();
+    let kept = RecordingApplication::default();
     let consensus = alone(&disk, &kept).await;
     consensus.propose(Bytes::from_static(b"durable")).await.unwrap();
     disk.break_down();
@@ -176,7 +177,7 @@ async fn a_disk_that_fails_stops_its_replica_and_nothing_is_acknowledged_afterwa
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn power_loss_keeps_what_was_acknowledged() {
     let disk = MemDisk::default();
-    let kept = Kept::default();
+    let kept = RecordingApplication::default();
     let consensus = alone(&disk, &kept).await;
     for i in 0..50 {
         consensus.propose(Bytes::from(i.to_string())).await.unwrap();
@@ -195,7 +196,7 @@ async fn power_loss_keeps_what_was_acknowledged() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_made_for_one_term_is_committed_in_no_other() {
     let disk = MemDisk::default();
-    let kept = Kept::default();
+    let kept = RecordingApplication::default();
     let consensus = alone(&disk, &kept).await;
     let term = consensus.status().term;
     let error = consensus.propose_in(term - 1, Bytes::from_static(b"of the last term")).await.unwrap_err();
@@ -206,11 +207,11 @@ async fn what_was_made_for_one_term_is_committed_in_no_other() {
 }
 
 /// Starts a single-replica cluster on an in-memory disk, and waits until it leads.
-async fn alone(disk: &MemDisk, kept: &Kept) -> Consensus {
-    let seams = Seams { disk: Arc::new(disk.clone()), ..seams() };
+async fn alone(disk: &MemDisk, kept: &RecordingApplication) -> Consensus {
+    let deps = ConsensusDeps { disk: Arc::new(disk.clone()), ..deps() };
     let config = config(NodeId(1), "/node".as_ref());
     let config = Config { segment_bytes: 16_384, ..config };
-    let consensus = Consensus::start(config, seams, kept.application()).await.unwrap();
+    let consensus = Consensus::start(config, deps, kept.application()).await.unwrap();
     let members = vec![Member { id: NodeId(1), address: "nowhere".to_owned() }];
     consensus.initialize(members).await.unwrap();
     let mut status = consensus.watch_status();
@@ -220,9 +221,9 @@ async fn alone(disk: &MemDisk, kept: &Kept) -> Consensus {
 }
 
 #[derive(Default)]
-struct Seen(Mutex<Vec<(LogPosition, Bytes)>>);
+struct RecordingObserver(Mutex<Vec<(LogPosition, Bytes)>>);
 
-impl Observer for Seen {
+impl Observer for RecordingObserver {
     fn appended(&self, position: LogPosition, payload: &Bytes) {
         self.0.lock().unwrap().push((position, payload.clone()));
     }
@@ -234,7 +235,7 @@ async fn the_observer_sees_payloads_on_leader_and_followers() {
     let mut observers = Vec::new();
     for id in 1..=3 {
         let mut node = Node::new(id).await;
-        let seen = Arc::new(Seen::default());
+        let seen = Arc::new(RecordingObserver::default());
         let folder = tempfile::tempdir().unwrap();
         let observed = Config { observer: Some(seen.clone()), ..config(node.member.id, folder.path()) };
         node.start_with(observed).await;

@@ -129,8 +129,8 @@ async fn reconcile(replicas: &[Consensus], members: &[Member], target: &BTreeSet
             };
             let mut byte = [0];
             entropy.fill(&mut byte);
-            let patience = if byte[0] % 3 == 0 { u64::from(byte[0] / 8) } else { 5_000 };
-            match tokio::time::timeout(Duration::from_millis(patience), step).await {
+            let timeout_limit = if byte[0] % 3 == 0 { u64::from(byte[0] / 8) } else { 5_000 };
+            match tokio::time::timeout(Duration::from_millis(timeout_limit), step).await {
                 Ok(Ok(())) if (add, promote, remove) == (None, None, None) && !leader.status().joint => return,
                 Ok(Err(MembershipError::Refused(what))) => panic!("{what}"),
                 Ok(_) | Err(_) => tokio::time::sleep(Duration::from_millis(5)).await,

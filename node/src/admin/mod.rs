@@ -72,17 +72,17 @@ impl Admin {
     }
 
     /// Attaches the core once it has started. Later calls have no effect.
-    pub fn started(&self, core: &Arc<Core>) {
+    pub fn set_core(&self, core: &Arc<Core>) {
         let _only_the_first_counts = self.core.set(Arc::clone(core));
     }
 
     /// Attaches the outside witnesses. Later calls have no effect.
-    pub fn witnessed(&self, witnesses: &Witnesses) {
+    pub fn set_witnesses(&self, witnesses: &Witnesses) {
         let _only_the_first_counts = self.witnesses.set(witnesses.clone());
     }
 
     /// Attaches the TLS certificates. Later calls have no effect.
-    pub fn certified(&self, certificates: &Certificates) {
+    pub fn set_certificates(&self, certificates: &Certificates) {
         let _only_the_first_counts = self.certificates.set(certificates.clone());
     }
 

@@ -16,7 +16,7 @@ use super::{Site, SiteState};
 /// The list of admitted voters, built on the first request after the seal. Nobody is admitted later, so it never
 /// changes.
 #[derive(Debug, Default)]
-pub(super) struct Admitted(OnceLock<Option<Buckets>>);
+pub(super) struct AdmittedVoters(OnceLock<Option<Buckets>>);
 
 async fn buckets(site: &Arc<Site>) -> Result<Arc<Site>, Problem> {
     site.serves()?;

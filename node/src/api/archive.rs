@@ -20,7 +20,7 @@ use tamga_platform::calendar::{iso_utc, parse_utc};
 const PAGE_MAX: usize = 100;
 
 #[derive(Debug, Serialize)]
-struct Archived {
+struct CheckpointJson {
     size: u64,
     /// When this node published it, by its own clock; the cosignatures in the note carry their own times.
     published: String,
@@ -34,8 +34,8 @@ struct Archived {
     note: String,
 }
 
-impl Archived {
-    fn of(archived: ArchivedCheckpoint, trust: &Trust) -> Result<Self, CheckpointVerifyError> {
+impl CheckpointJson {
+    fn new(archived: ArchivedCheckpoint, trust: &Trust) -> Result<Self, CheckpointVerifyError> {
         let verified = trust.verify_checkpoint(archived.note.as_bytes())?;
         Ok(Self {
             size: archived.size.get(),
@@ -50,8 +50,8 @@ impl Archived {
 }
 
 #[derive(Debug, Serialize)]
-struct Page {
-    checkpoints: Vec<Archived>,
+struct CheckpointPage {
+    checkpoints: Vec<CheckpointJson>,
     /// The `from` value for the next page, or `None` on the last page.
     next_from: Option<u64>,
 }
@@ -99,10 +99,13 @@ pub(super) async fn list(State(site): SiteState, uri: Uri) -> Result<Response, P
     let trust = site.core.trust_now();
     // Verifying up to 100 notes with several signatures each is slow, so it must not block other requests.
     let verify = move |_: &Core| {
-        found.into_iter().map(|one| Archived::of(one, &trust)).collect::<Result<Vec<Archived>, CheckpointVerifyError>>()
+        found
+            .into_iter()
+            .map(|one| CheckpointJson::new(one, &trust))
+            .collect::<Result<Vec<CheckpointJson>, CheckpointVerifyError>>()
     };
     let checkpoints = site.read(verify).await.map_err(|error| Problem::internal(&error))?;
-    Ok((no_cache, Json(Page { checkpoints, next_from })).into_response())
+    Ok((no_cache, Json(CheckpointPage { checkpoints, next_from })).into_response())
 }
 
 /// `GET /checkpoints/{size}` returns the signed note of the checkpoint with exactly that size. Late cosignatures may
@@ -138,10 +141,10 @@ fn published_by(store: &Store, at_ms: u64, published: TreeSize) -> Result<Option
     }
 }
 
-fn published_only(site: &Site, found: Option<ArchivedCheckpoint>) -> Result<Archived, Problem> {
+fn published_only(site: &Site, found: Option<ArchivedCheckpoint>) -> Result<CheckpointJson, Problem> {
     let published = site.published_size()?;
     let found = found.filter(|found| found.size <= published).ok_or_else(Problem::no_checkpoint_by_then)?;
-    Archived::of(found, &site.core.trust_now()).map_err(|error| Problem::internal(&error))
+    CheckpointJson::new(found, &site.core.trust_now()).map_err(|error| Problem::internal(&error))
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ use crate::server::Caller;
 const WHOLE_BYTES_MAX: usize = 256 * 1024;
 /// Memory for cached bundles.
 const CACHE_BYTES_MAX: usize = 4 << 20;
-/// Large bundles whose layout is cached: up to 1 KiB each.
+/// The number of large bundles whose layout is cached. A layout takes up to 1 KiB.
 const LAYOUTS_KEPT: NonZeroUsize = NonZeroUsize::new(256).unwrap();
 /// Largest piece of a streamed bundle: the largest entry with its length prefix.
 const PIECE_BYTES_MAX: usize = PREFIX_BYTES + u16::MAX as usize;
@@ -37,7 +37,7 @@ const SCAN_BYTES_MAX: usize = 1 << 20;
 
 /// How a bundle is served.
 #[derive(Debug, Clone)]
-enum Bundle {
+enum CachedBundle {
     Whole(Bytes),
     Streamed(Arc<Layout>),
 }
@@ -83,20 +83,24 @@ impl BundleCache {
         is_full.then(|| self.whole.lock().by_index.get(&path.index()).cloned()).flatten()
     }
 
-    fn get(&self, path: &TilePath) -> Option<Bundle> {
-        self.whole(path).map(Bundle::Whole).or_else(|| self.layouts.lock().get(path).cloned().map(Bundle::Streamed))
+    fn get(&self, path: &TilePath) -> Option<CachedBundle> {
+        self.whole(path)
+            .map(CachedBundle::Whole)
+            .or_else(|| self.layouts.lock().get(path).cloned().map(CachedBundle::Streamed))
     }
 
     /// Returns a bundle from the cache, or reads and caches it. Blocks.
-    fn load(&self, store: &Store, path: &TilePath) -> Result<Bundle, StoreError> {
+    fn load(&self, store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
         if let Some(cached) = self.get(path) {
             return Ok(cached);
         }
         let bundle = scan(store, path)?;
         match &bundle {
-            Bundle::Whole(bytes) if path.width() == TileWidth::Full => self.whole.lock().insert(path.index(), bytes),
-            Bundle::Whole(_) => {}
-            Bundle::Streamed(layout) => drop(self.layouts.lock().put(*path, Arc::clone(layout))),
+            CachedBundle::Whole(bytes) if path.width() == TileWidth::Full => {
+                self.whole.lock().insert(path.index(), bytes)
+            }
+            CachedBundle::Whole(_) => {}
+            CachedBundle::Streamed(layout) => drop(self.layouts.lock().put(*path, Arc::clone(layout))),
         }
         Ok(bundle)
     }
@@ -130,11 +134,11 @@ pub(super) async fn respond(
         }
     };
     let layout = match bundle {
-        Bundle::Whole(bytes) => {
+        CachedBundle::Whole(bytes) => {
             site.budgets.charge_bytes(caller, bytes.len())?;
             return Ok((tiles::headers(&path), bytes).into_response());
         }
-        Bundle::Streamed(layout) => layout,
+        CachedBundle::Streamed(layout) => layout,
     };
     // One piece is being sent while the next one is read.
     let buffers = site.capacity.downloads.lease(caller, REQUEST_BYTES + 2 * PIECE_BYTES_MAX)?;
@@ -150,7 +154,7 @@ pub(super) async fn respond(
 }
 
 /// Reads and verifies a whole bundle, and keeps its bytes only if it is small. Blocks.
-fn scan(store: &Store, path: &TilePath) -> Result<Bundle, StoreError> {
+fn scan(store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
     let mut leaf = path.index() * TILE_WIDTH;
     let end = leaf + path.width().count() as u64;
     let mut layout = Layout { bytes: 0, boundaries: vec![leaf] };
@@ -173,10 +177,10 @@ fn scan(store: &Store, path: &TilePath) -> Result<Bundle, StoreError> {
         }
     }
     if layout.bytes <= WHOLE_BYTES_MAX {
-        return Ok(Bundle::Whole(whole.into_boxed_slice().into()));
+        return Ok(CachedBundle::Whole(whole.into_boxed_slice().into()));
     }
     layout.boundaries.push(end);
-    Ok(Bundle::Streamed(Arc::new(layout)))
+    Ok(CachedBundle::Streamed(Arc::new(layout)))
 }
 
 fn read_piece(store: &Store, leaves: Range<u64>) -> Result<Bytes, StoreError> {
@@ -218,8 +222,8 @@ mod tests {
         for (width, is_streamed) in [(1, false), (8, false), (20, true), (70, true)] {
             let path: TilePath = format!("tile/entries/000.p/{width}").parse().unwrap();
             let served = match scan(&store, &path).unwrap() {
-                Bundle::Whole(bytes) => vec![bytes],
-                Bundle::Streamed(layout) => {
+                CachedBundle::Whole(bytes) => vec![bytes],
+                CachedBundle::Streamed(layout) => {
                     let ranges = (0..).map_while(|index| layout.piece(index));
                     let pieces: Vec<Bytes> = ranges.map(|leaves| read_piece(&store, leaves).unwrap()).collect();
                     assert!(pieces.iter().all(|piece| piece.len() <= PIECE_BYTES_MAX));

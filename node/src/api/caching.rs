@@ -37,7 +37,7 @@ pub(super) fn is_canonical(route: &str, uri: &Uri) -> bool {
         })
 }
 
-/// Free text, such as a search, and list positions have too many values to be worth caching.
+/// Returns whether a query parameter is worth caching. Free text and list positions have too many values.
 fn is_cacheable_parameter(route: &str, name: &str, value: &str) -> bool {
     let number = value.parse::<u64>().ok().filter(|number| number.to_string() == value);
     match (route, name) {

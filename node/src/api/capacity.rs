@@ -1,7 +1,8 @@
 //! How much memory and how many threads the public may use at once.
 //!
 //! Each kind of traffic has its own quota, so slow downloads cannot block pages, and neither can block the receipts of
-//! polling devices. Submissions use none of these: the intake limits them. docs/reference/api.md lists the same numbers.
+//! polling devices. Submissions use none of these: the intake limits them. docs/reference/api.md lists the same
+//! numbers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +17,10 @@ use crate::server::Caller;
 
 /// Size of each of the four memory quotas.
 const QUOTA_BYTES: usize = 8 << 20;
-/// Streams that never end: server-sent events and `WatchCheckpoints`.
+/// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
-/// Blocking threads for readers, and as many for devices. Each thread also makes the allocator keep memory.
+/// The number of blocking threads for readers, and separately for devices. Each thread also makes the allocator keep
+/// memory.
 const THREADS_MAX: usize = 4;
 /// Readers' handlers that may be queued on the async runtime ahead of a submission.
 const SCHEDULED_MAX: usize = 16;
@@ -40,7 +42,7 @@ pub(super) struct Capacity {
     pub(super) tables: Arc<Quota>,
     /// Bytes of the requests and responses that polling devices and authors depend on.
     pub(super) devices: Arc<Quota>,
-    /// Places for endless streams.
+    /// Slots for open-ended streams.
     pub(super) streams: Arc<Quota>,
     pub(super) reader_threads: Threads,
     pub(super) device_threads: Threads,

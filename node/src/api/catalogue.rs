@@ -76,7 +76,7 @@ pub(super) fn listed(headers: &HeaderMap, published: &Published, what: &str, cov
 
 /// `GET /api/v1/election`.
 pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let trust = site.core.trust();
     let election = trust.election();
     let organisations: Vec<Value> = election
@@ -107,7 +107,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
 /// `GET /api/v1/constituencies?from=&limit=`.
 pub(super) async fn constituencies(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, _) = range(&uri, &[])?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let mut rest = definition.constituencies().iter().filter(|one| u64::from(one.number) >= range.from);
     let items: Vec<&Constituency> = rest.by_ref().take(range.limit).collect();
@@ -126,7 +126,7 @@ pub(super) async fn constituency(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let wanted = small("the constituency", &wanted)?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let read = site.has_read(&published);
     let definition = Arc::clone(site.record_index.now().definition());
     let missing = || Problem::no_such_constituency(wanted).if_all_is_read(read);
@@ -154,7 +154,7 @@ pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMa
     let (range, given) = range(&uri, &["constituency", "territory"])?;
     let territory = given.get("territory").map(|text| small("territory", text)).transpose()?;
     let only = given.get("constituency").map(|text| small("constituency", text)).transpose()?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let from = u32::try_from(range.from).unwrap_or(u32::MAX);
     let belongs = |station: &&Station| {
@@ -179,7 +179,7 @@ pub(super) async fn station(
     own: OwnAddress,
 ) -> Result<Response, Problem> {
     let wanted = small("the station", &wanted)?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let read = site.has_read(&published);
     let definition = Arc::clone(site.record_index.now().definition());
     let missing = || Problem::no_such_station(wanted.into()).if_all_is_read(read);
@@ -205,7 +205,7 @@ pub(super) async fn station_records(
 ) -> Result<Response, Problem> {
     let wanted = small("the station", &wanted)?;
     let (range, _) = range(&uri, &[])?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let read = site.has_read(&published);
     if site.record_index.now().definition().station(wanted).is_none() {
         return Err(Problem::no_such_station(wanted.into()).if_all_is_read(read));
@@ -247,7 +247,7 @@ pub(super) fn list(
     range: Range,
     of: impl FnOnce(&Lists) -> &[Line],
 ) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let lists = site.record_index.now();
     let lines = of(&lists);
     let (here, next) = record_index::page(lines, range.from, range.limit);

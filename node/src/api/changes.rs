@@ -24,7 +24,7 @@ pub(super) async fn changes(
     caller: Option<Extension<Caller>>,
 ) -> Result<Response, Problem> {
     let given = parameters(&uri, &["since"])?;
-    let now = site.published()?;
+    let now = site.latest_published()?;
     let size = match given.get("since") {
         Some(since) => Some(site.moments.find(since).ok_or_else(Problem::moment_not_kept)?),
         None => site.moments.usual(),

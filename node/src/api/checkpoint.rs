@@ -34,7 +34,7 @@ struct Summary {
 
 /// `GET /checkpoint`.
 pub(super) async fn note(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let answer = || ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], published.note.clone()).into_response();
     // The ETag hashes the whole note, because late cosignatures change the note but not the checkpoint's size.
     Ok(middleware::conditional(&headers, tag_of(published.note.as_bytes()), "no-cache", answer))
@@ -42,7 +42,7 @@ pub(super) async fn note(State(site): SiteState, headers: HeaderMap) -> Result<R
 
 /// `GET /api/v1/checkpoint`.
 pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let trust = site.core.trust_now();
     let of = trust.policy_at(published.checkpoint.size).organisations().len();
     let until = iso_utc(published.sequenced_ms);

@@ -15,7 +15,7 @@ use crate::view::PieceView;
 pub(super) async fn pieces(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, given) = range(&uri, &["station"])?;
     let station = given.get("station").map(|text| number("station", text)).transpose()?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let all = &published.view.equipment;
     let belongs = |piece: &&PieceView| station.is_none_or(|only| piece.about.station.map(u64::from) == Some(only));
     let pieces = || all.iter().map(|piece| &**piece).filter(belongs);
@@ -39,7 +39,7 @@ pub(super) async fn history(
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
     let (range, _) = range(&uri, &[])?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let read = site.has_read(&published);
     if site.record_index.now().serial(&serial).is_empty() {
         return Err(Problem::no_such_piece().if_all_is_read(read));

@@ -37,7 +37,7 @@ fn page<T: Serialize>(
     leaf: fn(&T) -> u64,
 ) -> Result<Response, Problem> {
     let (range, _) = range(uri, &[])?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let all = list(&published.view.decisions);
     let rest = all.get(all.partition_point(|one| leaf(one) < range.from)..).unwrap_or_default();
     let (here, after) = rest.split_at(range.limit.min(rest.len()));

@@ -28,7 +28,7 @@ pub(super) const BODY_BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Asked {
+struct DraftRequest {
     /// Canonical bytes of the record, without signatures, in base64.
     record: String,
     /// The number of consecutive records by this author, including this one. Omitted if the record already has a
@@ -47,7 +47,7 @@ pub(super) async fn ask(
     headers: HeaderMap,
     body: Bytes,
 ) -> Result<Json<Value>, Problem> {
-    let Asked { record, numbers, reservation } = serde_json::from_slice(&body).map_err(|_| {
+    let DraftRequest { record, numbers, reservation } = serde_json::from_slice(&body).map_err(|_| {
         Problem::bad_draft(
             "The body is a JSON object: record, without signatures, in base64; numbers, if it needs one.",
         )
@@ -59,12 +59,13 @@ pub(super) async fn ask(
     }
     let reservation = reservation.map(|signed| BASE64.decode(signed)).transpose();
     let reservation = reservation.map_err(|_| Problem::bad_draft("The field reservation is not base64."))?;
-    let (drafted, field) = site.core.review_draft(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(
-        |error| match error {
-            DraftFailed::Unavailable(why) => Problem::no_quorum_now(&why.to_string()),
-            refused => Problem::bad_draft(&refused.to_string()),
-        },
-    )?;
+    let (drafted, field) =
+        site.core.review_draft_with_field(record.into(), numbers, reservation.map(Bytes::from)).await.map_err(
+            |error| match error {
+                DraftFailed::Unavailable(why) => Problem::no_quorum_now(&why.to_string()),
+                refused => Problem::bad_draft(&refused.to_string()),
+            },
+        )?;
     let mut answer = json!({ "sequence": drafted.sequence, "verdict": null, "refusal": null, "flags": null });
     if let Some(root) = &drafted.admitted_root {
         answer["admitted_root"] = root.to_string().into();

@@ -27,7 +27,7 @@ pub(super) async fn record(State(site): SiteState, Path(id): Path<String>) -> Re
         .map_err(|error: tamga_ledger::ids::ParseIdError| Problem::bad_parameter(format!("record id: {error}")))?;
     site.serves()?;
     let leaf = site.lookup(&id)?;
-    let published = site.published().map(|published| published.checkpoint.size).unwrap_or_default();
+    let published = site.latest_published().map(|published| published.checkpoint.size).unwrap_or_default();
     let covered = leaf.get() < published.get();
     let answer = json!({
         "record": id,

@@ -64,14 +64,14 @@ struct Feed {
     /// The size of the last checkpoint sent.
     size: Option<TreeSize>,
     /// The last number of identified voters and roll size sent.
-    told: Option<(u64, u64)>,
+    sent_turnout: Option<(u64, u64)>,
     ready: VecDeque<(&'static str, Value)>,
 }
 
 /// Returns the leaf from which to send protocols, given the reader's last event id and the published size.
 ///
 /// The lists lag behind that size for a while after each restart, and the protocols that they catch up on are not new.
-fn begins(last: Option<u64>, size: u64) -> u64 {
+fn first_leaf_to_send(last: Option<u64>, size: u64) -> u64 {
     // A reader coming from a node that is ahead already has what this one will publish next. A leaf far beyond that
     // belongs to another ledger, so such a reader starts again.
     last.filter(|leaf| *leaf <= size.saturating_add(MOMENT_ENTRIES)).unwrap_or(size)
@@ -92,7 +92,7 @@ impl Feed {
             // The lists always lag slightly. Only after a restart are the entries that they lack old.
             let from = match last {
                 None if size.saturating_sub(known) <= MOMENT_ENTRIES => known,
-                _ => begins(last, known.max(size)),
+                _ => first_leaf_to_send(last, known.max(size)),
             };
             let waiting = all.get(all.partition_point(|line| line.leaf < from)..).unwrap_or_default();
             match waiting.get(waiting.len().saturating_sub(AGAIN_MAX)) {
@@ -105,7 +105,7 @@ impl Feed {
                 _ => from,
             }
         };
-        Self { site, published, covered, next_leaf, size: None, told: None, ready }
+        Self { site, published, covered, next_leaf, size: None, sent_turnout: None, ready }
     }
 
     /// Returns the next event, or `None` once the node stops or can no longer serve.
@@ -137,21 +137,21 @@ impl Feed {
         }
         let view = &published.view;
         let nation = figures::cumulative(&view.turnout, published.sequenced_ms);
-        let identified = nation.last().map_or(0, |row| row.total);
+        let assign_request_id = nation.last().map_or(0, |row| row.total);
         let source = Source::of(&published);
         self.ready.push_back((
             "checkpoint",
             json!({
                 "checkpoint": source,
                 "roll": view.turnout.roll,
-                "identified": identified,
+                "identified": assign_request_id,
                 "machine_protocols": view.results.machine_protocols,
                 "hand_protocols": view.results.hand_protocols,
             }),
         ));
-        let now = Some((identified, view.turnout.roll));
-        if self.told != now {
-            self.told = now;
+        let now = Some((assign_request_id, view.turnout.roll));
+        if self.sent_turnout != now {
+            self.sent_turnout = now;
             let turnout = json!({ "checkpoint": source, "roll": view.turnout.roll, "nation_cumulative": nation });
             self.ready.push_back(("turnout", turnout));
         }
@@ -174,18 +174,18 @@ impl Feed {
 
 #[cfg(test)]
 mod tests {
-    use super::{MOMENT_ENTRIES, begins};
+    use super::{MOMENT_ENTRIES, first_leaf_to_send};
 
     #[test]
     fn protocols_of_before_are_no_news_after_a_start() {
-        assert_eq!(begins(None, 900), 900);
-        assert_eq!(begins(Some(700), 900), 700, "what came meanwhile");
-        assert_eq!(begins(Some(900), 900), 900);
-        assert_eq!(begins(Some(901 + MOMENT_ENTRIES), 900), 900, "another ledger's");
+        assert_eq!(first_leaf_to_send(None, 900), 900);
+        assert_eq!(first_leaf_to_send(Some(700), 900), 700, "what came meanwhile");
+        assert_eq!(first_leaf_to_send(Some(900), 900), 900);
+        assert_eq!(first_leaf_to_send(Some(901 + MOMENT_ENTRIES), 900), 900, "another ledger's");
     }
 
     #[test]
     fn a_reader_who_was_at_a_node_ahead_gets_nothing_twice() {
-        assert_eq!(begins(Some(920), 900), 920);
+        assert_eq!(first_leaf_to_send(Some(920), 900), 920);
     }
 }

@@ -15,7 +15,7 @@ use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileKind, TreeHash as _};
 use tokio::time::Instant;
 
 use super::metering::REQUEST_BYTES;
-use super::middleware::{self, Counted};
+use super::middleware::{self, RouteMetrics};
 use super::{Site, caching, proofs, tiles};
 use crate::server::Caller;
 
@@ -27,13 +27,13 @@ const INCLUSION: &str = "/api/v1/proofs/inclusion";
 /// Answers requests for tiles and proofs that are in memory.
 pub(crate) struct FastPath {
     site: Arc<Site>,
-    sha256: Counted,
-    blake3: Counted,
-    inclusion: Counted,
+    sha256: RouteMetrics,
+    blake3: RouteMetrics,
+    inclusion: RouteMetrics,
 }
 
 /// A response body with its specific headers, before the common ones are added.
-struct Found {
+struct CachedResponse {
     content_type: &'static str,
     cache: &'static str,
     body: Bytes,
@@ -41,7 +41,12 @@ struct Found {
 
 impl FastPath {
     pub(crate) fn new(site: Arc<Site>) -> Self {
-        Self { site, sha256: Counted::new(SHA256), blake3: Counted::new(BLAKE3), inclusion: Counted::new(INCLUSION) }
+        Self {
+            site,
+            sha256: RouteMetrics::new(SHA256),
+            blake3: RouteMetrics::new(BLAKE3),
+            inclusion: RouteMetrics::new(INCLUSION),
+        }
     }
 
     /// Returns the response if it is available immediately. Otherwise nothing has been counted or charged.
@@ -57,7 +62,7 @@ impl FastPath {
             (&self.blake3, self.tile::<Blake3Tree>(tile)?)
         } else if path == INCLUSION && !accepts_compressed(request) {
             let (json, cache) = proofs::inclusion_from_memory(&self.site, request.uri())?;
-            (&self.inclusion, Found { content_type: JSON, cache, body: json.into() })
+            (&self.inclusion, CachedResponse { content_type: JSON, cache, body: json.into() })
         } else {
             return None;
         };
@@ -73,7 +78,7 @@ impl FastPath {
         Some(self.complete(found))
     }
 
-    fn tile<H: StoredTree>(&self, path: &str) -> Option<Found> {
+    fn tile<H: StoredTree>(&self, path: &str) -> Option<CachedResponse> {
         let published = self.site.published_size().ok()?;
         let tile = tiles::parse(path, published).ok()?;
         let body = match tile.kind() {
@@ -81,10 +86,10 @@ impl FastPath {
             TileKind::Entries if H::NAME == Sha256Tree::NAME => self.site.bundles.whole(&tile)?,
             TileKind::Entries => return None,
         };
-        Some(Found { content_type: "application/octet-stream", cache: tiles::cache_of(&tile), body })
+        Some(CachedResponse { content_type: "application/octet-stream", cache: tiles::cache_of(&tile), body })
     }
 
-    fn complete(&self, found: Found) -> Response {
+    fn complete(&self, found: CachedResponse) -> Response {
         let mut answer = Response::new(Body::from(found.body));
         let fields = answer.headers_mut();
         fields.insert(header::CONTENT_TYPE, HeaderValue::from_static(found.content_type));

@@ -36,7 +36,7 @@ pub(super) struct Cumulative<'a> {
 
 /// `GET /api/v1/turnout`.
 pub(super) async fn turnout(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let turnout = &published.view.turnout;
     let answer = json!({
         "checkpoint": Source::of(&published),
@@ -64,7 +64,7 @@ pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> 
 
 /// `GET /api/v1/results`.
 pub(super) async fn results(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let answer = || tamga_site::json::results(&published, &site.pages.supplement(&published));
     Ok(lazy_figures(&headers, &published, "results", answer))
 }
@@ -77,7 +77,7 @@ pub(super) async fn units(
     own: OwnAddress,
 ) -> Result<Response, Problem> {
     let station = number("the station", &station)?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let here = published.view.units.iter().map(|unit| &**unit);
     let units = own.units(here.filter(|unit| u64::from(unit.unit.station) == station));
     if units.is_empty() {

@@ -32,11 +32,11 @@ use crate::proto::{
 };
 use crate::server::{Caller, Meter, RefusalMark};
 
-/// The same prices as over HTTP.
+/// The cost of each call against the rate limit. The costs are the same as over HTTP.
 const CHECKPOINT_COST: u32 = 1;
 const HISTORY_COST: u32 = 2;
 pub(super) const RECEIPT_COST: u32 = 5;
-/// A refusal is signed, and an unknown key makes the node ask a quorum first.
+/// The cost of a refused submission. It is high because a refusal is signed, and an unknown key causes a quorum read.
 const REFUSAL_COST: u32 = 20;
 /// Estimated memory of one submission in flight on a stream, without its bytes.
 const STREAMED_SUBMISSION_BYTES: usize = 2 * 1024;
@@ -232,7 +232,7 @@ impl Reading for ReadingService {
         request: Request<GetCheckpointRequest>,
     ) -> Result<Response<GetCheckpointReply>, Status> {
         self.charge_device(&request, CHECKPOINT_COST)?;
-        let published = self.site.published().map_err(Problem::into_grpc)?;
+        let published = self.site.latest_published().map_err(Problem::into_grpc)?;
         Ok(Response::new(GetCheckpointReply { note: published.note.clone() }))
     }
 

@@ -29,7 +29,7 @@ const BODY_BYTES_MAX: usize = 2 * INQUIRY_BYTES_MAX;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Asked {
+struct InquiryRequest {
     inquiry: String,
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn ask(State(site): SiteState, headers: HeaderMap, body: Body) 
     }
     let body = to_bytes(body, BODY_BYTES_MAX).await;
     let body = body.map_err(|_| Problem::bad_inquiry(&format!("the body is longer than {BODY_BYTES_MAX} bytes")))?;
-    let inquiry = if as_json { unpacked(&body)? } else { body };
+    let inquiry = if as_json { decode_json_inquiry(&body)? } else { body };
     let answer = site.core.inquire(inquiry).await.map_err(|error| problem(&error))?;
     let mut response = if as_json {
         Json(json!({ "answer": BASE64.encode(answer) })).into_response()
@@ -56,8 +56,8 @@ pub(super) async fn ask(State(site): SiteState, headers: HeaderMap, body: Body) 
 }
 
 /// Extracts the inquiry from a JSON body. Error messages never echo the input.
-fn unpacked(body: &[u8]) -> Result<Bytes, Problem> {
-    let asked: Option<Asked> = serde_json::from_slice(body).ok();
+fn decode_json_inquiry(body: &[u8]) -> Result<Bytes, Problem> {
+    let asked: Option<InquiryRequest> = serde_json::from_slice(body).ok();
     let inquiry = asked.and_then(|asked| BASE64.decode(asked.inquiry).ok());
     inquiry.map(Bytes::from).ok_or_else(|| {
         Problem::bad_inquiry(

@@ -23,7 +23,8 @@ use crate::server::Caller;
 
 /// Estimated memory of one reader's request without its response.
 pub(super) const REQUEST_BYTES: usize = 8 * 1024;
-/// The same for a device's call. It is set low because every station may be waiting for a receipt at the same time.
+/// Estimated memory of one device's call without its response. It is set low because every station may be waiting for a
+/// receipt at the same time.
 const DEVICE_REQUEST_BYTES: usize = 2 * 1024;
 /// Buffers of a gRPC stream: a message, its encoding, and the unsent end of the previous one.
 const GRPC_STREAM_BYTES: usize = 320 * 1024;
@@ -35,7 +36,7 @@ pub(super) struct StreamLease(pub(super) Arc<Lease>);
 /// Which quota a request uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Traffic {
-    /// Limited by the intake.
+    /// A submission. It uses no quota, because admission has its own limits.
     Submission,
     /// A call that a polling device or an author depends on, with the memory to reserve for it.
     Device(usize),

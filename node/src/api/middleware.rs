@@ -57,7 +57,7 @@ pub(crate) fn request_id() -> Option<String> {
 }
 
 /// Gives each request an id. The caller's own id is never used, because that would let anyone write to our log.
-pub(crate) async fn identified(State(site): SiteState, request: Request, next: Next) -> Response {
+pub(crate) async fn assign_request_id(State(site): SiteState, request: Request, next: Next) -> Response {
     with_id(site.requests.next(), next.run(request)).await
 }
 
@@ -73,13 +73,13 @@ pub(super) fn with_id(number: u64, answering: impl Future<Output = Response>) ->
 }
 
 /// The router's metrics for one route, for successful responses that bypass the router.
-pub(super) struct Counted {
+pub(super) struct RouteMetrics {
     pub(super) route: &'static str,
     requests: Counter,
     seconds: Histogram,
 }
 
-impl Counted {
+impl RouteMetrics {
     pub(super) fn new(route: &'static str) -> Self {
         Self {
             route,
@@ -121,7 +121,7 @@ pub(crate) struct Budgets {
 }
 
 impl Budgets {
-    /// `per_second` 0 means no limit.
+    /// Creates the budgets. If `per_second` is 0, there is no limit.
     pub(crate) fn new(per_second: u32, burst: u32) -> Self {
         Self { per_second: per_second.into(), burst: burst.max(per_second).into(), left: Mutex::default() }
     }

@@ -140,7 +140,7 @@ pub struct Site {
     device_budgets: middleware::Budgets,
     capacity: capacity::Capacity,
     address: Option<PublicAddress>,
-    admitted: admitted::Admitted,
+    admitted: admitted::AdmittedVoters,
     tile_cache: Arc<tile_cache::TileCache>,
     bundles: bundles::BundleCache,
     tables: tables::TableCache,
@@ -201,7 +201,7 @@ impl Site {
             device_budgets,
             capacity,
             address,
-            admitted: admitted::Admitted::default(),
+            admitted: admitted::AdmittedVoters::default(),
             tile_cache,
             bundles: bundles::BundleCache::default(),
             tables: tables::TableCache::default(),
@@ -225,13 +225,13 @@ impl Site {
     }
 
     /// The latest published checkpoint.
-    pub(crate) fn published(&self) -> Result<Arc<Published>, Problem> {
+    pub(crate) fn latest_published(&self) -> Result<Arc<Published>, Problem> {
         self.serves()?;
         self.core.published().borrow().clone().ok_or_else(Problem::nothing_published)
     }
 
     fn published_size(&self) -> Result<TreeSize, Problem> {
-        Ok(self.published()?.checkpoint.size)
+        Ok(self.latest_published()?.checkpoint.size)
     }
 
     /// Returns whether the lists have caught up with a checkpoint. Call this before searching them.
@@ -257,7 +257,7 @@ impl Site {
         self.core.receipt(leaf, Duration::ZERO).await
     }
 
-    /// Returns what was published at a kept moment, by its size. Loading one from disk is a heavy job.
+    /// Returns the saved past state with this ledger size, if there is one. Loading one from disk is a heavy job.
     pub(crate) async fn moment(&self, size: u64, caller: Option<Caller>) -> Result<Option<Arc<Published>>, Problem> {
         if let Some(loaded) = self.moments.loaded(size) {
             return Ok(Some(loaded));
@@ -352,14 +352,14 @@ pub fn router(site: &Arc<Site>) -> Router {
         .layer(CompressionLayer::new().compress_when(worth_compressing()))
         .layer(reading)
         .with_state(Arc::clone(site));
-    let lost = Arc::clone(site);
+    let not_found = Arc::clone(site);
     services(site)
         .merge(pages)
-        .fallback(async move |request: Request| no_such_route(lost, request).await)
+        .fallback(async move |request: Request| no_such_route(not_found, request).await)
         .method_not_allowed_fallback(wrong_method)
         .layer(from_fn_with_state(Arc::clone(site), metering::within_capacity))
-        .layer(from_fn_with_state(Arc::clone(site), bounded))
-        .layer(from_fn_with_state(Arc::clone(site), middleware::identified))
+        .layer(from_fn_with_state(Arc::clone(site), with_timeout))
+        .layer(from_fn_with_state(Arc::clone(site), middleware::assign_request_id))
 }
 
 /// Selects text responses for compression. Hashes and signed bytes do not compress, and C2SP fixes the wire format of
@@ -403,7 +403,9 @@ fn services(site: &Arc<Site>) -> Router {
 /// and the server as a whole are served only while the node is also ready.
 fn health(site: &Arc<Site>) -> HealthReporter {
     let reporter = HealthReporter::new();
-    let (site, after, stopped) = (Arc::clone(site), reporter.clone(), site.stop.stopped());
+    let site = Arc::clone(site);
+    let after = reporter.clone();
+    let stopped = site.stop.stopped();
     tokio::spawn(async move {
         tokio::pin!(stopped);
         loop {
@@ -435,7 +437,7 @@ async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
 }
 
 /// Limits the time until a response starts, and records the request's metrics.
-async fn bounded(State(site): SiteState, request: Request, next: Next) -> Response {
+async fn with_timeout(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();
     let grpc = is_grpc(&request);
     let started = Instant::now();
@@ -464,7 +466,7 @@ async fn no_such_route(site: Arc<Site>, request: Request) -> Response {
     if is_grpc(&request) {
         return tonic::Status::unimplemented("no such service or method; reflection lists those there are").into_http();
     }
-    site::lost(&site, request.headers(), request.uri().path())
+    site::not_found(&site, request.headers(), request.uri().path())
 }
 
 async fn wrong_method(request: Request) -> Response {

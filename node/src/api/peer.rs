@@ -33,9 +33,9 @@ const MESSAGE_BYTES_MAX: usize = 8 << 20;
 
 /// Returns the router for everything on the peer port.
 pub fn router(core: &Arc<Core>) -> Router {
-    let peer = PeerServer::new(Service { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
-    let numbers = NumbersServer::new(Service { core: Arc::clone(core) });
-    let relay = RelayServer::new(Service { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let peer = PeerServer::new(PeerService { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
+    let numbers = NumbersServer::new(PeerService { core: Arc::clone(core) });
+    let relay = RelayServer::new(PeerService { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let services = Routes::new(core.raft_service()).add_service(peer).add_service(numbers).add_service(relay);
     let services = services.add_service(crate::maintenance::repair::service(core));
     let services = services.into_axum_router();
@@ -55,7 +55,7 @@ async fn in_force(State(core): State<Arc<Core>>, request: HttpRequest, next: Nex
 }
 
 #[derive(Debug)]
-struct Service {
+struct PeerService {
     core: Arc<Core>,
 }
 
@@ -77,7 +77,7 @@ fn refusal(error: &ServeError) -> Status {
 }
 
 #[tonic::async_trait]
-impl Peer for Service {
+impl Peer for PeerService {
     async fn forward(&self, request: Request<ForwardRequest>) -> Result<Response<ForwardReply>, Status> {
         let from = caller(&request)?;
         let taken = self.core.forward(from, request.into_inner().submissions).await;
@@ -158,7 +158,7 @@ impl Peer for Service {
 }
 
 #[tonic::async_trait]
-impl Relay for Service {
+impl Relay for PeerService {
     async fn deliver(&self, request: Request<RelayRequest>) -> Result<Response<RelayReply>, Status> {
         caller(&request)?;
         Ok(Response::new(self.core.relay(request.get_ref())))
@@ -166,7 +166,7 @@ impl Relay for Service {
 }
 
 #[tonic::async_trait]
-impl Numbers for Service {
+impl Numbers for PeerService {
     async fn claim(&self, request: Request<ClaimNumbersRequest>) -> Result<Response<ClaimNumbersReply>, Status> {
         caller(&request)?;
         let reply = self.core.claim_numbers(request.get_ref());

@@ -27,7 +27,7 @@ use super::{Site, SiteState, number, parameters, tiles};
 ///
 /// The tiles are fetched first, from memory or from the store, and then the proof is computed.
 pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Response, Problem> {
-    let asked = inclusion_asked(&site, &uri)?;
+    let asked = parse_inclusion_request(&site, &uri)?;
     let tiles = Tiles::fetch(&site, asked.places(), asked.published.size).await?;
     let proof = asked.prove(&tiles).map_err(|error| Problem::internal(&error))?;
     Ok(cached(proof, asked.named))
@@ -36,7 +36,7 @@ pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Respon
 /// Builds an inclusion proof from memory for `fast_path`, and returns its JSON and `Cache-Control` value. Returns
 /// `None`, before computing anything, if a tile is not cached or the request is invalid.
 pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, &'static str)> {
-    let asked = inclusion_asked(site, uri).ok()?;
+    let asked = parse_inclusion_request(site, uri).ok()?;
     let proof = asked.prove(&Tiles::kept(site, &asked.places(), asked.published.size)?).ok()?;
     let mut json = Vec::with_capacity(ANSWER_BYTES);
     serde_json::to_writer(&mut json, &proof).ok()?;
@@ -47,7 +47,7 @@ pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, 
 const ANSWER_BYTES: usize = 4 << 10;
 
 /// A validated request for an inclusion proof.
-struct Asked {
+struct InclusionRequest {
     leaf: LeafIndex,
     size: TreeSize,
     /// Whether the caller named the size.
@@ -56,9 +56,9 @@ struct Asked {
     published: TreeHead,
 }
 
-fn inclusion_asked(site: &Site, uri: &Uri) -> Result<Asked, Problem> {
+fn parse_inclusion_request(site: &Site, uri: &Uri) -> Result<InclusionRequest, Problem> {
     let given = parameters(uri, &["leaf", "size"])?;
-    let head = site.published()?.checkpoint.head();
+    let head = site.latest_published()?.checkpoint.head();
     let published = head.size;
     let size = match given.get("size") {
         Some(text) => problem::size(number("size", text)?, published)?,
@@ -69,25 +69,25 @@ fn inclusion_asked(site: &Site, uri: &Uri) -> Result<Asked, Problem> {
     if leaf.within(size).is_err() {
         return Err(Problem::bad_parameter(format!("leaf {leaf} is not among the first {size} entries")));
     }
-    Ok(Asked { leaf, size, named: given.contains_key("size"), published: head })
+    Ok(InclusionRequest { leaf, size, named: given.contains_key("size"), published: head })
 }
 
 /// An inclusion proof, serialised directly. A JSON value in between would allocate a string for each of about fifty
 /// hashes.
 #[derive(Serialize)]
 struct Inclusion {
-    blake3: Side<Blake3Tree>,
+    blake3: TreeProof<Blake3Tree>,
     leaf: LeafIndex,
-    sha256: Side<Sha256Tree>,
+    sha256: TreeProof<Sha256Tree>,
     size: TreeSize,
 }
 
-struct Side<H> {
+struct TreeProof<H> {
     proof: InclusionProof<H>,
     root: Hash,
 }
 
-impl<H> Serialize for Side<H> {
+impl<H> Serialize for TreeProof<H> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut side = serializer.serialize_struct("Side", 2)?;
         side.serialize_field("path", self.proof.path())?;
@@ -96,7 +96,7 @@ impl<H> Serialize for Side<H> {
     }
 }
 
-impl Asked {
+impl InclusionRequest {
     /// Returns the tree positions that the proof concerns.
     const fn places(&self) -> [u64; 2] {
         [self.leaf.get(), self.size.get()]
@@ -112,7 +112,7 @@ impl Asked {
         })
     }
 
-    fn prove_in<H: StoredTree>(&self, tiles: &ProofTiles<H>, published: Hash) -> Result<Side<H>, NoProof> {
+    fn prove_in<H: StoredTree>(&self, tiles: &ProofTiles<H>, published: Hash) -> Result<TreeProof<H>, NoProof> {
         let mut hashes = tiles.hashes(self.size);
         let proof = prove_inclusion::<H, _>(&mut hashes, self.leaf, self.size)?;
         // Most requests are for the published size, whose signed root need not be recomputed.
@@ -120,7 +120,7 @@ impl Asked {
             true => published,
             false => root_at::<H, _>(&mut hashes, self.size).map_err(ProveError::Read)?,
         };
-        Ok(Side { proof, root })
+        Ok(TreeProof { proof, root })
     }
 }
 
@@ -194,7 +194,8 @@ fn consistency_json(tiles: &Tiles, from: TreeSize, to: TreeSize) -> Result<Value
     }))
 }
 
-/// A proof between named sizes never changes; one against the latest checkpoint does.
+/// Responds with a proof and its caching header. A proof between explicit sizes never changes, but one against the
+/// latest checkpoint does.
 fn cached(proof: impl Serialize, named: bool) -> Response {
     ([(header::CACHE_CONTROL, cache_of(named))], Json(proof)).into_response()
 }

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use super::problem::Problem;
 use crate::server::{Caller, caller_network};
 
-/// An amount of bytes or places.
+/// A limited amount of bytes or slots that callers borrow.
 ///
 /// An address gets more only while it holds at most half as much as is still free. A single address therefore stops at
 /// about a third of the quota, a second one at a third of the rest, and so on.
@@ -19,11 +19,11 @@ pub(super) struct Quota {
     total: usize,
     /// False behind a proxy, where all readers have the same address.
     per_address: bool,
-    usage: Mutex<Usage>,
+    usage: Mutex<QuotaUsage>,
 }
 
 #[derive(Debug, Default)]
-struct Usage {
+struct QuotaUsage {
     total: usize,
     by_network: BTreeMap<Option<IpAddr>, usize>,
 }

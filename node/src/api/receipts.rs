@@ -65,7 +65,7 @@ impl Receipts for ReceiptsService {
         let wait = self.site.wait(wait_ms).unwrap_or(Duration::ZERO);
         let covering = self.site.core.covering(last, wait).await;
         let covering = covering.map_err(|error| Problem::receipt(&error).into_grpc())?;
-        let Some(published) = covering.or_else(|| self.site.published().ok()) else { return Ok(none()) };
+        let Some(published) = covering.or_else(|| self.site.latest_published().ok()) else { return Ok(none()) };
         leaves.retain(|(_, leaf)| leaf.within(published.checkpoint.size).is_ok());
         let cache = Arc::clone(&self.site.tile_cache);
         let store = Arc::clone(self.site.core.store());

@@ -40,20 +40,20 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
 
 /// Returns the explanation of a refusal in the caller's language, which defaults to English.
 pub(crate) fn refusal_text(headers: &HeaderMap, refusal: Refusal) -> &'static str {
-    tamga_site::refusal_text(asked(headers), refusal)
+    tamga_site::refusal_text(preferred_language(headers), refusal)
 }
 
 /// Returns a sentence in the caller's language that names the field at fault in an invalid body.
 pub(crate) fn field_hint(headers: &HeaderMap, field: &str) -> String {
-    tamga_site::field_hint(asked(headers), field)
+    tamga_site::field_hint(preferred_language(headers), field)
 }
 
 /// Returns the explanation of a flag in the caller's language, which defaults to English.
 pub(crate) fn flag_text(headers: &HeaderMap, code: FlagCode) -> &'static str {
-    tamga_site::flag_text(asked(headers), code)
+    tamga_site::flag_text(preferred_language(headers), code)
 }
 
-fn asked(headers: &HeaderMap) -> Lang {
+fn preferred_language(headers: &HeaderMap) -> Lang {
     if headers.contains_key(header::ACCEPT_LANGUAGE) { Lang::accepted(headers) } else { Lang::En }
 }
 
@@ -84,20 +84,20 @@ async fn home(State(site): SiteState, Path(lang): Path<String>, headers: HeaderM
         Some(lang) => {
             (StatusCode::PERMANENT_REDIRECT, [(header::LOCATION, format!("/{}/", lang.code()))]).into_response()
         }
-        None => lost(&site, &headers, &format!("/{lang}")),
+        None => not_found(&site, &headers, &format!("/{lang}")),
     }
 }
 
 /// `GET /site/{file}`: stylesheet, scripts, icon.
 async fn asset(Path(file): Path<String>, uri: Uri, headers: HeaderMap) -> Response {
     match tamga_site::asset(&file, uri.query()) {
-        Some(found) => sent(&headers, found),
+        Some(found) => to_http_response(&headers, found),
         None => Problem::no_such_route(&format!("/site/{file}")).into_response(),
     }
 }
 
 /// Responds to an unknown path, with a page for a browser or a problem document for a program.
-pub(crate) fn lost(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Response {
+pub(crate) fn not_found(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Response {
     let wants = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     if !wants.contains("text/html") {
         return Problem::no_such_route(path).into_response();
@@ -110,7 +110,7 @@ pub(crate) fn lost(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Respons
     }
     let first = path.split('/').nth(1).unwrap_or_default().to_ascii_lowercase();
     let lang = Lang::parse(&first).unwrap_or_else(|| Lang::accepted(headers));
-    sent(headers, tamga_site::lost(&site.pages, lang))
+    to_http_response(headers, tamga_site::not_found(&site.pages, lang))
 }
 
 /// Renders a page on a blocking thread, because some pages read the ledger.
@@ -124,11 +124,13 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     let Ok(address) = OwnAddress::from_request_parts(&mut parts, &site).await;
     let caller = parts.extensions.get::<Caller>().copied();
     let headers = parts.headers;
-    let Some(lang) = lang else { return lost(&site, &headers, parts.uri.path()) };
+    let Some(lang) = lang else { return not_found(&site, &headers, parts.uri.path()) };
     if site.serves().is_err() {
-        return sent(&headers, tamga_site::damaged(&site.pages, lang));
+        return to_http_response(&headers, tamga_site::damaged(&site.pages, lang));
     }
-    let Ok(published) = site.published() else { return sent(&headers, tamga_site::nothing_yet(&site.pages, lang)) };
+    let Ok(published) = site.latest_published() else {
+        return to_http_response(&headers, tamga_site::nothing_yet(&site.pages, lang));
+    };
     let query = Query::try_from_uri(&parts.uri).map_or_else(|_| Vec::new(), |Query(all)| all);
     // Tables and charts do not show the site's address, so they can be shared even if none is configured.
     let shows_address = ![TABLES, CHARTS].contains(&route);
@@ -143,7 +145,7 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     }
     let pages = Arc::clone(&site.pages);
     let rendered = site.read(move |_| Scene::new(&pages, published, request).map_or_else(|refused| *refused, page));
-    let response = sent(&headers, rendered.await);
+    let response = to_http_response(&headers, rendered.await);
     if shows_address { address.restrict_caching(response) } else { response }
 }
 
@@ -167,7 +169,7 @@ async fn load_moments(
 }
 
 /// Converts the site's response, replacing it with "not modified" if the caller already has it.
-fn sent(headers: &HeaderMap, answer: tamga_site::Response) -> Response {
+fn to_http_response(headers: &HeaderMap, answer: tamga_site::Response) -> Response {
     let tag = answer.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
     let known = tag.is_some_and(|tag| middleware::is_known(headers, tag));
     let (mut parts, body) = answer.into_parts();

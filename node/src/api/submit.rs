@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 use tower::ServiceExt as _;
 
 use super::grpc::SubmissionService;
-use super::middleware::{Counted, with_id};
+use super::middleware::{RouteMetrics, with_id};
 use super::{Site, grpc_too_slow, is_grpc, submission_service};
 use crate::proto::submission_server::SubmissionServer;
 use crate::server::Shortcut;
@@ -30,12 +30,12 @@ const ROUTE: &str = "/tamga.v1.Submission/{*rest}";
 pub(crate) struct Submit {
     site: Arc<Site>,
     service: SubmissionServer<SubmissionService>,
-    counted: Counted,
+    counted: RouteMetrics,
 }
 
 impl Submit {
     pub(crate) fn new(site: &Arc<Site>) -> Self {
-        Self { site: Arc::clone(site), service: submission_service(site), counted: Counted::new(ROUTE) }
+        Self { site: Arc::clone(site), service: submission_service(site), counted: RouteMetrics::new(ROUTE) }
     }
 
     async fn in_time(&self, request: Request<Body>) -> Response {

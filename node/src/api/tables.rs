@@ -37,7 +37,7 @@ struct Key {
 
 /// A finished table.
 #[derive(Debug)]
-struct Table {
+struct CachedTable {
     key: Key,
     /// Size of the ledger that it shows.
     size: u64,
@@ -50,11 +50,11 @@ struct Table {
 
 /// Finished tables, oldest first.
 #[derive(Debug, Default)]
-pub(super) struct TableCache(Mutex<Vec<Arc<Table>>>);
+pub(super) struct TableCache(Mutex<Vec<Arc<CachedTable>>>);
 
 impl TableCache {
     /// Returns a table that shows the ledger at `size` or later.
-    fn get(&self, key: &Key, size: u64) -> Option<Arc<Table>> {
+    fn get(&self, key: &Key, size: u64) -> Option<Arc<CachedTable>> {
         self.0.lock().iter().find(|table| table.key == *key && table.size >= size).cloned()
     }
 
@@ -113,10 +113,10 @@ pub(crate) async fn respond(site: &Arc<Site>, headers: &HeaderMap, asked: TableR
 }
 
 /// Builds a table and caches it. The error is the response for the reader. Blocks.
-fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<Table>, Box<Response>> {
+fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<CachedTable>, Box<Response>> {
     let refuse = |problem: Problem| Box::new(problem.into_response());
     // Use the latest state, so that the table also serves everybody who has asked in the meantime.
-    let latest = site.published().map_err(refuse)?;
+    let latest = site.latest_published().map_err(refuse)?;
     let size = key.moment.unwrap_or_else(|| latest.checkpoint.size.get());
     // An hour such as 21:00 may name another moment by now.
     asked.request.query = key.moment.iter().map(|size| ("at".to_owned(), size.to_string())).collect();
@@ -130,13 +130,13 @@ fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<Table>, B
         if key.file.is_text() { gzip(&plain).map_err(|error| refuse(Problem::internal(&error)))? } else { plain };
     let bytes = Bytes::from(bytes.into_boxed_slice());
     let memory = site.tables.reserve(&key, &site.capacity.tables, asked.caller, bytes.len()).map_err(refuse)?;
-    let table = Arc::new(Table { key, size, headers: head.headers, bytes, plain_length, _memory: memory });
+    let table = Arc::new(CachedTable { key, size, headers: head.headers, bytes, plain_length, _memory: memory });
     site.tables.0.lock().push(Arc::clone(&table));
     Ok(table)
 }
 
 /// Keeps a table, and with it its lease, alive while a reader downloads it.
-struct Download(Arc<Table>);
+struct Download(Arc<CachedTable>);
 
 impl AsRef<[u8]> for Download {
     fn as_ref(&self) -> &[u8] {
@@ -144,7 +144,7 @@ impl AsRef<[u8]> for Download {
     }
 }
 
-fn send(site: &Site, caller: Option<Caller>, asked: &HeaderMap, table: Arc<Table>) -> Result<Response, Problem> {
+fn send(site: &Site, caller: Option<Caller>, asked: &HeaderMap, table: Arc<CachedTable>) -> Result<Response, Problem> {
     let mut headers = table.headers.clone();
     let decompress = table.plain_length.filter(|_| !accepts_gzip(asked));
     if table.plain_length.is_some() {

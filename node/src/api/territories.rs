@@ -15,7 +15,7 @@ use super::{SiteState, parameters};
 pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let given = parameters(&uri, &["territory"])?;
     let within = given.get("territory").map(|text| small("territory", text)).transpose()?;
-    let published = site.published()?;
+    let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let answer = json::territories(&published, &site.pages.supplement(&published), &definition, within);
     Ok(listed(&headers, &published, "territories", definition.territories().len() as u64, answer))
@@ -23,6 +23,6 @@ pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: Heade
 
 /// `GET /api/v1/totals`.
 pub(super) async fn totals(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
-    let published = site.published()?;
+    let published = site.latest_published()?;
     Ok(lazy_figures(&headers, &published, "totals", || json::totals(&published, &site.pages.supplement(&published))))
 }

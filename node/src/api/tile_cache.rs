@@ -234,7 +234,8 @@ mod tests {
             // The same tiles serve a smaller tree, up to its edge and no further.
             for smaller in (1..count).step_by(13) {
                 let tiles = tiles(&[smaller - 1, smaller, count]);
-                let (smaller, last) = (TreeSize::new(smaller).unwrap(), LeafIndex::new(smaller - 1).unwrap());
+                let last = LeafIndex::new(smaller - 1).unwrap();
+                let smaller = TreeSize::new(smaller).unwrap();
                 let mut hashes = tiles.hashes(smaller);
                 let mut expected_smaller = TileHashReader::<H, _>::new(smaller, bytes);
                 let proof = prove_inclusion::<H, _>(&mut hashes, last, smaller).unwrap();

@@ -25,7 +25,7 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
 /// Maximum number of pending checkpoints whose log positions are remembered.
-const CANDIDATES_MAX: usize = 4_096;
+const PENDING_MAX: usize = 4_096;
 /// Delay between attempts while consensus is busy.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -40,34 +40,37 @@ pub(crate) struct Snapshot {
 /// Tracks how much of the log may be purged, and which checkpoint replaces it.
 #[derive(Debug, Default)]
 pub(crate) struct Compaction {
-    inner: Mutex<Inner>,
+    inner: Mutex<CompactionState>,
     /// Bytes of payloads applied since the last compaction.
     applied_bytes: AtomicU64,
 }
 
 #[derive(Debug, Default)]
-struct Inner {
-    candidates: BTreeMap<TreeSize, LogPosition>,
+struct CompactionState {
+    pending_checkpoints: BTreeMap<TreeSize, LogPosition>,
     latest: Option<Snapshot>,
 }
 
 impl Compaction {
     /// Creates the tracker from the latest published checkpoint found at startup.
     pub(crate) fn new(latest: Option<Snapshot>) -> Self {
-        Self { inner: Mutex::new(Inner { candidates: BTreeMap::new(), latest }), applied_bytes: AtomicU64::new(0) }
+        Self {
+            inner: Mutex::new(CompactionState { pending_checkpoints: BTreeMap::new(), latest }),
+            applied_bytes: AtomicU64::new(0),
+        }
     }
 
     /// Records a pending checkpoint: applying the log up to `position` gives a ledger of `size`.
-    pub(crate) fn candidate(&self, size: TreeSize, position: LogPosition) {
+    pub(crate) fn record_pending(&self, size: TreeSize, position: LogPosition) {
         let mut inner = self.inner.lock();
-        inner.candidates.insert(size, position);
-        while inner.candidates.len() > CANDIDATES_MAX {
-            inner.candidates.pop_first();
+        inner.pending_checkpoints.insert(size, position);
+        while inner.pending_checkpoints.len() > PENDING_MAX {
+            inner.pending_checkpoints.pop_first();
         }
     }
 
     /// Adds to the count of applied log bytes.
-    pub(crate) fn applied(&self, bytes: usize) {
+    pub(crate) fn count_applied(&self, bytes: usize) {
         self.applied_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
@@ -78,15 +81,15 @@ impl Compaction {
 
     /// Records that `size` is published and durable, forgets smaller pending checkpoints, and returns its log position
     /// if known.
-    pub(crate) fn published(&self, size: TreeSize, note: &str) -> Option<LogPosition> {
+    pub(crate) fn record_published(&self, size: TreeSize, note: &str) -> Option<LogPosition> {
         let mut inner = self.inner.lock();
-        let place = inner.candidates.get(&size).copied();
+        let place = inner.pending_checkpoints.get(&size).copied();
         if let Some(position) = place
             && inner.latest.as_ref().is_none_or(|latest| latest.position.index <= position.index)
         {
             inner.latest = Some(Snapshot { position, note: Bytes::copy_from_slice(note.as_bytes()) });
         }
-        inner.candidates = inner.candidates.split_off(&size);
+        inner.pending_checkpoints = inner.pending_checkpoints.split_off(&size);
         place
     }
 }
@@ -107,7 +110,7 @@ impl Compactor {
         loop {
             let latest = published.borrow_and_update().clone();
             if let Some(latest) = latest {
-                self.compaction.published(latest.checkpoint.size, &latest.note);
+                self.compaction.record_published(latest.checkpoint.size, &latest.note);
                 if let Some(index) = self.due(compacted)
                     && self.compact_up_to(&consensus, index).await
                 {
@@ -133,7 +136,7 @@ impl Compactor {
     async fn compact_up_to(&self, consensus: &Consensus, index: u64) -> bool {
         loop {
             let store = Arc::clone(&self.ledger.store);
-            let compacted = match self.context.seams.blocking.run(move || sync_up_to(&store, index)).await {
+            let compacted = match self.context.deps.blocking.run(move || sync_up_to(&store, index)).await {
                 Ok(true) => consensus.compact(index).await,
                 Ok(false) => Err(CompactError::Busy("the ledger has yet to come there".to_owned())),
                 Err(error) => {

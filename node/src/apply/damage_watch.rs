@@ -11,7 +11,7 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
 /// How often to poll the store for damage. Operations that must stop at once check for themselves.
-const LOOK: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Timeout for one attempt to transfer leadership.
 const HAND_OVER: Duration = Duration::from_secs(10);
 
@@ -31,7 +31,7 @@ impl DamageWatch {
                 break damage;
             }
             tokio::select! {
-                () = sleep(LOOK) => {}
+                () = sleep(POLL_INTERVAL) => {}
                 () = self.context.stopped() => return,
             }
         };
@@ -49,7 +49,7 @@ impl DamageWatch {
                 () = self.context.stopped() => return,
             }
             self.members.hand_over_leadership(HAND_OVER).await;
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

@@ -15,7 +15,7 @@ const ENTRIES_MAX: u32 = 1 << 18;
 
 /// Maintains a state's on-disk index and deletes obsolete files. All methods block and must not run concurrently.
 #[derive(Debug, Clone)]
-pub(crate) struct Shelver {
+pub(crate) struct DiskIndexWriter {
     pub(crate) folder: Arc<Folder>,
     /// Files that the head file on disk may refer to, which must not be deleted.
     pub(crate) named: Vec<String>,
@@ -24,7 +24,7 @@ pub(crate) struct Shelver {
     reserve_bytes: u64,
 }
 
-impl Shelver {
+impl DiskIndexWriter {
     pub(crate) fn new(folder: Arc<Folder>, named: Vec<String>, tuning: &Tuning) -> Self {
         // A node that saves every few entries, as in tests and the simulator, also moves data to disk every few saves.
         let entries = tuning.save_entries.saturating_mul(tuning.save_entries);
@@ -33,7 +33,7 @@ impl Shelver {
     }
 
     /// Moves data to disk if the state holds too much, and returns whether it did. On error the state is unchanged.
-    pub(crate) fn shelve(&self, state: &Lock<State>) -> io::Result<bool> {
+    pub(crate) fn move_to_disk(&self, state: &Lock<State>) -> io::Result<bool> {
         let Some(packing) = state.read().packing(self.entries) else { return Ok(false) };
         let disk = self.folder.disk();
         let path = self.folder.path();
@@ -42,9 +42,9 @@ impl Shelver {
         if disk.free_bytes(path)? < due {
             return Err(io::Error::new(io::ErrorKind::StorageFull, format!("fewer than {due} bytes are free")));
         }
-        let shelved = packing.write(&self.folder).map(|packed| state.write().shelve(packed));
+        let moved = packing.write(&self.folder).map(|packed| state.write().shelve(packed));
         self.sweep(state);
-        shelved.map(|()| true)
+        moved.map(|()| true)
     }
 
     pub(crate) fn sweep(&self, state: &Lock<State>) {

@@ -16,7 +16,7 @@ use std::sync::atomic::Ordering;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt as _;
-use tamga_consensus::{Application, Committed, EntryKind, Fatal, InstallError, LogPosition};
+use tamga_consensus::{Application, CommittedEntry, EntryKind, Fatal, InstallError, LogPosition};
 use tamga_ledger::batch::{Batch, BatchError, Item};
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::judge::{CandidateHead, Integrated, NewLeaf};
@@ -33,9 +33,9 @@ use tokio::sync::mpsc;
 
 use super::catchup::CatchUp;
 use super::compaction::Compaction;
-use crate::evidence::Evidence;
+use crate::evidence::EvidenceCollector;
 use crate::leader::watch::LeaderWatch;
-use crate::publish::{CheckpointCandidate, PeerContact, record_skew};
+use crate::publish::{PeerContact, PendingCheckpoint, record_skew};
 use crate::roster::members::Members;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
@@ -78,7 +78,7 @@ impl Application for Machine {
         self.applied
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         let supervisor = self.apply.context.supervisor.clone();
         supervisor.guard("judge", self.apply_all(entries)).await.unwrap_or_else(|what| Err(Fatal::new(what)))
     }
@@ -96,7 +96,7 @@ impl Application for Machine {
 }
 
 impl Machine {
-    async fn apply_all(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply_all(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         if self.apply.ledger.is_catch_up_unfinished() {
             // The ledger is ahead of the position that these entries follow.
             let fatal = Fatal::new("a catch-up with the other nodes was interrupted; the next start finishes it");
@@ -118,7 +118,7 @@ impl Machine {
                 // now, so try again.
                 batch = Arc::clone(&apply.verifier).prepare(batch.payload).await;
             }
-            let applied = self.apply.context.seams.blocking.run(move || apply.apply_batch(position, batch));
+            let applied = self.apply.context.deps.blocking.run(move || apply.apply_batch(position, batch));
             applied.await.inspect_err(|fatal| self.apply.context.fail(fatal.what()))?;
             responses.push(Bytes::new());
         }
@@ -149,10 +149,10 @@ impl Machine {
 
 /// The result of applying a batch.
 #[derive(Debug, Default)]
-struct Outcome {
+struct BatchOutcome {
     leaves: Vec<(NewLeaf, u64)>,
-    candidates: Vec<CheckpointCandidate>,
-    /// Records that can never be in the ledger.
+    pending_checkpoints: Vec<PendingCheckpoint>,
+    /// The unauthentic records in the batch, which can never enter the ledger.
     dropped: Vec<(RecordId, Item)>,
     duplicates: Vec<RecordId>,
 }
@@ -167,7 +167,7 @@ pub(crate) struct Apply {
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) contact: Arc<PeerContact>,
     pub(crate) leader_watch: Arc<LeaderWatch>,
-    pub(crate) evidence: Arc<Evidence>,
+    pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) catchup: Arc<CatchUp>,
     pub(crate) compaction: Arc<Compaction>,
     pub(crate) waiters: Arc<Waiters>,
@@ -175,14 +175,14 @@ pub(crate) struct Apply {
     /// Write access to the judging state.
     pub(crate) state: Arc<Lock<State>>,
     /// Sends pending checkpoints to `publish`.
-    pub(crate) candidates: mpsc::UnboundedSender<CheckpointCandidate>,
+    pub(crate) pending_checkpoints: mpsc::UnboundedSender<PendingCheckpoint>,
 }
 
 impl Apply {
     /// Applies one log entry. Blocks.
     fn apply_batch(&self, position: LogPosition, prepared: PreparedBatch) -> Result<(), Fatal> {
         let PreparedBatch { batch, items, payload } = prepared;
-        self.compaction.applied(payload.len());
+        self.compaction.count_applied(payload.len());
         let batch = batch.and_then(|batch| self.ledger.with_nodes(|nodes| batch.check_member(nodes)).map(|()| batch));
         let batch = match batch {
             Ok(batch) => {
@@ -201,16 +201,16 @@ impl Apply {
             }
             Err(why) => {
                 self.void_batch(position, &why, &payload);
-                Outcome::default()
+                BatchOutcome::default()
             }
         };
-        self.ledger.check_shelf().map_err(Fatal::new)?;
+        self.ledger.check_disk_index().map_err(Fatal::new)?;
         self.store_leaves(position, &outcome.leaves)?;
         // Leaf 0 brings the nodes of the genesis record into the state; decisions change them.
         if outcome.leaves.iter().any(|(leaf, _)| matches!(leaf.kind, Kind::Governance | Kind::Election)) {
             self.members.follow_ledger();
         }
-        self.tell(outcome);
+        self.report_outcome(outcome);
         Ok(())
     }
 
@@ -220,8 +220,8 @@ impl Apply {
         items: Vec<Checked>,
         position: LogPosition,
         payload: &[u8],
-    ) -> Result<Outcome, Fatal> {
-        let mut outcome = Outcome::default();
+    ) -> Result<BatchOutcome, Fatal> {
+        let mut outcome = BatchOutcome::default();
         let timing = self.timing(batch.time_ms, position.index);
         let mistimed;
         let batch = if planted::is("time-of-own-clock") {
@@ -232,9 +232,9 @@ impl Apply {
         };
         let passed = self.state.write().advance_time(batch.time_ms);
         if let (Some(candidate), Some(before)) = (&passed, self.ledger.store.position()) {
-            self.compaction.candidate(candidate.head.size, before);
+            self.compaction.record_pending(candidate.head.size, before);
         }
-        outcome.candidates.extend(passed.map(|candidate| self.candidate(candidate, timing)));
+        outcome.pending_checkpoints.extend(passed.map(|candidate| self.candidate(candidate, timing)));
         {
             let mut state = self.state.write();
             for (number, (item, checked)) in items.into_iter().enumerate() {
@@ -245,11 +245,11 @@ impl Apply {
         if batch.cut == 1 {
             // Keep this a separate statement, so that the write lock is released before `repeat_candidate` reads.
             let new = self.state.write().checkpoint_candidate();
-            let candidate = new.or_else(|| self.repeat_candidate());
+            let candidate = new.or_else(|| self.repeat_pending_checkpoint());
             if let Some(candidate) = &candidate {
-                self.compaction.candidate(candidate.head.size, to_store(position));
+                self.compaction.record_pending(candidate.head.size, to_store(position));
             }
-            outcome.candidates.extend(candidate.map(|candidate| self.candidate(candidate, timing)));
+            outcome.pending_checkpoints.extend(candidate.map(|candidate| self.candidate(candidate, timing)));
         }
         self.ledger.last_batch_ms.fetch_max(batch.time_ms, Ordering::Relaxed);
         metrics::counter!("tamga_batches_applied_total").increment(1);
@@ -263,7 +263,7 @@ impl Apply {
         item: &Item,
         checked: Result<Box<Authentic>, Rejection>,
         (payload, number): (&[u8], usize),
-        outcome: &mut Outcome,
+        outcome: &mut BatchOutcome,
     ) -> Result<(), Fatal> {
         let authentic = match self.check_again(state, item, checked) {
             Ok(authentic) => authentic,
@@ -346,21 +346,21 @@ impl Apply {
     }
 
     /// Sends verdicts to waiting callers, removes the records from the outbox, and passes on the pending checkpoints.
-    fn tell(&self, outcome: Outcome) {
+    fn report_outcome(&self, outcome: BatchOutcome) {
         for (leaf, time_ms) in &outcome.leaves {
-            metrics::counter!("tamga_leaves_total", "verdict" => verdict_word(leaf)).increment(1);
+            metrics::counter!("tamga_leaves_total", "verdict" => verdict_name(leaf)).increment(1);
             let judged = Judged { leaf: leaf.index, time_ms: *time_ms, verdict: leaf.verdict.clone() };
-            self.waiters.tell(&leaf.id, &judged);
+            self.waiters.deliver_verdict(&leaf.id, &judged);
         }
         let applied = outcome.leaves.iter().map(|(leaf, _)| &leaf.id);
         self.outbox.remove(applied.chain(&outcome.duplicates), self.context.now_ms());
         for (id, item) in &outcome.dropped {
             self.outbox.remove_exactly(id, &item.0);
         }
-        for candidate in outcome.candidates {
-            self.ledger.last_candidate.store(candidate.head.size.get(), Ordering::Relaxed);
+        for candidate in outcome.pending_checkpoints {
+            self.ledger.last_pending_size.store(candidate.head.size.get(), Ordering::Relaxed);
             // The receiver is only gone when the node is stopping.
-            let _ = self.candidates.send(candidate);
+            let _ = self.pending_checkpoints.send(candidate);
         }
     }
 
@@ -369,7 +369,7 @@ impl Apply {
     ///
     /// Nodes that restarted before signing it only sign once a peer shows its signature, so without this it might never
     /// be signed.
-    fn repeat_candidate(&self) -> Option<CandidateHead> {
+    fn repeat_pending_checkpoint(&self) -> Option<CandidateHead> {
         let state = self.ledger.state.read();
         let head = state.head();
         let published = self.ledger.published.borrow().as_ref().map_or(0, |published| published.checkpoint.size.get());
@@ -377,10 +377,10 @@ impl Apply {
         again.then(|| CandidateHead { head, time_ms: state.time_ms() })
     }
 
-    fn candidate(&self, CandidateHead { head, time_ms }: CandidateHead, timing: Timing) -> CheckpointCandidate {
+    fn candidate(&self, CandidateHead { head, time_ms }: CandidateHead, timing: Timing) -> PendingCheckpoint {
         // Only apply changes the state, and this is apply, so the state cannot change during the computation.
         let view = timing.near_tip.then(|| self.ledger.views.compute(&self.ledger.state.read()));
-        CheckpointCandidate { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
+        PendingCheckpoint { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
     }
 
     /// Compares this node's clock with the batch's time, and decides whether the difference reflects the leader's
@@ -429,7 +429,7 @@ fn check_place(batch: Batch, items: usize, position: LogPosition, epoch: u32) ->
     Ok(batch)
 }
 
-fn verdict_word(leaf: &NewLeaf) -> &'static str {
+fn verdict_name(leaf: &NewLeaf) -> &'static str {
     match leaf.verdict.number() {
         0 => "accepted",
         1 => "flagged",

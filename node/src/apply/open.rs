@@ -13,23 +13,23 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 
 use super::compaction::Snapshot;
-use super::disk_index::Shelver;
-use super::replay::{Replay, Replayed};
+use super::disk_index::DiskIndexWriter;
+use super::replay::{Replay, ReplayOutcome};
 use super::state_cache::{self, Saver, Unusable};
 use super::view_cache::{load_view, open_index};
 use crate::publish::Publisher;
 use crate::shared::answer::{CoreError, Published};
 use crate::shared::lock::Lock;
-use crate::shared::settings::{CoreSeams, CoreSetup};
+use crate::shared::settings::{CoreDeps, CoreSetup};
 use crate::view::{ViewStore, Views};
 
 /// The ledger after it has been opened and replayed.
-pub(crate) struct Opened {
+pub(crate) struct OpenLedger {
     pub(crate) store: Arc<Store>,
     pub(crate) state: Arc<Lock<State>>,
     pub(crate) views: Views,
     pub(crate) view_store: Arc<dyn ViewStore>,
-    pub(crate) replayed: Replayed,
+    pub(crate) replayed: ReplayOutcome,
     pub(crate) published: Option<Arc<Published>>,
     /// Saves the judging state from now on.
     pub(crate) saver: Saver,
@@ -38,40 +38,44 @@ pub(crate) struct Opened {
 }
 
 /// Opens the ledger's files and verifies them before anything in them is trusted.
-pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Arc<Trust>) -> Result<Opened, CoreError> {
-    let disk = Arc::clone(&seams.disk);
+pub(crate) async fn open_ledger(
+    setup: &CoreSetup,
+    deps: &CoreDeps,
+    trust: &Arc<Trust>,
+) -> Result<OpenLedger, CoreError> {
+    let disk = Arc::clone(&deps.disk);
     let folder = setup.data_dir.join("ledger");
-    let opened = seams.blocking.run(move || Store::open(disk, &folder, Options::default())).await;
+    let opened = deps.blocking.run(move || Store::open(disk, &folder, Options::default())).await;
     let (store, recovery) = opened?;
     tracing::info!(size = %recovery.head.size, cut_bytes = recovery.cut_bytes, "opened the ledger");
     let store = Arc::new(store);
     let latest = store.checkpoint_latest()?;
-    let view_store = open_index(setup.tuning.index, seams, &setup.data_dir).await;
+    let view_store = open_index(setup.tuning.index, deps, &setup.data_dir).await;
     let kept = match &latest {
-        Some(archived) => load_view(seams, &view_store, &store, archived.size).await,
+        Some(archived) => load_view(deps, &view_store, &store, archived.size).await,
         None => None,
     };
     let view_from = latest.as_ref().filter(|_| kept.is_none()).map(|archived| archived.size);
     let views = Views::default();
     let state = Arc::new(Lock::new(State::empty()));
-    let mut saved = load_state(setup, seams, trust, &store, view_from).await;
+    let mut saved = load_state(setup, deps, trust, &store, view_from).await;
     let mut is_first = true;
     let (mut replayed, saver) = loop {
-        let saver = begin_with(saved, &state, setup, seams, &store);
+        let saver = begin_with(saved, &state, setup, deps, &store);
         let replay = Replay {
             store: &store,
             election: *trust.election_id(),
             rules: trust.election().rules_version,
-            blocking: &seams.blocking,
+            blocking: &deps.blocking,
             views: &views,
-            shelver: &saver.shelver,
+            index_writer: &saver.index_writer,
             view_at: view_from,
         };
         let replayed = replay.run(&state).await;
         // If a read from the on-disk index failed, the replay's outcome is meaningless.
         match saver.folder().failure().map(str::to_owned) {
             None => break (replayed?, saver),
-            Some(why) if std::mem::take(&mut is_first) => saved = Err(Unusable::Shelf(why)),
+            Some(why) if std::mem::take(&mut is_first) => saved = Err(Unusable::DiskIndex(why)),
             Some(why) => {
                 let what = format!("{why}, although it was just written: check the disk");
                 return Err(CoreError::Damaged { path: saver.folder().path().to_owned(), what });
@@ -94,7 +98,7 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
         refuse_other_roots(&store, verified, &setup.data_dir)?;
     }
     let snapshot = match &archived {
-        Some((verified, _)) => find_snapshot(seams, &store, verified).await?,
+        Some((verified, _)) => find_snapshot(deps, &store, verified).await?,
         None => None,
     };
     let kept = kept.map(|(view, supplement)| {
@@ -106,31 +110,31 @@ pub(crate) async fn open_ledger(setup: &CoreSetup, seams: &CoreSeams, trust: &Ar
         .zip(view)
         .filter(|((verified, _), view)| verified.checkpoint().head() == view.head)
         .map(|((verified, published_ms), view)| Arc::new(Publisher::published_from(&verified, view, published_ms)));
-    Ok(Opened { store, state, views, view_store, replayed, published, saver, snapshot })
+    Ok(OpenLedger { store, state, views, view_store, replayed, published, saver, snapshot })
 }
 
 /// A saved state, together with the folder that holds its on-disk index.
 type Saved = Result<(State, Mark, Arc<Folder>), Unusable>;
 
-fn state_folder(setup: &CoreSetup, seams: &CoreSeams) -> Arc<Folder> {
-    Folder::new(Arc::clone(&seams.disk), setup.data_dir.join("state"))
+fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<Folder> {
+    Folder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
 }
 
 /// Loads the saved state. `view_from` is the size at which the published view must be recomputed; a state saved beyond
 /// that size is unusable.
 async fn load_state(
     setup: &CoreSetup,
-    seams: &CoreSeams,
+    deps: &CoreDeps,
     trust: &Arc<Trust>,
     store: &Arc<Store>,
     view_from: Option<TreeSize>,
 ) -> Saved {
-    let folder = state_folder(setup, seams);
+    let folder = state_folder(setup, deps);
     let read = Arc::clone(&folder);
     let ledger = Arc::clone(store);
     let election = *trust.election_id();
     let started = tokio::time::Instant::now();
-    let (state, mark) = seams.blocking.run(move || state_cache::load(&read, &election, &ledger)).await?;
+    let (state, mark) = deps.blocking.run(move || state_cache::load(&read, &election, &ledger)).await?;
     if view_from.is_some_and(|size| state.size() > size) {
         return Err(Unusable::BeyondView(state.size()));
     }
@@ -139,27 +143,27 @@ async fn load_state(
 }
 
 /// Installs the saved state, or an empty one, as the judging state, and returns its saver.
-fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, seams: &CoreSeams, store: &Store) -> Saver {
+fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, deps: &CoreDeps, store: &Store) -> Saver {
     let (begun, mark, folder) = saved.unwrap_or_else(|why| {
         if !store.size().is_empty() {
             tracing::warn!(%why, "the saved state is not used: every entry of the ledger is judged again");
         }
-        (State::empty(), Mark::new(), state_folder(setup, seams))
+        (State::empty(), Mark::new(), state_folder(setup, deps))
     });
-    let shelver = Shelver::new(folder, begun.files(), &setup.tuning);
+    let index_writer = DiskIndexWriter::new(folder, begun.files(), &setup.tuning);
     *state.write() = begun;
-    Saver::new(shelver, mark)
+    Saver::new(index_writer, mark)
 }
 
 /// Finds the log position of the latest published checkpoint. The log is not needed below that position.
 async fn find_snapshot(
-    seams: &CoreSeams,
+    deps: &CoreDeps,
     store: &Arc<Store>,
     verified: &VerifiedCheckpoint,
 ) -> Result<Option<Snapshot>, CoreError> {
     let store = Arc::clone(store);
     let size = verified.checkpoint().size;
-    let position = seams.blocking.run(move || store.position_at(size)).await?;
+    let position = deps.blocking.run(move || store.position_at(size)).await?;
     Ok(position.map(|position| Snapshot { position, note: verified.note().to_string().into() }))
 }
 

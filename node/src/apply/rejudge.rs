@@ -16,7 +16,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 
-use crate::shared::key_cache::Keys;
+use crate::shared::key_cache::KeyCache;
 use crate::shared::proofs::is_cell_proof;
 
 /// Number of verification threads.
@@ -26,7 +26,7 @@ const ENTRIES_A_TASK: usize = 512;
 
 /// A parsed entry that is waiting to be re-judged.
 #[derive(Debug, Clone)]
-pub(crate) struct Read {
+pub(crate) struct ParsedEntry {
     pub(crate) leaf: LeafIndex,
     /// The encoded entry, as hashed by both trees.
     pub(crate) bytes: Vec<u8>,
@@ -35,7 +35,7 @@ pub(crate) struct Read {
     pub(crate) body: Vec<u8>,
 }
 
-impl Read {
+impl ParsedEntry {
     /// Parses an encoded entry.
     pub(crate) fn new(leaf: LeafIndex, bytes: Vec<u8>, body: Vec<u8>) -> Result<Self, EntryError> {
         Ok(Self { leaf, entry: Entry::from_bytes(&bytes)?, bytes, body })
@@ -59,7 +59,7 @@ impl Read {
 }
 
 /// An entry and the result of verifying its signatures. The result is `None` for a stub, which has no signatures.
-pub(crate) type Verified = (Read, Option<Result<Box<Authentic>, Rejection>>);
+pub(crate) type VerifiedEntry = (ParsedEntry, Option<Result<Box<Authentic>, Rejection>>);
 
 /// The settings for verifying and re-judging entries. A body may be missing, but one that is present must match.
 #[derive(Debug, Clone, Copy)]
@@ -71,41 +71,41 @@ pub(crate) struct Rejudge<'a> {
 /// An entry that judging failed to reproduce.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("ledger entry {leaf}: {what}")]
-pub(crate) struct Differs {
+pub(crate) struct EntryMismatch {
     pub(crate) leaf: LeafIndex,
     pub(crate) what: String,
 }
 
 impl Rejudge<'_> {
     /// Verifies the signatures of a round with the keys known now.
-    pub(crate) async fn verify(&self, round: Vec<Read>, keys: &Keys) -> Vec<Verified> {
+    pub(crate) async fn verify(&self, round: Vec<ParsedEntry>, keys: &KeyCache) -> Vec<VerifiedEntry> {
         let size = round.len().div_ceil(TASKS).max(ENTRIES_A_TASK);
         let mut rest = round.into_iter();
         let mut running = Vec::with_capacity(TASKS);
         for _ in 0..TASKS {
-            let part: Vec<Read> = rest.by_ref().take(size).collect();
+            let part: Vec<ParsedEntry> = rest.by_ref().take(size).collect();
             if part.is_empty() {
                 break;
             }
             let keys = keys.clone();
             let election = self.election;
-            running.push(self.blocking.run(move || -> Vec<Verified> {
+            running.push(self.blocking.run(move || -> Vec<VerifiedEntry> {
                 let due = part.into_iter().map(|read| {
                     let expected = if read.leaf == LeafIndex::ZERO { ElectionId::ZERO } else { election };
                     let submission = read.submission().map(|submission| (submission, expected));
                     (read, submission)
                 });
-                let all = authenticate_all(due, &keys, Confidential::MayBeWithheld, keys.chance).into_iter();
+                let all = authenticate_all(due, &keys, Confidential::MayBeWithheld, keys.randomness).into_iter();
                 all.map(|(read, result)| (read, result.map(|result| result.map(Box::new)))).collect()
             }));
         }
-        let verified: Vec<Verified> = join_all(running).await.into_iter().flatten().collect();
+        let verified: Vec<VerifiedEntry> = join_all(running).await.into_iter().flatten().collect();
         self.verify_proofs(&verified).await;
         verified
     }
 
     /// Verifies the cell proofs that judging will need, in parallel. Each clone passes its result to the original.
-    async fn verify_proofs(&self, round: &[Verified]) {
+    async fn verify_proofs(&self, round: &[VerifiedEntry]) {
         let mut proofs = Vec::new();
         for (read, result) in round {
             let is_needed =
@@ -128,9 +128,13 @@ impl Rejudge<'_> {
     }
 
     /// Re-judges one entry and applies it to the state. Returns the entry and the new leaf, which is `None` for a stub.
-    pub(crate) fn judge(&self, state: &mut State, verified: Verified) -> Result<(Read, Option<NewLeaf>), Differs> {
+    pub(crate) fn judge(
+        &self,
+        state: &mut State,
+        verified: VerifiedEntry,
+    ) -> Result<(ParsedEntry, Option<NewLeaf>), EntryMismatch> {
         let (read, result) = verified;
-        let differs = |what: String| Differs { leaf: read.leaf, what };
+        let differs = |what: String| EntryMismatch { leaf: read.leaf, what };
         let authentic = match result {
             None => {
                 state.replay_unread(Some(&read.entry), &read.bytes);

@@ -2,7 +2,7 @@
 //!
 //! All signatures are re-verified, because the disk is trusted no more than the network. Checking two signatures per
 //! identification dominates the replay time, which is logged at the end. Judging must reproduce every stored entry byte
-//! for byte. If a saved state was loaded (`saved`), only the entries after it are replayed.
+//! for byte. If a saved state was loaded (`state_cache`), only the entries after it are replayed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,10 +16,10 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::{Blocking, BlockingExt as _};
 use tokio::time::Instant;
 
-use super::disk_index::Shelver;
-use super::rejudge::{Read, Rejudge, Verified};
+use super::disk_index::DiskIndexWriter;
+use super::rejudge::{ParsedEntry, Rejudge, VerifiedEntry};
 use crate::shared::answer::CoreError;
-use crate::shared::key_cache::Keys;
+use crate::shared::key_cache::KeyCache;
 use crate::shared::lock::Lock;
 use crate::view::{View, Views};
 
@@ -31,11 +31,11 @@ const PROGRESS: Duration = Duration::from_secs(5);
 
 /// The results of a replay, other than the state itself.
 #[derive(Debug, Default)]
-pub(crate) struct Replayed {
+pub(crate) struct ReplayOutcome {
     /// The view at the size that was asked for.
     pub(crate) view: Option<Arc<View>>,
     /// The size of the last pending checkpoint.
-    pub(crate) last_candidate: u64,
+    pub(crate) last_pending_size: u64,
     /// The number of entries judged.
     pub(crate) entries: u64,
 }
@@ -49,28 +49,28 @@ pub(crate) struct Replay<'a> {
     pub(crate) rules: u32,
     pub(crate) blocking: &'a Arc<dyn Blocking>,
     pub(crate) views: &'a Views,
-    pub(super) shelver: &'a Shelver,
+    pub(super) index_writer: &'a DiskIndexWriter,
     /// The ledger size at which to compute a view, if any.
     pub(crate) view_at: Option<TreeSize>,
 }
 
 impl Replay<'_> {
     /// Brings `state` from its own size to the store's.
-    pub(crate) async fn run(&self, state: &Arc<Lock<State>>) -> Result<Replayed, CoreError> {
+    pub(crate) async fn run(&self, state: &Arc<Lock<State>>) -> Result<ReplayOutcome, CoreError> {
         let begun = state.read().head().size;
-        let mut replayed = Replayed { view: None, last_candidate: state.read().last_cut_size(), entries: 0 };
+        let mut replayed = ReplayOutcome { view: None, last_pending_size: state.read().last_cut_size(), entries: 0 };
         if self.view_at == Some(begun) && !begun.is_empty() {
             replayed.view = Some(self.views.compute(&state.read()));
         }
-        let keys = Keys::new(Arc::clone(state), self.rules, Chance::Public);
+        let keys = KeyCache::new(Arc::clone(state), self.rules, Chance::Public);
         let rejudge = self.rejudge();
-        let mut progress = Progress::new(begun.get(), self.store.size().get());
+        let mut progress = ReplayProgress::new(begun.get(), self.store.size().get());
         // Pipeline three rounds: other threads read one and verify one while this thread judges the third.
         let mut at = progress.next;
         let end = progress.end;
         let mut read = self.read_round(at, end).await?;
         let mut verified = Vec::new();
-        let mut shelves = true;
+        let mut keeps_moving = true;
         while progress.next < end {
             at += read.len() as u64;
             let due = std::mem::take(&mut verified);
@@ -89,7 +89,7 @@ impl Replay<'_> {
             let (checked, next, judged) = futures::join!(rejudge.verify(read, &keys), next, judge);
             judged?;
             (read, verified) = (next?, checked);
-            shelves = shelves && self.shelve(state).await;
+            keeps_moving = keeps_moving && self.move_to_disk(state).await;
         }
         progress.finish();
         replayed.entries = progress.end - progress.begun;
@@ -97,18 +97,18 @@ impl Replay<'_> {
     }
 
     /// Moves old data to the on-disk index. Returns whether to try again after the next round.
-    async fn shelve(&self, state: &Arc<Lock<State>>) -> bool {
-        let shelver = self.shelver.clone();
+    async fn move_to_disk(&self, state: &Arc<Lock<State>>) -> bool {
+        let index_writer = self.index_writer.clone();
         let state = Arc::clone(state);
-        let shelved = self.blocking.run(move || shelver.shelve(&state)).await;
-        shelved.inspect_err(|error| tracing::warn!(%error, "the judging state stays in memory for now")).is_ok()
+        let moved = self.blocking.run(move || index_writer.move_to_disk(&state)).await;
+        moved.inspect_err(|error| tracing::warn!(%error, "the judging state stays in memory for now")).is_ok()
     }
 
     const fn rejudge(&self) -> Rejudge<'_> {
         Rejudge { election: self.election, blocking: self.blocking }
     }
 
-    async fn read_round(&self, from: u64, end: u64) -> Result<Vec<Read>, CoreError> {
+    async fn read_round(&self, from: u64, end: u64) -> Result<Vec<ParsedEntry>, CoreError> {
         let store = Arc::clone(self.store);
         let to = end.min(from + ROUND_ENTRIES);
         if from == to {
@@ -126,20 +126,20 @@ impl Replay<'_> {
     fn judge(
         &self,
         state: &mut State,
-        verified: Vec<Verified>,
+        verified: Vec<VerifiedEntry>,
         published: &[u64],
-        replayed: &mut Replayed,
+        replayed: &mut ReplayOutcome,
     ) -> Result<(), CoreError> {
         for verified in verified {
             if let Some(cut) = state.advance_time(verified.0.entry.time_ms) {
-                replayed.last_candidate = cut.head.size.get();
+                replayed.last_pending_size = cut.head.size.get();
             }
             let judged = self.rejudge().judge(state, verified);
             judged.map_err(|differs| CoreError::Replay { leaf: differs.leaf, what: differs.what })?;
             let size = state.size();
             if published.binary_search(&size.get()).is_ok() {
                 state.checkpoint_candidate();
-                replayed.last_candidate = size.get();
+                replayed.last_pending_size = size.get();
             }
             if self.view_at == Some(size) {
                 replayed.view = Some(self.views.compute(state));
@@ -149,7 +149,7 @@ impl Replay<'_> {
     }
 }
 
-fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<Read>, CoreError> {
+fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<ParsedEntry>, CoreError> {
     let index = |index| LeafIndex::new(index).unwrap_or_default();
     let entries = store.entries(index(from)..index(to), ROUND_BYTES)?;
     let mut round = Vec::with_capacity(entries.len());
@@ -163,31 +163,31 @@ fn read_round(store: &Store, from: u64, to: u64) -> Result<Vec<Read>, CoreError>
             Body::Kept { body, .. } => body,
             Body::None | Body::Erased { .. } => Vec::new(),
         };
-        let read = Read::new(leaf, bytes, body);
+        let read = ParsedEntry::new(leaf, bytes, body);
         round.push(read.map_err(|error| CoreError::Replay { leaf, what: format!("it cannot be read: {error}") })?);
     }
     Ok(round)
 }
 
 /// Tracks replay progress and logs it periodically.
-struct Progress {
+struct ReplayProgress {
     begun: u64,
     next: u64,
     end: u64,
     started: Instant,
-    told: Instant,
+    logged: Instant,
 }
 
-impl Progress {
+impl ReplayProgress {
     fn new(begun: u64, end: u64) -> Self {
         let now = Instant::now();
-        Self { begun, next: begun, end, started: now, told: now }
+        Self { begun, next: begun, end, started: now, logged: now }
     }
 
     fn advance(&mut self, count: u64) {
         self.next += count;
-        if self.told.elapsed() >= PROGRESS && self.next < self.end {
-            self.told = Instant::now();
+        if self.logged.elapsed() >= PROGRESS && self.next < self.end {
+            self.logged = Instant::now();
             tracing::info!(at = self.next, of = self.end, a_second = self.rate(), "replaying the ledger");
         }
     }

@@ -9,8 +9,8 @@
 //! the last step, the old head still refers to a valid prefix of the journal. The head can never be ahead of the store
 //! after a power cut.
 //!
-//! Before a save, excess data moves to the on-disk index (`shelving`), which starts a new journal. The old journal and
-//! old index files are deleted once the new head is durable.
+//! Before a save, excess data moves to the on-disk index (`disk_index`), which starts a new journal. The old journal
+//! and old index files are deleted once the new head is durable.
 
 use std::io;
 use std::path::Path;
@@ -29,7 +29,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-use super::disk_index::Shelver;
+use super::disk_index::DiskIndexWriter;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
@@ -57,7 +57,7 @@ pub(crate) enum Unusable {
     #[error("it is at {0} entries, beyond the published view, which is not in the index and has to be computed")]
     BeyondView(TreeSize),
     #[error("{0}")]
-    Shelf(String),
+    DiskIndex(String),
     #[error("the ledger cannot be compared with it: {0}")]
     Store(#[from] StoreError),
 }
@@ -65,19 +65,19 @@ pub(crate) enum Unusable {
 /// Writes saves, one at a time.
 #[derive(Debug)]
 pub(crate) struct Saver {
-    pub(super) shelver: Shelver,
+    pub(super) index_writer: DiskIndexWriter,
     /// The position of the last durable save.
     mark: Mark,
 }
 
 impl Saver {
     /// Creates a saver that continues after `mark`, which is the start of the journal if nothing was loaded.
-    pub(super) const fn new(shelver: Shelver, mark: Mark) -> Self {
-        Self { shelver, mark }
+    pub(super) const fn new(index_writer: DiskIndexWriter, mark: Mark) -> Self {
+        Self { index_writer, mark }
     }
 
     pub(crate) const fn folder(&self) -> &Arc<Folder> {
-        &self.shelver.folder
+        &self.index_writer.folder
     }
 
     fn open_journal(&self, name: &str) -> io::Result<Box<dyn DiskFile>> {
@@ -123,7 +123,7 @@ enum SaveError {
     #[error("making the ledger durable: {0}")]
     Store(#[from] StoreError),
     #[error("{0}")]
-    Shelf(String),
+    DiskIndex(String),
 }
 
 /// The task that saves the judging state as the ledger grows.
@@ -151,25 +151,25 @@ impl StateSaver {
             }
             // This stops the node even if the caller of a failed read did not check, as in the leader's duplicate
             // check.
-            self.ledger.check_shelf()?;
-            let shelved = self.shelve().await;
+            self.ledger.check_disk_index()?;
+            let moved = self.move_to_disk().await;
             let grown = self.ledger.store.size().get().saturating_sub(self.saver.lock().await.mark.size().get());
             let proofs =
                 self.ledger.state.read().counts().by_kind.get(&Kind::CellProof).map_or(0, |all| all.iter().sum());
             let replay_cost = grown + (proofs - saved_proofs) * ENTRIES_PER_PROOF;
-            if (grown > 0 && replay_cost >= self.context.tuning.save_entries) || matches!(shelved, Ok(true)) {
+            if (grown > 0 && replay_cost >= self.context.tuning.save_entries) || matches!(moved, Ok(true)) {
                 saved_proofs = proofs;
                 self.save(true).await.map_err(|error| error.to_string())?;
             }
-            shelved.map_err(|error| format!("the judging state stays in memory, and grows there: {error}"))?;
+            moved.map_err(|error| format!("the judging state stays in memory, and grows there: {error}"))?;
         }
     }
 
-    async fn shelve(&self) -> io::Result<bool> {
+    async fn move_to_disk(&self) -> io::Result<bool> {
         let saver = self.saver.lock().await;
-        let shelver = saver.shelver.clone();
+        let index_writer = saver.index_writer.clone();
         let state = Arc::clone(&self.state);
-        self.context.seams.blocking.run(move || shelver.shelve(&state)).await
+        self.context.deps.blocking.run(move || index_writer.move_to_disk(&state)).await
     }
 
     /// Saves any unsaved changes at shutdown, when nothing changes the state any more.
@@ -217,7 +217,7 @@ impl StateSaver {
             let this = Arc::clone(self);
             let file = Arc::clone(&journal);
             let from = mark.clone();
-            let step = self.context.seams.blocking.run(move || -> io::Result<Step> {
+            let step = self.context.deps.blocking.run(move || -> io::Result<Step> {
                 let step = this.ledger.state.read().save(&from, this.ledger.store.position());
                 file.write_all_at(&step.append, step.at)?;
                 Ok(step)
@@ -229,21 +229,21 @@ impl StateSaver {
                 return Ok(false);
             }
             // If the replacement fails, either head may be on disk, so keep the files of both.
-            saver.shelver.named.retain(|name| !files.contains(name));
-            saver.shelver.named.extend(files.iter().cloned());
+            saver.index_writer.named.retain(|name| !files.contains(name));
+            saver.index_writer.named.extend(files.iter().cloned());
             let this = Arc::clone(self);
-            let mut shelver = saver.shelver.clone();
-            let replaced = self.context.seams.blocking.run(move || -> Result<Shelver, SaveError> {
+            let mut index_writer = saver.index_writer.clone();
+            let replaced = self.context.deps.blocking.run(move || -> Result<DiskIndexWriter, SaveError> {
                 this.ledger.store.sync()?;
                 journal.sync_data()?;
-                this.ledger.check_shelf().map_err(SaveError::Shelf)?;
+                this.ledger.check_disk_index().map_err(SaveError::DiskIndex)?;
                 // After a crash here, the old head remains, and the journal and index files it refers to are intact.
-                shelver.folder.disk().replace(&shelver.folder.head(), &bytes)?;
-                shelver.named = files;
-                shelver.sweep(&this.state);
-                Ok(shelver)
+                index_writer.folder.disk().replace(&index_writer.folder.head(), &bytes)?;
+                index_writer.named = files;
+                index_writer.sweep(&this.state);
+                Ok(index_writer)
             });
-            saver.shelver = replaced.await?;
+            saver.index_writer = replaced.await?;
             saver.mark = mark;
             return Ok(true);
         }

@@ -15,7 +15,7 @@ use tamga_platform::disk::Disk;
 use tokio::time::{Instant, sleep};
 
 use crate::shared::ledger::Ledger;
-use crate::shared::settings::{CoreSeams, Index};
+use crate::shared::settings::{CoreDeps, Index};
 use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
 /// After a write, pause for this multiple of its duration, up to ten seconds. On election day a checkpoint is published
@@ -25,8 +25,8 @@ const PAUSE_FACTOR: u32 = 200;
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
 /// Opens the index, recreating it if it is damaged. Falls back to memory if it cannot be opened on disk.
-pub(crate) async fn open_index(index: Index, seams: &CoreSeams, data_dir: &Path) -> Arc<dyn ViewStore> {
-    match open_with(index, seams, data_dir, SledViews::open_or_renew).await {
+pub(crate) async fn open_index(index: Index, deps: &CoreDeps, data_dir: &Path) -> Arc<dyn ViewStore> {
+    match open_with(index, deps, data_dir, SledViews::open_or_renew).await {
         Ok(views) => views,
         Err(error) => {
             tracing::warn!(%error, "the index is kept in memory only");
@@ -37,28 +37,28 @@ pub(crate) async fn open_index(index: Index, seams: &CoreSeams, data_dir: &Path)
 
 async fn open_with(
     index: Index,
-    seams: &CoreSeams,
+    deps: &CoreDeps,
     data_dir: &Path,
     open: fn(Arc<dyn Disk>, &Path) -> Result<SledViews, ViewStoreError>,
 ) -> Result<Arc<dyn ViewStore>, ViewStoreError> {
     if index == Index::Memory {
         return Ok(Arc::new(MemViews::default()));
     }
-    let disk = Arc::clone(&seams.disk);
+    let disk = Arc::clone(&deps.disk);
     let folder = data_dir.join("index");
-    Ok(Arc::new(seams.blocking.run(move || open(disk, &folder)).await?))
+    Ok(Arc::new(deps.blocking.run(move || open(disk, &folder)).await?))
 }
 
 /// Loads the cached view and its supplement, if both match the ledger's tree head at `size`.
 pub(crate) async fn load_view(
-    seams: &CoreSeams,
+    deps: &CoreDeps,
     views: &Arc<dyn ViewStore>,
     store: &Arc<Store>,
     size: TreeSize,
 ) -> Option<(Arc<View>, Arc<Supplement>)> {
     let views = Arc::clone(views);
     let store = Arc::clone(store);
-    let loaded = seams.blocking.run(move || {
+    let loaded = deps.blocking.run(move || {
         // A size beyond the end of the ledger is reported later, when the checkpoint is verified.
         let Ok(roots) = store.roots_at(size) else { return Ok(None) };
         let head = TreeHead { size, roots };
@@ -79,7 +79,7 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
     let views = match opened {
         Some(views) => views,
         None => {
-            open_with(ledger.context.tuning.index, &ledger.context.seams, &ledger.context.data_dir, SledViews::renew)
+            open_with(ledger.context.tuning.index, &ledger.context.deps, &ledger.context.data_dir, SledViews::renew)
                 .await
                 .map_err(|error| error.to_string())?
         }
@@ -91,7 +91,7 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
             let views = Arc::clone(&views);
             let begun = Instant::now();
             let supplement = ledger.views.supplements().get(&view);
-            ledger.context.seams.blocking.run(move || views.put_with_supplement(&view, &supplement)).await.map_err(
+            ledger.context.deps.blocking.run(move || views.put_with_supplement(&view, &supplement)).await.map_err(
                 |error| {
                     metrics::counter!("tamga_index_failures_total").increment(1);
                     error.to_string()

@@ -168,9 +168,9 @@ impl HealthMonitor {
                 () = sleep(PROBE_PAUSE) => {}
                 () = self.context.stopped() => return,
             }
-            let disk = Arc::clone(&self.context.seams.disk);
+            let disk = Arc::clone(&self.context.deps.disk);
             let path = self.context.data_dir.join("LOCK");
-            let probe = self.context.seams.blocking.run(move || {
+            let probe = self.context.deps.blocking.run(move || {
                 let file = disk.open(&path, Open::ReadWrite)?;
                 file.write_all_at(b"\n", 0)?;
                 file.sync_data()

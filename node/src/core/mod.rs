@@ -55,7 +55,7 @@ use tokio::sync::watch;
 use self::parts::Parts;
 pub use self::status::{NodeLine, NodeStatus};
 pub use crate::apply::catchup::ServeError;
-pub use crate::intake::drafts::{DraftFailed, Drafted};
+pub use crate::intake::drafts::{DraftFailed, DraftReview};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply,
     CompareBatchesRequest, EntriesPart, RelayReply, RelayRequest, TakeEntriesRequest,
@@ -67,18 +67,21 @@ pub use crate::shared::answer::{
 };
 pub use crate::shared::damage::LedgerDamage;
 pub use crate::shared::settings::{
-    CoreSeams, CoreSetup, Index, NodeSecrets, NodeSigner, NodeSigners, OtherKeys, Tuning,
+    CoreDeps, CoreSetup, Index, NodeSecrets, NodeSigner, NodeSigners, OtherKeys, Tuning,
 };
 pub use crate::shared::stall::Stall;
 pub use crate::shared::supervisor::FailedTask;
 use crate::shared::supervisor::Supervisor;
 pub use tamga_consensus::{Member, NodeId};
 
+#[doc(hidden)]
+pub use crate::compat::core::{CoreSeams, Drafted};
+
 /// The handle to a running core, which the listeners, the site and the programs use.
 pub struct Core {
     parts: Parts,
     /// `None` once the core has stopped.
-    running: tokio::sync::Mutex<Option<start::Running>>,
+    running: tokio::sync::Mutex<Option<start::CoreResources>>,
 }
 
 impl std::fmt::Debug for Core {
@@ -95,17 +98,17 @@ impl Core {
     ///
     /// # Errors
     /// Returns a [`CoreError`] if the setup is invalid or the data folder cannot be used. Nothing is left running.
-    pub async fn start(setup: CoreSetup, seams: CoreSeams) -> Result<Arc<Self>, CoreError> {
-        Self::start_under(Supervisor::default(), setup, seams).await
+    pub async fn start(setup: CoreSetup, deps: CoreDeps) -> Result<Arc<Self>, CoreError> {
+        Self::start_under(Supervisor::default(), setup, deps).await
     }
 
     /// As [`Core::start`], with its tasks under the supervisor of a whole node.
     pub(crate) async fn start_under(
         supervisor: Supervisor,
         setup: CoreSetup,
-        seams: CoreSeams,
+        deps: CoreDeps,
     ) -> Result<Arc<Self>, CoreError> {
-        Ok(Arc::new(start::start(setup, seams, supervisor).await?))
+        Ok(Arc::new(start::start(setup, deps, supervisor).await?))
     }
 
     /// Returns the supervisor of this node's tasks.
@@ -161,7 +164,7 @@ impl Core {
 
     /// Returns whether a read has found damage in the ledger or the on-disk index, in which case nothing is served.
     pub(crate) fn is_damaged(&self) -> bool {
-        self.parts.ledger.damage.is_known() || self.parts.ledger.check_shelf().is_err()
+        self.parts.ledger.damage.is_known() || self.parts.ledger.check_disk_index().is_err()
     }
 
     /// Returns the nodes' log keys, one per node, that readers of a checkpoint of this size know.
@@ -178,7 +181,7 @@ impl Core {
     pub(crate) fn past(&self) -> Option<(Arc<dyn Disk>, PathBuf)> {
         let context = &self.parts.context;
         let on_disk = context.tuning.index == Index::Sled;
-        on_disk.then(|| (Arc::clone(&context.seams.disk), context.data_dir.join("moments")))
+        on_disk.then(|| (Arc::clone(&context.deps.disk), context.data_dir.join("moments")))
     }
 
     /// Returns the supplements of the views that this node computes.
@@ -188,7 +191,7 @@ impl Core {
 
     /// Returns the executor for blocking reads of the ledger.
     pub(crate) fn blocking(&self) -> &Arc<dyn Blocking> {
-        &self.parts.context.seams.blocking
+        &self.parts.context.deps.blocking
     }
 
     /// Subscribes to the latest published checkpoint. Late cosignatures also trigger an update.
@@ -239,19 +242,20 @@ impl Core {
     /// Voting seal. Blocks.
     pub(crate) fn admitted(&self) -> Option<Buckets> {
         let Parts { ledger, context, .. } = &self.parts;
-        let (state, shelf) = (ledger.state.read(), &ledger.shelf);
+        let state = ledger.state.read();
+        let index = &ledger.disk_index;
         // Keep the list in memory if it is short or there is no disk space for it.
         let needed = context.tuning.disk_reserve_bytes.saturating_add(state.counts().roll.saturating_mul(21));
-        let in_file = state.has_shelf() && shelf.disk().free_bytes(shelf.path()).is_ok_and(|free| free >= needed);
-        let list = in_file.then(|| AdmittedList::write(&state, shelf).ok()).flatten().ok_or_else(|| state.admitted());
+        let in_file = state.has_shelf() && index.disk().free_bytes(index.path()).is_ok_and(|free| free >= needed);
+        let list = in_file.then(|| AdmittedList::write(&state, index).ok()).flatten().ok_or_else(|| state.admitted());
         drop(state);
-        list.map_or_else(Buckets::of, Buckets::of_file).filter(|_| ledger.check_shelf().is_ok())
+        list.map_or_else(Buckets::of, Buckets::of_file).filter(|_| ledger.check_disk_index().is_ok())
     }
 
     /// Returns the file for the site's lists, and the number of new entries after which it is rewritten.
     pub(crate) fn lists_file(&self) -> (&dyn Disk, PathBuf, u64) {
         let context = &self.parts.context;
-        (context.seams.disk.as_ref(), context.data_dir.join("lists"), context.tuning.save_entries.saturating_mul(10))
+        (context.deps.disk.as_ref(), context.data_dir.join("lists"), context.tuning.save_entries.saturating_mul(10))
     }
 
     /// Returns this node's status.
@@ -284,8 +288,8 @@ impl Core {
         self.parts.intake.refusals.all()
     }
 
-    /// Consensus' service, to be mounted on the listener for peers (which puts `tamga_consensus::PeerIdentity` into the
-    /// extensions of each request).
+    /// Returns the Raft service, to be mounted on the listener for peers (which puts `tamga_consensus::PeerIdentity`
+    /// into the extensions of each request).
     ///
     /// # Panics
     /// Never: a core that started has consensus.
@@ -301,7 +305,7 @@ impl Core {
         self.parts.forwarded.take(from, &submissions)
     }
 
-    /// Peer service: another node cannot call the leader.
+    /// Peer service: relays records for a node that cannot call the leader.
     pub(crate) fn relay(&self, request: &RelayRequest) -> RelayReply {
         self.parts.forwarded.relay.serve(request)
     }
@@ -309,7 +313,7 @@ impl Core {
     /// Peer service: receives a note with the cosignatures of node `from`. Returns this node's note for the same text
     /// with all known signatures, or an empty string if it has no pending checkpoint of that size.
     pub async fn offer_cosignature(&self, from: u32, note: &str) -> String {
-        self.parts.checkpoints.offered(from, note).await
+        self.parts.checkpoints.handle_offer(from, note).await
     }
 
     /// Peer service: returns this node's note for `size` with all known signatures, or an empty string if there is
@@ -401,23 +405,23 @@ impl Core {
     ///
     /// # Errors
     /// Returns [`DraftFailed`] if the draft cannot be numbered or reviewed. Retrying is safe.
-    pub async fn drafted(
+    pub async fn review_draft(
         &self,
         record: Bytes,
         numbers: u32,
         reservation: Option<Bytes>,
-    ) -> Result<Drafted, DraftFailed> {
-        self.review_draft(record, numbers, reservation).await.map(|(drafted, _)| drafted)
+    ) -> Result<DraftReview, DraftFailed> {
+        self.review_draft_with_field(record, numbers, reservation).await.map(|(drafted, _)| drafted)
     }
 
-    /// Like [`drafted`](Self::drafted), but also returns the field at fault in an invalid body.
-    pub(crate) async fn review_draft(
+    /// Like [`review_draft`](Self::review_draft), but also returns the field at fault in an invalid body.
+    pub(crate) async fn review_draft_with_field(
         &self,
         record: Bytes,
         numbers: u32,
         reservation: Option<Bytes>,
-    ) -> Result<(Drafted, Option<&'static str>), DraftFailed> {
-        self.parts.drafts.drafted(record, numbers, reservation).await
+    ) -> Result<(DraftReview, Option<&'static str>), DraftFailed> {
+        self.parts.drafts.review(record, numbers, reservation).await
     }
 
     /// Peer service: handles another node's request to assign these sequence numbers of an author. Returns `None` if
@@ -472,7 +476,7 @@ impl Core {
     /// Finishes a planned shutdown by waiting for this node's promised records to reach the ledger. Returns false if
     /// `limit` expires, in which case the outbox keeps the rest for the next start.
     pub async fn settle_promises(&self, limit: Duration) -> bool {
-        self.parts.intake.promises_kept(limit).await
+        self.parts.intake.wait_for_promised_records(limit).await
     }
 
     /// Returns the consensus handle, for inspection by simulations.

@@ -23,24 +23,24 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tokio::sync::{mpsc, watch};
 
 use super::health::HealthMonitor;
-use super::wiring::Wiring;
-use super::{CoreError, CoreSeams, CoreSetup, Tuning};
+use super::wiring::PartBuilder;
+use super::{CoreDeps, CoreError, CoreSetup, Tuning};
 use crate::apply::catchup::CatchUp;
 use crate::apply::compaction::{Compaction, Compactor};
 use crate::apply::damage_watch::DamageWatch;
 use crate::apply::judge::Apply;
-use crate::apply::open::Opened;
+use crate::apply::open::OpenLedger;
 use crate::apply::state_cache::StateSaver;
-use crate::evidence::Evidence;
+use crate::evidence::EvidenceCollector;
 use crate::intake::admission::Intake;
 use crate::intake::drafts::Drafts;
-use crate::intake::forward::Forwarding;
+use crate::intake::forward::Forwarder;
 use crate::intake::own_records::OwnRecords;
 use crate::intake::refusals::RefusalCounts;
-use crate::leader::forwarded::Forwarded;
+use crate::leader::forwarded::ForwardedRecords;
 use crate::leader::sequencer::Sequencer;
 use crate::leader::watch::LeaderWatch;
-use crate::publish::{CheckpointCandidate, Checkpoints, Cosigning, Memory, PeerContact};
+use crate::publish::{Checkpoints, CosignerState, LastSignedState, PeerContact, PendingCheckpoint};
 use crate::roster::addresses::Addresses;
 use crate::roster::announce::Announcer;
 use crate::roster::epoch::{self, Epoch, NewEpoch};
@@ -49,16 +49,16 @@ use crate::roster::members::Members;
 use crate::roster::peer_status::PeerStatuses;
 use crate::roster::peers::Peers;
 use crate::roster::reconcile::Reconciler;
-use crate::roster::trust_policy::Trusted;
-use crate::roster::{Roster, RosterNow};
+use crate::roster::trust_policy::TrustTracker;
+use crate::roster::{LiveRoster, Roster};
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::damage::Damage;
-use crate::shared::disk_space::Room;
-use crate::shared::key_cache::Keys;
+use crate::shared::disk_space::DiskSpaceMonitor;
+use crate::shared::key_cache::KeyCache;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::{Lock, ReadOnly};
-use crate::shared::outbox::{OpenError, Outbox, Writer};
+use crate::shared::outbox::{OpenError, Outbox, OutboxWriter};
 use crate::shared::supervisor::Supervisor;
 use crate::view::ViewStore;
 
@@ -69,21 +69,21 @@ pub(crate) struct Parts {
     pub(crate) members: Arc<Members>,
     pub(crate) incarnation: Arc<Incarnation>,
     pub(crate) announcer: Arc<Announcer>,
-    pub(crate) room: Arc<Room>,
+    pub(crate) disk_space: Arc<DiskSpaceMonitor>,
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) leader_watch: Arc<LeaderWatch>,
-    pub(crate) evidence: Arc<Evidence>,
+    pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) catchup: Arc<CatchUp>,
     pub(crate) checkpoints: Arc<Checkpoints>,
     pub(crate) intake: Arc<Intake>,
     pub(crate) drafts: Arc<Drafts>,
-    pub(crate) forwarded: Arc<Forwarded>,
+    pub(crate) forwarded: Arc<ForwardedRecords>,
     pub(crate) state_saver: Arc<StateSaver>,
 }
 
 /// The parts that only run as background tasks, and the inputs of those tasks.
 pub(super) struct Background {
-    pub(super) forwarding: Arc<Forwarding>,
+    pub(super) forwarding: Arc<Forwarder>,
     pub(super) health: Arc<HealthMonitor>,
     pub(super) apply: Arc<Apply>,
     pub(super) sequencer: Arc<Sequencer>,
@@ -91,18 +91,18 @@ pub(super) struct Background {
     pub(super) compactor: Arc<Compactor>,
     pub(super) damage_watch: Arc<DamageWatch>,
     pub(super) own_records: Arc<OwnRecords>,
-    pub(super) writer: Writer,
-    pub(super) candidates: mpsc::UnboundedReceiver<CheckpointCandidate>,
+    pub(super) writer: OutboxWriter,
+    pub(super) pending_checkpoints: mpsc::UnboundedReceiver<PendingCheckpoint>,
     pub(super) view_store: Arc<dyn ViewStore>,
 }
 
 /// Opens the parts' files and wires the parts together.
 pub(super) async fn assemble(
     setup: CoreSetup,
-    seams: CoreSeams,
+    deps: CoreDeps,
     supervisor: Supervisor,
     trust: Arc<Trust>,
-    opened: Opened,
+    opened: OpenLedger,
     addresses: Arc<Addresses>,
     kept: Option<NewEpoch>,
 ) -> Result<(Parts, Background), CoreError> {
@@ -110,30 +110,30 @@ pub(super) async fn assemble(
 
     // Keep these in order: they use the disk and draw random numbers, which a seeded simulation must reproduce.
     let published_size = opened.published.as_ref().map_or(0, |published| published.checkpoint.size.get());
-    let roster = Roster::of(&opened.state.read(), &trust);
+    let roster = Roster::from_state(&opened.state.read(), &trust);
     let trust_now = trust.with_nodes(roster.ledger())?;
     let epoch = Arc::new(choose_epoch(&opened, &trust, &trust_now, kept, cluster_epoch, &data_dir)?);
-    let cosigning = open_cosigning(&seams, &trust_now, &keys, &data_dir, published_size, !tuning.recall)?;
-    let incarnations = Incarnations::open(&seams, &data_dir, node)?;
-    let (outbox, writer) = open_outbox(&seams, &data_dir, &tuning, &opened.state).await?;
-    let refusals = RefusalCounts::new(seams.clock.now_ms());
-    let damage = Damage::open(&seams, &data_dir, Arc::clone(&opened.store))?;
+    let cosigning = open_cosigning(&deps, &trust_now, &keys, &data_dir, published_size, !tuning.recall)?;
+    let incarnations = Incarnations::open(&deps, &data_dir, node)?;
+    let (outbox, writer) = open_outbox(&deps, &data_dir, &tuning, &opened.state).await?;
+    let refusals = RefusalCounts::new(deps.clock.now_ms());
+    let damage = Damage::open(&deps, &data_dir, Arc::clone(&opened.store))?;
 
-    let context = Arc::new(Context::new(node, keys, tuning, seams, data_dir, trust, supervisor));
-    let Opened { store, state, views, view_store, replayed, published, saver, snapshot } = opened;
+    let context = Arc::new(Context::new(node, keys, tuning, deps, data_dir, trust, supervisor));
+    let OpenLedger { store, state, views, view_store, replayed, published, saver, snapshot } = opened;
     // Do not use a simulation's seeded source. No result depends on this value, and drawing it would change all later
     // draws.
-    let chance = Chance::Secret(random_bytes(&OsEntropy));
+    let randomness = Chance::Secret(random_bytes(&OsEntropy));
     let last_batch_ms = state.read().time_ms();
     let ledger = Arc::new(Ledger {
         genesis_nodes: Nodes::of_genesis(context.trust.election()),
-        keys: Keys::new(Arc::clone(&state), context.trust.election().rules_version, chance),
+        keys: KeyCache::new(Arc::clone(&state), context.trust.election().rules_version, randomness),
         last_batch_ms: AtomicU64::new(last_batch_ms),
-        last_candidate: AtomicU64::new(replayed.last_candidate),
+        last_pending_size: AtomicU64::new(replayed.last_pending_size),
         replayed_entries: replayed.entries,
         catch_up_unfinished: AtomicBool::new(false),
         state: ReadOnly::new(Arc::clone(&state)),
-        shelf: Arc::clone(saver.folder()),
+        disk_index: Arc::clone(saver.folder()),
         published: watch::Sender::new(published),
         context,
         store,
@@ -141,61 +141,61 @@ pub(super) async fn assemble(
         views,
     });
 
-    let wiring =
-        Wiring::new(new_members(ledger, roster, addresses), state, outbox, Compaction::new(snapshot), &genesis);
-    let contact = Arc::new(PeerContact::new(&wiring.context, &wiring.members, &wiring.room));
-    let leader_watch = wiring.leader_watch();
-    let checkpoints = wiring.checkpoints(&contact, cosigning);
-    let catchup = wiring.catchup(&checkpoints.publisher);
-    let incarnation = wiring.incarnation(incarnations);
-    let intake = wiring.intake(refusals);
-    let forwarded = wiring.forwarded();
-    let (pending_sender, candidates) = mpsc::unbounded_channel();
+    let builder =
+        PartBuilder::new(new_members(ledger, roster, addresses), state, outbox, Compaction::new(snapshot), &genesis);
+    let contact = Arc::new(PeerContact::new(&builder.context, &builder.members, &builder.disk_space));
+    let leader_watch = builder.leader_watch();
+    let checkpoints = builder.checkpoints(&contact, cosigning);
+    let catchup = builder.catchup(&checkpoints.publisher);
+    let incarnation = builder.incarnation(incarnations);
+    let intake = builder.intake(refusals);
+    let forwarded = builder.forwarded();
+    let (pending_sender, pending_checkpoints) = mpsc::unbounded_channel();
 
     let background = Background {
-        forwarding: wiring.forwarding(&forwarded.relay),
-        health: Arc::new(HealthMonitor::new(Arc::clone(&wiring.members))),
-        apply: wiring.apply(contact, &leader_watch, &catchup, pending_sender),
-        sequencer: wiring.sequencer(&epoch, &genesis),
-        reconciler: wiring.reconciler(epoch),
-        compactor: wiring.compactor(),
-        damage_watch: wiring.damage_watch(),
-        own_records: wiring.own_records(&intake),
+        forwarding: builder.forwarding(&forwarded.relay),
+        health: Arc::new(HealthMonitor::new(Arc::clone(&builder.members))),
+        apply: builder.apply(contact, &leader_watch, &catchup, pending_sender),
+        sequencer: builder.sequencer(&epoch, &genesis),
+        reconciler: builder.reconciler(epoch),
+        compactor: builder.compactor(),
+        damage_watch: builder.damage_watch(),
+        own_records: builder.own_records(&intake),
         writer,
-        candidates,
+        pending_checkpoints,
         view_store,
     };
     let parts = Parts {
-        announcer: wiring.announcer(&incarnation),
-        drafts: wiring.drafts(&intake.admissions),
-        state_saver: wiring.state_saver(saver),
+        announcer: builder.announcer(&incarnation),
+        drafts: builder.drafts(&intake.admissions),
+        state_saver: builder.state_saver(saver),
         incarnation,
         leader_watch,
         catchup,
         checkpoints,
         intake,
         forwarded,
-        context: wiring.context,
-        ledger: wiring.ledger,
-        members: wiring.members,
-        room: wiring.room,
-        time: wiring.time,
-        evidence: wiring.evidence,
+        context: builder.context,
+        ledger: builder.ledger,
+        members: builder.members,
+        disk_space: builder.disk_space,
+        time: builder.time,
+        evidence: builder.evidence,
     };
     Ok((parts, background))
 }
 
 fn new_members(ledger: Arc<Ledger>, roster: Roster, addresses: Arc<Addresses>) -> Arc<Members> {
     let context = Arc::clone(&ledger.context);
-    let trusted = Trusted::new(&context.trust, roster.ledger());
-    let roster = RosterNow::new(roster);
-    let peers = Peers::new(context.node, roster.subscribe(), context.tuning.peer_timeout, &context.seams.dialer);
+    let trusted = TrustTracker::new(&context.trust, roster.ledger());
+    let roster = LiveRoster::new(roster);
+    let peers = Peers::new(context.node, roster.subscribe(), context.tuning.peer_timeout, &context.deps.dialer);
     Arc::new(Members { context, ledger, roster, addresses, peer_status: PeerStatuses::default(), peers, trusted })
 }
 
 /// Chooses this node's cluster epoch. A decision that is not in the ledger yet must be signed by the organisations.
 fn choose_epoch(
-    opened: &Opened,
+    opened: &OpenLedger,
     genesis: &Trust,
     now: &Trust,
     kept: Option<NewEpoch>,
@@ -214,19 +214,19 @@ fn choose_epoch(
 
 /// Opens the last-signed state of each cosigner key. `published` is the size of the latest published checkpoint.
 fn open_cosigning(
-    seams: &CoreSeams,
+    deps: &CoreDeps,
     trust: &Trust,
     keys: &super::NodeSigners,
     data_dir: &Path,
     published: u64,
     confirmed: bool,
-) -> Result<Cosigning, CoreError> {
+) -> Result<CosignerState, CoreError> {
     let mut cosigners = Vec::new();
     for signer in keys.cosigners() {
-        let memory = Memory::open_for(seams.disk.as_ref(), data_dir, &signer.public_key(), published)?;
-        cosigners.push((Arc::clone(signer), memory));
+        let last_signed = LastSignedState::open_for(deps.disk.as_ref(), data_dir, &signer.public_key(), published)?;
+        cosigners.push((Arc::clone(signer), last_signed));
     }
-    let cosigning = Cosigning::new(cosigners, keys.logs().cloned().collect(), published, confirmed);
+    let cosigning = CosignerState::new(cosigners, keys.logs().cloned().collect(), published, confirmed);
     if !cosigning.cosigns_under(trust.policy()) {
         tracing::info!(
             "the trust policy does not name this node's cosigner: it judges and serves, and does not cosign"
@@ -236,21 +236,21 @@ fn open_cosigning(
 }
 
 async fn open_outbox(
-    seams: &CoreSeams,
+    deps: &CoreDeps,
     data_dir: &Path,
     tuning: &Tuning,
     state: &Arc<Lock<State>>,
-) -> Result<(Outbox, Writer), CoreError> {
-    let seams = seams.clone();
+) -> Result<(Outbox, OutboxWriter), CoreError> {
+    let deps = deps.clone();
     let folder = data_dir.join("outbox");
     let state = Arc::clone(state);
     let path: PathBuf = folder.clone();
     let bytes_max = tuning.outbox_bytes_max;
-    let patience = tuning.promise_deadline;
-    let blocking = Arc::clone(&seams.blocking);
+    let promise_deadline = tuning.promise_deadline;
+    let blocking = Arc::clone(&deps.blocking);
     let opened = blocking.run(move || {
         let applied = |id: &_| state.read().leaf_of(id).is_some();
-        Outbox::open(seams.disk, seams.blocking, seams.entropy, &folder, bytes_max, patience, applied)
+        Outbox::open(deps.disk, deps.blocking, deps.entropy, &folder, bytes_max, promise_deadline, applied)
     });
     opened.await.map_err(|error| match error {
         OpenError::Io(source) => CoreError::Io { action: "open the outbox in", path, source },

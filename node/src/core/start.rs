@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use tamga_consensus::{Config, Consensus, LogPlace, Member, NodeId, Seams, StartError, WalError, examine_log};
+use tamga_consensus::{Config, Consensus, ConsensusDeps, LogPlace, Member, NodeId, StartError, WalError, examine_log};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::LockGuard;
@@ -16,43 +16,43 @@ use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 
 use super::parts::{self, Background, Parts};
-use super::{Core, CoreError, CoreSeams, CoreSetup, tasks};
+use super::{Core, CoreDeps, CoreError, CoreSetup, tasks};
 use crate::apply::judge::Machine;
 use crate::apply::observer::PrepareAhead;
 use crate::apply::open::open_ledger;
 use crate::maintenance::startable::{check_log_covers_ledger, check_own_files, log_gone_error};
-use crate::roster::addresses::{Addresses, FindingDialer};
+use crate::roster::addresses::{Addresses, RotatingDialer};
 use crate::roster::epoch::{self, NewEpoch};
 use crate::roster::incarnation::begin_log;
 use crate::shared::supervisor::Supervisor;
 
-pub(super) async fn start(setup: CoreSetup, seams: CoreSeams, supervisor: Supervisor) -> Result<Core, CoreError> {
-    let lock = lock_folder(&seams, &setup.data_dir)?;
+pub(super) async fn start(setup: CoreSetup, deps: CoreDeps, supervisor: Supervisor) -> Result<Core, CoreError> {
+    let lock = lock_folder(&deps, &setup.data_dir)?;
     let trust = Arc::new(Trust::from_submission(setup.genesis.clone(), None)?);
     check_setup(&setup, &trust)?;
     let addresses = Arc::new(Addresses::new(&setup.members));
-    let dialer = FindingDialer { addresses: Arc::clone(&addresses), dialer: Arc::clone(&seams.dialer) };
-    let seams = CoreSeams { dialer: Arc::new(dialer), ..seams };
-    check_own_files(seams.disk.as_ref(), &setup.data_dir, setup.node)?;
-    let kept = NewEpoch::read(seams.disk.as_ref(), &setup.data_dir, &trust)?;
-    let opened = open_ledger(&setup, &seams, &trust).await?;
+    let dialer = RotatingDialer { addresses: Arc::clone(&addresses), dialer: Arc::clone(&deps.dialer) };
+    let deps = CoreDeps { dialer: Arc::new(dialer), ..deps };
+    check_own_files(deps.disk.as_ref(), &setup.data_dir, setup.node)?;
+    let kept = NewEpoch::read(deps.disk.as_ref(), &setup.data_dir, &trust)?;
+    let opened = open_ledger(&setup, &deps, &trust).await?;
     let known = setup.members.clone();
-    let (parts, background) = parts::assemble(setup, seams, supervisor, trust, opened, addresses, kept).await?;
+    let (parts, background) = parts::assemble(setup, deps, supervisor, trust, opened, addresses, kept).await?;
     // This must precede consensus, because the log must not be applied to a ledger that is ahead of its position.
     parts.catchup.finish_catch_up().await?;
     parts.members.follow_ledger();
-    parts.room.measure_space().await;
+    parts.disk_space.measure_space().await;
     let (consensus, first) = start_consensus(&parts, &background, &known).await?;
     // From here on apply knows the end of the log.
     let _first = parts.context.consensus.set(consensus.clone());
     let tasks = tasks::spawn(&parts, &consensus, background, first);
-    Ok(Core { parts, running: tokio::sync::Mutex::new(Some(Running { tasks, lock })) })
+    Ok(Core { parts, running: tokio::sync::Mutex::new(Some(CoreResources { tasks, lock })) })
 }
 
-fn lock_folder(seams: &CoreSeams, folder: &Path) -> Result<LockGuard, CoreError> {
+fn lock_folder(deps: &CoreDeps, folder: &Path) -> Result<LockGuard, CoreError> {
     let io = |action| move |source| CoreError::Io { action, path: folder.to_owned(), source };
-    seams.disk.create_dir_all(folder).map_err(io("create"))?;
-    seams.disk.lock(&folder.join("LOCK")).map_err(|error| match error.kind() {
+    deps.disk.create_dir_all(folder).map_err(io("create"))?;
+    deps.disk.lock(&folder.join("LOCK")).map_err(|error| match error.kind() {
         std::io::ErrorKind::WouldBlock => CoreError::Locked(folder.to_owned()),
         _ => io("lock")(error),
     })
@@ -88,7 +88,7 @@ fn first_members(trust: &Trust, node: u32, known: &[Member]) -> Result<Option<Ve
 }
 
 /// The resources that are released when a core stops.
-pub(super) struct Running {
+pub(super) struct CoreResources {
     tasks: Vec<JoinHandle<()>>,
     /// The lock on the data folder.
     lock: LockGuard,
@@ -119,14 +119,14 @@ async fn start_consensus(
         observer: Some(Arc::new(PrepareAhead { apply: Arc::downgrade(&background.apply), runtime: Handle::current() })),
         ..Config::new(place.node, cluster, folder)
     };
-    let seams = Seams {
-        disk: Arc::clone(&parts.context.seams.disk),
-        clock: Arc::clone(&parts.context.seams.clock),
-        entropy: Arc::clone(&parts.context.seams.entropy),
-        blocking: Arc::clone(&parts.context.seams.blocking),
-        dialer: Arc::clone(&parts.context.seams.dialer),
+    let deps = ConsensusDeps {
+        disk: Arc::clone(&parts.context.deps.disk),
+        clock: Arc::clone(&parts.context.deps.clock),
+        entropy: Arc::clone(&parts.context.deps.entropy),
+        blocking: Arc::clone(&parts.context.deps.blocking),
+        dialer: Arc::clone(&parts.context.deps.dialer),
     };
-    let started = Consensus::start(config, seams, Machine::new(Arc::clone(&background.apply))).await;
+    let started = Consensus::start(config, deps, Machine::new(Arc::clone(&background.apply))).await;
     let consensus = match started {
         Ok(consensus) => consensus,
         Err(error) => return Err(explain_start_error(parts, place, &error).await),
@@ -146,8 +146,8 @@ async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError)
     if let StartError::Log(WalError::Gone { path }) = error {
         return log_gone_error(node, path);
     }
-    let disk = Arc::clone(&parts.context.seams.disk);
-    let log = parts.context.seams.blocking.run(move || examine_log(disk.as_ref(), &place)).await;
+    let disk = Arc::clone(&parts.context.deps.disk);
+    let log = parts.context.deps.blocking.run(move || examine_log(disk.as_ref(), &place)).await;
     // A damaged log is for `repair` to judge.
     let log = log.ok().filter(|log| log.damages().is_empty());
     let gap = log.and_then(|log| check_log_covers_ledger(node, &log, parts.ledger.store.position()).err());
@@ -179,7 +179,7 @@ pub(super) async fn stop(core: &Core) {
     let parts = &core.parts;
     parts.context.stop.send_replace(true);
     let mut running = core.running.lock().await;
-    let Some(Running { tasks, lock }) = running.take() else { return };
+    let Some(CoreResources { tasks, lock }) = running.take() else { return };
     for task in tasks {
         // The supervisor has already reported any panic.
         let _ = task.await;
@@ -189,7 +189,7 @@ pub(super) async fn stop(core: &Core) {
     }
     parts.catchup.catch_up_has_stopped().await;
     let store = Arc::clone(&parts.ledger.store);
-    if let Err(error) = parts.context.seams.blocking.run(move || store.sync()).await {
+    if let Err(error) = parts.context.deps.blocking.run(move || store.sync()).await {
         parts.context.fail(&error.to_string());
     }
     parts.context.supervisor.last("saving", parts.state_saver.save_last()).await;

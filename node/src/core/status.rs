@@ -18,7 +18,7 @@ use crate::shared::supervisor::FailedTask;
 pub struct NodeStatus {
     /// This node's id.
     pub node: u32,
-    /// `leader`, `follower`, `candidate`, `learner`, `stopped`.
+    /// The Raft role: `leader`, `follower`, `candidate`, `learner` or `stopped`.
     pub role: &'static str,
     /// Raft term.
     pub term: u64,
@@ -52,7 +52,7 @@ pub struct NodeStatus {
     pub clock_skew_ms: i64,
     /// This node's clock minus the cluster's time, in ms. A node that is too far off does not lead.
     pub clock_off_ms: i64,
-    /// `signing`, `withholding: …`, `stopped: …`.
+    /// The cosigner's state: `signing`, `withholding: …` or `stopped: …`.
     pub cosigner: String,
     /// Highest size this node's key has signed.
     pub cosigned_size: u64,
@@ -71,7 +71,7 @@ pub struct NodeStatus {
     pub disk_free_bytes: u64,
     /// Whether a planned shutdown is in progress.
     pub leaving: bool,
-    /// The organisations have removed this node.
+    /// Whether the organisations have removed this node.
     pub removed: bool,
     /// Nodes that the organisations have removed but that are still Raft voters. Their operators should keep them
     /// running until they disappear from this list.
@@ -173,12 +173,12 @@ impl Parts {
         let in_contact = raft.as_ref().filter(|_| self.context.stall() != Some(Stall::NoQuorum));
         NodeStatus {
             node: self.context.node,
-            role: raft.as_ref().map_or("stopped", |raft| role_word(raft.role)),
+            role: raft.as_ref().map_or("stopped", |raft| role_name(raft.role)),
             term: raft.as_ref().map_or(0, |raft| raft.term),
             leader: in_contact.and_then(|raft| u32::try_from(raft.leader.as_ref()?.id.0).ok()),
             applied_size: self.ledger.store.size().get(),
             published_size: published.as_ref().map_or(0, |published| published.checkpoint.size.get()),
-            cut_size: self.ledger.last_candidate.load(Ordering::Relaxed),
+            cut_size: self.ledger.last_pending_size.load(Ordering::Relaxed),
             apply_lag: raft.as_ref().map_or(0, lag),
             log_purged: raft.as_ref().and_then(|raft| raft.purged).unwrap_or(0),
             snapshot_index: self.catchup.compaction.latest().map_or(0, |latest| latest.position.index),
@@ -195,9 +195,9 @@ impl Parts {
             missing_cosigners: standing.missing.clone(),
             catching_up: self.context.is_catching_up(),
             diverged: standing.diverged,
-            disk_low: self.room.disk_low(),
-            disk_full: self.room.space.is_full() || raft.as_ref().is_some_and(|raft| raft.disk_full),
-            disk_free_bytes: self.room.space.free(),
+            disk_low: self.disk_space.disk_low(),
+            disk_full: self.disk_space.gauge.is_full() || raft.as_ref().is_some_and(|raft| raft.disk_full),
+            disk_free_bytes: self.disk_space.gauge.free(),
             leaving: self.context.leaving.load(Ordering::Relaxed),
             removed: self.context.removed.load(Ordering::Relaxed),
             removed_voters: self.members.roster.now().on_their_way_out().map(|(id, _)| id).collect(),
@@ -224,14 +224,14 @@ impl Parts {
             }
         };
         let line = |(id, node): (u32, &tamga_ledger::nodes::NodeEntry)| {
-            let heard = self.members.peer_status.of(id);
+            let heard = self.members.peer_status.latest(id);
             let standing = heard.as_ref().map(|(_, standing)| standing);
             NodeLine {
                 id,
                 organisation: node.organisation.clone(),
                 decided: node.role,
                 member: member(id),
-                address: self.members.addresses.of(id),
+                address: self.members.addresses.get(id),
                 software: standing.map(|standing| standing.software.clone()),
                 rules_version: standing.map(|standing| standing.rules_version),
                 applied_size: standing.map(|standing| standing.applied_size),
@@ -258,7 +258,7 @@ impl Parts {
     }
 }
 
-const fn role_word(role: Role) -> &'static str {
+const fn role_name(role: Role) -> &'static str {
     match role {
         Role::Learner => "learner",
         Role::Follower => "follower",

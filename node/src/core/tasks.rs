@@ -19,8 +19,8 @@ use crate::intake::admission::Intake;
 use crate::publish::Checkpoints;
 use crate::server::Stop;
 use crate::shared::context::Context;
-use crate::shared::outbox::Writer;
-use crate::shared::supervisor::{Ending, Supervisor};
+use crate::shared::outbox::OutboxWriter;
+use crate::shared::supervisor::{Supervisor, TaskResult};
 
 /// The delay between attempts to learn the cluster's commit position.
 const CATCH_UP_RETRY: Duration = Duration::from_millis(100);
@@ -41,18 +41,18 @@ pub(super) fn spawn(
         damage_watch,
         own_records,
         writer,
-        candidates,
+        pending_checkpoints,
         view_store,
         ..
     } = background;
     let context = &parts.context;
     let supervisor = context.supervisor.clone();
     let mut tasks =
-        Tasks { supervisor, consensus, stop: Stop::following(context.stop.subscribe()), started: Vec::new() };
+        Tasks { supervisor, consensus, stop: Stop::from_watch(context.stop.subscribe()), started: Vec::new() };
 
     tasks.essential("forwarding", forwarding.run(consensus.clone()));
     tasks.essential("sequencer", sequencer.run(consensus.clone()));
-    tasks.essential("cosigning", Arc::clone(&parts.checkpoints).run(candidates));
+    tasks.essential("cosigning", Arc::clone(&parts.checkpoints).run(pending_checkpoints));
     tasks.essential("outbox", write_outbox(Arc::clone(&parts.intake), writer));
     tasks.essential(
         "catching up",
@@ -79,7 +79,7 @@ pub(super) fn spawn(
     tasks.side("evidence", &parts.evidence, |evidence, _| evidence.run());
     tasks.side("announcing", &parts.announcer, |announcer, _| announcer.run());
     tasks.side("following voters", &parts.members, |members, consensus| members.follow_voters(consensus));
-    tasks.side("free space", &parts.room, |room, _| room.run());
+    tasks.side("free space", &parts.disk_space, |disk_space, _| disk_space.run());
     tasks.side("compaction", &compactor, |compactor, consensus| compactor.run(consensus));
     if context.tuning.reconcile {
         tasks.side("members", &reconciler, |reconciler, consensus| reconciler.run(consensus));
@@ -96,7 +96,7 @@ struct Tasks<'a> {
 }
 
 impl Tasks<'_> {
-    fn essential<E: Ending>(&mut self, name: &'static str, task: impl Future<Output = E> + Send + 'static) {
+    fn essential<E: TaskResult>(&mut self, name: &'static str, task: impl Future<Output = E> + Send + 'static) {
         self.started.push(self.supervisor.essential(name, &self.stop, task));
     }
 
@@ -110,7 +110,7 @@ impl Tasks<'_> {
     }
 
     /// Starts a non-essential task by calling `start` with `part`, and restarts it after a failure.
-    fn side<P: Send + Sync + 'static, E: Ending, F: Future<Output = E> + Send + 'static>(
+    fn side<P: Send + Sync + 'static, E: TaskResult, F: Future<Output = E> + Send + 'static>(
         &mut self,
         name: &'static str,
         part: &Arc<P>,
@@ -123,7 +123,7 @@ impl Tasks<'_> {
     }
 }
 
-async fn write_outbox(intake: Arc<Intake>, writer: Writer) -> Result<(), String> {
+async fn write_outbox(intake: Arc<Intake>, writer: OutboxWriter) -> Result<(), String> {
     let written = Arc::clone(&intake.outbox).write_all(writer, intake.context.stop.subscribe()).await;
     written.map_err(|error| format!("the outbox cannot be written: {error}; check the disk and restart"))
 }
@@ -144,7 +144,7 @@ async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
 /// Waits until this node has applied what was committed when it started, and again after each catch-up with peers.
 async fn catch_up(checkpoints: Arc<Checkpoints>, catchup: Arc<CatchUp>, consensus: Consensus) {
     loop {
-        reach_the_others(&checkpoints, &consensus).await;
+        wait_until_caught_up(&checkpoints, &consensus).await;
         tokio::select! {
             () = catchup.transfers.ended.notified() => {}
             () = checkpoints.context.stopped() => return,
@@ -152,7 +152,7 @@ async fn catch_up(checkpoints: Arc<Checkpoints>, catchup: Arc<CatchUp>, consensu
     }
 }
 
-async fn reach_the_others(checkpoints: &Arc<Checkpoints>, consensus: &Consensus) {
+async fn wait_until_caught_up(checkpoints: &Arc<Checkpoints>, consensus: &Consensus) {
     let context = &checkpoints.context;
     loop {
         let reached = tokio::select! {

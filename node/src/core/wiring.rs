@@ -13,43 +13,43 @@ use crate::apply::compaction::{Compaction, Compactor};
 use crate::apply::damage_watch::DamageWatch;
 use crate::apply::judge::Apply;
 use crate::apply::state_cache::{Saver, StateSaver};
-use crate::evidence::{Batches, Evidence, EvidenceFiles, Suspects};
+use crate::evidence::{Batches, EvidenceCollector, EvidenceFiles, Suspects};
 use crate::intake::admission::Intake;
 use crate::intake::drafts::Drafts;
-use crate::intake::forward::Forwarding;
+use crate::intake::forward::Forwarder;
 use crate::intake::numbers::Numbers;
 use crate::intake::own_records::{OwnNumbers, OwnRecords};
 use crate::intake::refusals::RefusalCounts;
-use crate::leader::forwarded::Forwarded;
+use crate::leader::forwarded::ForwardedRecords;
 use crate::leader::proofs::ForwardedProofs;
 use crate::leader::queue::Queue;
 use crate::leader::relay::Relay;
 use crate::leader::sequencer::Sequencer;
 use crate::leader::watch::{LeaderWatch, Starvation};
-use crate::publish::{CheckpointCandidate, CheckpointSigner, Checkpoints, Cosigning, PeerContact, Publisher};
+use crate::publish::{CheckpointSigner, Checkpoints, CosignerState, PeerContact, PendingCheckpoint, Publisher};
 use crate::roster::announce::Announcer;
-use crate::roster::epoch::{self, Epoch};
+use crate::roster::epoch::Epoch;
 use crate::roster::incarnation::{Incarnation, Incarnations};
 use crate::roster::members::Members;
 use crate::roster::reconcile::Reconciler;
 use crate::shared::clock::{Clocks, TimeKeeper};
 use crate::shared::context::Context;
-use crate::shared::disk_space::{Room, Space};
+use crate::shared::disk_space::{DiskSpaceMonitor, SpaceGauge};
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
 use crate::shared::outbox::Outbox;
 use crate::shared::proofs::ProofVerifier;
-use crate::shared::verify::{Prepared, VerifiedCache, Verifier};
+use crate::shared::verify::{PreparedBatches, VerifiedCache, Verifier};
 use crate::shared::waiters::Waiters;
 
 /// The parts that several stages use. Each method creates one further part on top of them.
-pub(super) struct Wiring {
+pub(super) struct PartBuilder {
     pub(super) context: Arc<Context>,
     pub(super) ledger: Arc<Ledger>,
     pub(super) members: Arc<Members>,
-    pub(super) room: Arc<Room>,
+    pub(super) disk_space: Arc<DiskSpaceMonitor>,
     pub(super) time: Arc<TimeKeeper>,
-    pub(super) evidence: Arc<Evidence>,
+    pub(super) evidence: Arc<EvidenceCollector>,
     verifier: Arc<Verifier>,
     outbox: Arc<Outbox>,
     waiters: Arc<Waiters>,
@@ -59,7 +59,7 @@ pub(super) struct Wiring {
     state: Arc<Lock<State>>,
 }
 
-impl Wiring {
+impl PartBuilder {
     pub(super) fn new(
         members: Arc<Members>,
         state: Arc<Lock<State>>,
@@ -73,14 +73,14 @@ impl Wiring {
             context: Arc::clone(&context),
             ledger: Arc::clone(&ledger),
             verified_cache: VerifiedCache::default(),
-            prepared: Prepared::default(),
-            proofs: ProofVerifier::new(Arc::clone(&context.seams.blocking)),
+            prepared: PreparedBatches::default(),
+            proofs: ProofVerifier::new(Arc::clone(&context.deps.blocking)),
         });
-        let room = Arc::new(Room {
+        let disk_space = Arc::new(DiskSpaceMonitor {
             context: Arc::clone(&context),
             ledger: Arc::clone(&ledger),
             verifier: Arc::clone(&verifier),
-            space: Space::default(),
+            gauge: SpaceGauge::default(),
         });
         let time = Arc::new(TimeKeeper {
             context: Arc::clone(&context),
@@ -89,8 +89,8 @@ impl Wiring {
             clocks: Clocks::default(),
             skew_ms: AtomicI64::new(0),
         });
-        let disk = Arc::clone(&context.seams.disk);
-        let evidence = Arc::new(Evidence {
+        let disk = Arc::clone(&context.deps.disk);
+        let evidence = Arc::new(EvidenceCollector {
             context: Arc::clone(&context),
             ledger: Arc::clone(&ledger),
             members: Arc::clone(&members),
@@ -106,7 +106,7 @@ impl Wiring {
             context,
             ledger,
             members,
-            room,
+            disk_space,
             time,
             evidence,
             verifier,
@@ -120,7 +120,7 @@ impl Wiring {
             ledger: Arc::clone(&self.ledger),
             members: Arc::clone(&self.members),
             verifier: Arc::clone(&self.verifier),
-            room: Arc::clone(&self.room),
+            disk_space: Arc::clone(&self.disk_space),
             time: Arc::clone(&self.time),
             waiters: Arc::clone(&self.waiters),
             outbox: Arc::clone(&self.outbox),
@@ -153,8 +153,8 @@ impl Wiring {
         })
     }
 
-    pub(super) fn forwarding(&self, relay: &Arc<Relay>) -> Arc<Forwarding> {
-        Arc::new(Forwarding {
+    pub(super) fn forwarding(&self, relay: &Arc<Relay>) -> Arc<Forwarder> {
+        Arc::new(Forwarder {
             context: Arc::clone(&self.context),
             ledger: Arc::clone(&self.ledger),
             outbox: Arc::clone(&self.outbox),
@@ -163,14 +163,14 @@ impl Wiring {
         })
     }
 
-    pub(super) fn forwarded(&self) -> Arc<Forwarded> {
+    pub(super) fn forwarded(&self) -> Arc<ForwardedRecords> {
         let relay = Arc::new(Relay {
             context: Arc::clone(&self.context),
             members: Arc::clone(&self.members),
             verifier: Arc::clone(&self.verifier),
             queue: Arc::clone(&self.queue),
         });
-        Arc::new(Forwarded {
+        Arc::new(ForwardedRecords {
             context: Arc::clone(&self.context),
             ledger: Arc::clone(&self.ledger),
             verifier: Arc::clone(&self.verifier),
@@ -196,7 +196,7 @@ impl Wiring {
             context: Arc::clone(&self.context),
             ledger: Arc::clone(&self.ledger),
             members: Arc::clone(&self.members),
-            room: Arc::clone(&self.room),
+            disk_space: Arc::clone(&self.disk_space),
             time: Arc::clone(&self.time),
             outbox: Arc::clone(&self.outbox),
             starvation: Starvation::default(),
@@ -208,7 +208,7 @@ impl Wiring {
         contact: Arc<PeerContact>,
         leader_watch: &Arc<LeaderWatch>,
         catchup: &Arc<CatchUp>,
-        candidates: mpsc::UnboundedSender<CheckpointCandidate>,
+        pending_checkpoints: mpsc::UnboundedSender<PendingCheckpoint>,
     ) -> Arc<Apply> {
         Arc::new(Apply {
             context: Arc::clone(&self.context),
@@ -224,7 +224,7 @@ impl Wiring {
             leader_watch: Arc::clone(leader_watch),
             catchup: Arc::clone(catchup),
             contact,
-            candidates,
+            pending_checkpoints,
         })
     }
 
@@ -268,7 +268,7 @@ impl Wiring {
         })
     }
 
-    pub(super) fn checkpoints(&self, contact: &Arc<PeerContact>, cosigning: Cosigning) -> Arc<Checkpoints> {
+    pub(super) fn checkpoints(&self, contact: &Arc<PeerContact>, cosigning: CosignerState) -> Arc<Checkpoints> {
         let cosigning = Arc::new(cosigning);
         let signer = Arc::new(CheckpointSigner {
             context: Arc::clone(&self.context),
@@ -313,7 +313,7 @@ impl Wiring {
             context: Arc::clone(&self.context),
             ledger: Arc::clone(&self.ledger),
             members: Arc::clone(&self.members),
-            room: Arc::clone(&self.room),
+            disk_space: Arc::clone(&self.disk_space),
             incarnation: Arc::clone(incarnation),
         })
     }
@@ -323,7 +323,7 @@ impl Wiring {
             context: Arc::clone(&self.context),
             ledger: Arc::clone(&self.ledger),
             members: Arc::clone(&self.members),
-            room: Arc::clone(&self.room),
+            disk_space: Arc::clone(&self.disk_space),
             epoch,
         })
     }

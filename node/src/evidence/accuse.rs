@@ -15,7 +15,7 @@ use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{Blake3Tree, Hash, Sha256Tree, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
 
-use super::Evidence;
+use super::EvidenceCollector;
 
 /// Maximum number of notes per signer and of batch pairs per proposer. Matches the limit on files per key.
 const SUSPECTS_MAX: usize = super::FILES_MAX as usize;
@@ -102,7 +102,7 @@ fn id_of(note: &UnverifiedCheckpoint) -> [u8; 32] {
     *hasher.finalize().as_bytes()
 }
 
-impl Evidence {
+impl EvidenceCollector {
     /// Records that a peer signed conflicting roots. Returns the path of the file, which is durable by then, or `None`
     /// if nothing was written or the note was already known.
     pub(crate) async fn suspect(
@@ -115,7 +115,7 @@ impl Evidence {
         }
         let this = Arc::clone(self);
         let theirs = theirs.clone();
-        let written = self.context.seams.blocking.run(move || {
+        let written = self.context.deps.blocking.run(move || {
             let raw = theirs.note().to_string();
             let claim = match this.against_published(&theirs) {
                 Ok(Some(claim)) => {
@@ -145,14 +145,14 @@ impl Evidence {
             }
             for theirs in self.suspects.open() {
                 let this = Arc::clone(&self);
-                let settled = self.context.seams.blocking.run(move || {
+                let checked = self.context.deps.blocking.run(move || {
                     if let Some(claim) = this.against_published(&theirs)? {
                         let raw = theirs.note().to_string();
                         this.suspects.write_once(&theirs, || this.keep_evidence(claim, raw.as_bytes()));
                     }
                     Ok::<_, StoreError>(())
                 });
-                if let Err(error) = settled.await {
+                if let Err(error) = checked.await {
                     self.ledger.read_failed(&error);
                 }
             }

@@ -12,7 +12,7 @@ use tamga_ledger::batch::{Batch, SignedBatch};
 use tamga_ledger::evidence::Claim;
 use tamga_platform::blocking::BlockingExt as _;
 
-use super::Evidence;
+use super::EvidenceCollector;
 use crate::proto::{BatchDigest, CompareBatchesReply, CompareBatchesRequest};
 
 /// Maximum number and (below) total size of the batches kept for comparison. This covers the last few seconds to
@@ -37,10 +37,10 @@ struct BatchKey {
 
 /// The most recently applied batches, in their original signed form.
 #[derive(Debug, Default)]
-pub(crate) struct Batches(Mutex<Inner>);
+pub(crate) struct Batches(Mutex<BatchMap>);
 
 #[derive(Debug, Default)]
-struct Inner {
+struct BatchMap {
     by_place: BTreeMap<BatchKey, Bytes>,
     bytes: usize,
 }
@@ -90,7 +90,7 @@ impl Batches {
     }
 }
 
-impl Evidence {
+impl EvidenceCollector {
     /// Handles a peer's comparison request. The reply holds our first conflicting batch, or is empty if there is none.
     pub(crate) fn compare_batches(&self, request: &CompareBatchesRequest) -> CompareBatchesReply {
         CompareBatchesReply { batch: self.batches.first_other(&request.batches).unwrap_or_default() }
@@ -105,7 +105,7 @@ impl Evidence {
             Err(error) => return tracing::debug!(peer, error, "batches could not be compared"),
         };
         let this = Arc::clone(&self);
-        self.context.seams.blocking.run(move || this.two_batches(&theirs)).await;
+        self.context.deps.blocking.run(move || this.two_batches(&theirs)).await;
     }
 
     /// Saves evidence if `theirs` is validly signed and conflicts with our batch for the same slot. Blocks.

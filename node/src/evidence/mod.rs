@@ -42,7 +42,7 @@ pub(crate) struct EvidenceFiles {
     disk: Arc<dyn Disk>,
     folder: PathBuf,
     written: AtomicU32,
-    places: Places,
+    places: FileCounts,
     election: ElectionId,
     /// The signed genesis record, which every file carries.
     genesis: Vec<u8>,
@@ -54,7 +54,7 @@ impl EvidenceFiles {
             disk,
             folder,
             written: AtomicU32::new(0),
-            places: Places::default(),
+            places: FileCounts::default(),
             election,
             genesis: codec::encode(&genesis.signed),
         }
@@ -109,9 +109,9 @@ impl EvidenceFiles {
 
 /// Counts the files written against each key. Its size is bounded by the number of registered keys.
 #[derive(Debug, Default)]
-struct Places(Mutex<BTreeMap<String, u32>>);
+struct FileCounts(Mutex<BTreeMap<String, u32>>);
 
-impl Places {
+impl FileCounts {
     /// Counts one file against each accused key. Returns false if all of them have reached the limit.
     fn take(&self, accused: &[String]) -> bool {
         let mut taken = self.0.lock();
@@ -134,7 +134,7 @@ fn accused(evidence: &VerifiedEvidence) -> Vec<String> {
 
 /// The component that collects and writes evidence.
 #[derive(Debug)]
-pub(crate) struct Evidence {
+pub(crate) struct EvidenceCollector {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
@@ -145,7 +145,7 @@ pub(crate) struct Evidence {
     pub(crate) batches: Batches,
 }
 
-impl Evidence {
+impl EvidenceCollector {
     /// Saves a claim as evidence if it verifies. Otherwise saves `raw`, which convicts no key. Blocks.
     pub(crate) fn keep_evidence(&self, claim: Claim, raw: &[u8]) -> Option<PathBuf> {
         let what = claim.slug();
@@ -217,7 +217,7 @@ mod tests {
 
     #[test]
     fn one_liar_leaves_places_for_the_evidence_against_another() {
-        let places = Places::default();
+        let places = FileCounts::default();
         let of = |names: &[&str]| names.iter().map(ToString::to_string).collect::<Vec<_>>();
         // Each file also names an honest key, because it cannot show which of the two lied.
         for _ in 0..FILES_MAX {

@@ -37,18 +37,18 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::proofs::{ProofOutcome, ProofQueue};
 use super::refusals::RefusalCounts;
-use crate::evidence::Evidence;
+use crate::evidence::EvidenceCollector;
 use crate::leader::queue::Queue;
 use crate::roster::members::Members;
 use crate::shared::answer::Answer;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
-use crate::shared::disk_space::Room;
+use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::{Ledger, RecordStatus};
 use crate::shared::outbox::{Outbox, Put};
 use crate::shared::proofs::is_cell_proof;
 use crate::shared::verify::{Verifier, digest};
-use crate::shared::waiters::{Waiters, Waiting};
+use crate::shared::waiters::{VerdictWaiter, Waiters};
 
 /// Submissions up to this size are checked inline. They have only a few signatures, which take a fraction of a
 /// millisecond.
@@ -58,9 +58,9 @@ const CHECKED_INLINE_BYTES: usize = 1 << 10;
 pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 
 /// The result of the admission checks.
-enum Admitted {
+enum AdmissionResult {
     Authentic,
-    /// A nationwide total that this node's state accepts. One correction of a protocol makes it secret.
+    /// A nationwide total that this node's state accepts. It must stay secret if a protocol is corrected first.
     Total,
     /// A cell proof that this node's state accepts if it is valid, which has not been verified yet.
     Proof(Box<Authentic>),
@@ -76,8 +76,9 @@ enum Admitted {
     },
 }
 
-impl Admitted {
-    /// Whether a node that lags behind may be wrong about this. The embargo depends on the time alone.
+impl AdmissionResult {
+    /// Returns whether this result could differ once the node has applied all committed records. An embargo cannot,
+    /// because it depends only on the time.
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
@@ -99,14 +100,14 @@ pub(crate) struct Intake {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) verifier: Arc<Verifier>,
-    pub(crate) room: Arc<Room>,
+    pub(crate) disk_space: Arc<DiskSpaceMonitor>,
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) waiters: Arc<Waiters>,
     pub(crate) outbox: Arc<Outbox>,
     /// The leader's queue, for records that bypass the outbox.
     pub(crate) queue: Arc<Queue>,
     pub(crate) refusals: RefusalCounts,
-    pub(crate) evidence: Arc<Evidence>,
+    pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) proofs: Arc<ProofQueue>,
     /// Limits the number of submissions being admitted at once.
     pub(crate) admissions: Arc<Semaphore>,
@@ -162,7 +163,7 @@ impl Intake {
 
     /// Predicts the verdict, assuming that no other record comes first. Only used by a planted bug.
     fn foreseen_verdict(&self, bytes: &[u8]) -> Option<Judged> {
-        let authentic = authenticate(bytes, self.context.trust.election_id(), &self.ledger.keys_known()).ok()?;
+        let authentic = authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()).ok()?;
         let (verdict, leaf) = {
             let state = self.ledger.state.read();
             (state.review(self.context.now_ms(), &authentic)?, state.head().size.next_index().ok()?)
@@ -188,8 +189,8 @@ impl Intake {
     }
 
     /// Returns the answer for a new record if this node or the leader is short of disk space.
-    fn no_room(&self) -> Option<Answer> {
-        if self.room.disk_low() {
+    fn disk_full_answer(&self) -> Option<Answer> {
+        if self.disk_space.disk_low() {
             return Some(unavailable("disk-full", "the disk of this node is nearly full; submit to another node"));
         }
         let leader = self.context.consensus.get().and_then(tamga_consensus::Consensus::leader_id);
@@ -204,12 +205,12 @@ impl Intake {
         self: &Arc<Self>,
         bytes: Bytes,
         id: RecordId,
-        mut waiting: Waiting<'_>,
+        mut waiting: VerdictWaiter<'_>,
         deadline: Instant,
     ) -> Answer {
         // A record that is already in the outbox may have been promised, so it gets the same answer again.
         let held = self.outbox.holds(&id);
-        if let Some(no_room) = self.no_room().filter(|_| !held) {
+        if let Some(no_room) = self.disk_full_answer().filter(|_| !held) {
             return no_room;
         }
         let mut admitted = self.check_admission(&bytes).await;
@@ -224,16 +225,23 @@ impl Intake {
         }
         let mut proof_slot = None;
         match admitted {
-            Admitted::Refused { author, code, text } => return self.refuse(&bytes, author, code, text).await,
-            Admitted::TurnedAway { author, refusal } if !held => return self.turn_away(bytes, author, refusal).await,
-            Admitted::Proof(proof) if !held => match self.admit_proof(&bytes, *proof, &mut waiting, deadline).await {
-                Ok(slot) => proof_slot = Some(slot),
-                Err(answer) => return answer,
-            },
-            Admitted::Total if !held => return self.submit_total(id, bytes, waiting).await,
-            Admitted::Authentic | Admitted::Total | Admitted::Proof(_) | Admitted::TurnedAway { .. } => {}
+            AdmissionResult::Refused { author, code, text } => return self.refuse(&bytes, author, code, text).await,
+            AdmissionResult::TurnedAway { author, refusal } if !held => {
+                return self.turn_away(bytes, author, refusal).await;
+            }
+            AdmissionResult::Proof(proof) if !held => {
+                match self.admit_proof(&bytes, *proof, &mut waiting, deadline).await {
+                    Ok(slot) => proof_slot = Some(slot),
+                    Err(answer) => return answer,
+                }
+            }
+            AdmissionResult::Total if !held => return self.submit_total(id, bytes, waiting).await,
+            AdmissionResult::Authentic
+            | AdmissionResult::Total
+            | AdmissionResult::Proof(_)
+            | AdmissionResult::TurnedAway { .. } => {}
         }
-        if !held && !self.room.space.take(bytes.len()) {
+        if !held && !self.disk_space.gauge.take(bytes.len()) {
             return unavailable("disk-full", "the disk of this node is nearly full; submit to another node");
         }
         let foreseen = if planted::is("promise-before-commit") { self.foreseen_verdict(&bytes) } else { None };
@@ -286,7 +294,7 @@ impl Intake {
     async fn turn_away(&self, bytes: Bytes, author: Option<KeyId>, refusal: Refusal) -> Answer {
         let evidence = Arc::clone(&self.evidence);
         let submission = bytes.clone();
-        self.context.seams.blocking.run(move || evidence.accuse_holder(author, refusal, &submission)).await;
+        self.context.deps.blocking.run(move || evidence.accuse_holder(author, refusal, &submission)).await;
         let text = format!("{} The record was not taken, so that it does not become public.", refusal.text());
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
@@ -296,7 +304,7 @@ impl Intake {
         &self,
         bytes: &Bytes,
         proof: Authentic,
-        waiting: &mut Waiting<'_>,
+        waiting: &mut VerdictWaiter<'_>,
         deadline: Instant,
     ) -> Result<OwnedSemaphorePermit, Answer> {
         let id = *proof.id();
@@ -318,9 +326,9 @@ impl Intake {
 
     /// Checks the signatures and whether the record may be recorded. If a key is unknown, retries after applying
     /// everything committed, because another node may have just confirmed its registration.
-    async fn check_admission(self: &Arc<Self>, bytes: &Bytes) -> Admitted {
+    async fn check_admission(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         let first = self.check_now(bytes).await;
-        if !matches!(first, Admitted::Refused { code: "unknown-key", .. }) {
+        if !matches!(first, AdmissionResult::Refused { code: "unknown-key", .. }) {
             return first;
         }
         match self.context.consensus.get() {
@@ -331,7 +339,7 @@ impl Intake {
 
     /// Submits a nationwide total. It gets a verdict or "busy", never a pending promise, whatever wait the caller asked
     /// for. See [`crate::leader::totals`].
-    async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: Waiting<'_>) -> Answer {
+    async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: VerdictWaiter<'_>) -> Answer {
         self.send_total(id, bytes).await;
         match timeout(self.context.tuning.wait_default, waiting.verdict()).await {
             Ok(Ok(judged)) => self.promise(id, Some(judged), 0).await,
@@ -367,31 +375,31 @@ impl Intake {
 
     /// Runs the checks against the current state. Short records are checked inline: a thread switch would cost more
     /// than it saves, and public connections have their own runtime.
-    async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> Admitted {
+    async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         if bytes.len() <= CHECKED_INLINE_BYTES {
             return self.check_blocking(bytes);
         }
         let this = Arc::clone(self);
         let bytes = bytes.clone();
-        self.context.seams.blocking.run(move || this.check_blocking(&bytes)).await
+        self.context.deps.blocking.run(move || this.check_blocking(&bytes)).await
     }
 
-    fn check_blocking(&self, bytes: &[u8]) -> Admitted {
+    fn check_blocking(&self, bytes: &[u8]) -> AdmissionResult {
         let digest = digest(bytes);
         if self.verifier.verified_cache.is_admissible(&digest) {
-            return Admitted::Authentic;
+            return AdmissionResult::Authentic;
         }
-        match authenticate(bytes, self.context.trust.election_id(), &self.ledger.keys_known()) {
+        match authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()) {
             Ok(proof) if is_cell_proof(&proof) => self.check_proof_rules(proof),
             Ok(authentic) => match self.may_be_recorded(&authentic) {
                 Ok(()) => {
                     let admitted = self.check_counts(&authentic);
-                    if !matches!(admitted, Admitted::TurnedAway { .. }) {
+                    if !matches!(admitted, AdmissionResult::TurnedAway { .. }) {
                         self.verifier.verified_cache.keep(digest, bytes.len(), Box::new(authentic));
                     }
                     admitted
                 }
-                Err((refusal, why)) => Admitted::Refused {
+                Err((refusal, why)) => AdmissionResult::Refused {
                     author: authentic.record().author_key(),
                     code: refusal.slug(),
                     text: format!("{} {why}", refusal.text()),
@@ -399,38 +407,40 @@ impl Intake {
             },
             Err(rejection) => {
                 // Do not attribute the refusal: without a valid signature, the author named in the record is unproven.
-                Admitted::Refused { author: None, code: rejection.slug(), text: advice(&rejection) }
+                AdmissionResult::Refused { author: None, code: rejection.slug(), text: advice(&rejection) }
             }
         }
     }
 
     /// Checks everything about a cell proof except the proof itself, which costs a thousand times as much.
-    fn check_proof_rules(&self, proof: Authentic) -> Admitted {
+    fn check_proof_rules(&self, proof: Authentic) -> AdmissionResult {
         let now_ms = self.time.now_ms();
         match self.ledger.state.read().review_without_proof(now_ms, &proof) {
-            Some(Verdict::Refused(refusal)) => Admitted::TurnedAway { author: proof.record().author_key(), refusal },
-            Some(Verdict::Accepted(_)) => Admitted::Proof(Box::new(proof)),
+            Some(Verdict::Refused(refusal)) => {
+                AdmissionResult::TurnedAway { author: proof.record().author_key(), refusal }
+            }
+            Some(Verdict::Accepted(_)) => AdmissionResult::Proof(Box::new(proof)),
             // The record has just been applied.
-            None => Admitted::Authentic,
+            None => AdmissionResult::Authentic,
         }
     }
 
-    /// Counts that must not become public are refused before they are in the log of any node.
-    fn check_counts(&self, authentic: &Authentic) -> Admitted {
+    /// Refuses a record whose vote counts must not become public, before it reaches any node's log.
+    fn check_counts(&self, authentic: &Authentic) -> AdmissionResult {
         if !authentic.content().can_show_counts() {
-            return Admitted::Authentic;
+            return AdmissionResult::Authentic;
         }
         let now_ms = self.time.now_ms();
         match self.ledger.state.read().exposes_counts(now_ms, authentic) {
-            Some(refusal) => Admitted::TurnedAway { author: authentic.record().author_key(), refusal },
-            None if is_nationwide_total(authentic) => Admitted::Total,
-            None => Admitted::Authentic,
+            Some(refusal) => AdmissionResult::TurnedAway { author: authentic.record().author_key(), refusal },
+            None if is_nationwide_total(authentic) => AdmissionResult::Total,
+            None => AdmissionResult::Authentic,
         }
     }
 
-    /// Records of revoked keys are refused, since their signer may not be the key's holder, and so are trust policies
-    /// that would not hold. The refusal says why. Whatever else the rules reject is recorded with its reason,
-    /// unless [`check_counts`](Self::check_counts) objects.
+    /// Refuses invalid trust policies, and records signed with a revoked key, whose signer may not be its holder. Any
+    /// other record that the rules reject is recorded with its reason, unless [`check_counts`](Self::check_counts)
+    /// objects.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
@@ -460,12 +470,12 @@ impl Intake {
     /// Signs a promise. The deadline depends only on the record, so a repeated submission gets the same bytes.
     async fn promise(&self, record: RecordId, judged: Option<Judged>, accepted_ms: u64) -> Answer {
         let since_ms = judged.as_ref().map_or(accepted_ms, |judged| judged.time_ms);
-        let patience_ms = u64::try_from(self.context.tuning.promise_deadline.as_millis()).unwrap_or(u64::MAX);
+        let allowed_ms = u64::try_from(self.context.tuning.promise_deadline.as_millis()).unwrap_or(u64::MAX);
         let promise = Promise {
             election: *self.context.trust.election_id(),
             record,
             node: self.context.node,
-            deadline_ms: since_ms.saturating_add(patience_ms),
+            deadline_ms: since_ms.saturating_add(allowed_ms),
             judged,
         };
         match self.context.signing(&self.members.promise_key(), move |key| promise.sign_with(key)).await {
@@ -504,7 +514,7 @@ impl Intake {
     }
 
     /// Waits up to `limit` for every record that this node has promised to reach the ledger. Returns false on timeout.
-    pub(crate) async fn promises_kept(&self, limit: Duration) -> bool {
+    pub(crate) async fn wait_for_promised_records(&self, limit: Duration) -> bool {
         let empty = async {
             while self.outbox.usage().records > 0 && !self.context.is_stopping() {
                 sleep(Duration::from_millis(20)).await;

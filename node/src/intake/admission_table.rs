@@ -16,7 +16,7 @@ use super::own_records::OwnRecords;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// How many polls a follower waits for the leader's table, and any node waits before it writes the table again.
-const PATIENCE_POLLS: u32 = 40;
+const RETRY_AFTER_POLLS: u32 = 40;
 
 impl OwnRecords {
     /// Writes the missing rows of the admission table whenever there are any, until the node stops.
@@ -32,7 +32,7 @@ impl OwnRecords {
                 polls_missing = 0;
                 continue;
             }
-            if polls_missing.is_multiple_of(PATIENCE_POLLS) && (polls_missing > 0 || self.is_leader()) {
+            if polls_missing.is_multiple_of(RETRY_AFTER_POLLS) && (polls_missing > 0 || self.is_leader()) {
                 for table in &tables {
                     // A table that is not accepted is still missing at a later poll.
                     let _answer = self.write_own(table).await;
@@ -52,7 +52,7 @@ impl OwnRecords {
             let state = ledger.state.read();
             state.seal(Stage::Voting).is_none().then(|| state.admission_tables(now_ms))
         };
-        self.context.seams.blocking.run(draft).await
+        self.context.deps.blocking.run(draft).await
     }
 
     fn is_leader(&self) -> bool {

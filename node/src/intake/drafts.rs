@@ -28,7 +28,7 @@ use crate::shared::ledger::Ledger;
 
 /// A node's answer to a query about a draft.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Drafted {
+pub struct DraftReview {
     /// The sequence number for the record. For a list, this is the first record's number, and the rest are consecutive.
     pub sequence: u64,
     /// The verdict that the record would get if all its signers signed it now. `None` if that would reveal who has been
@@ -85,12 +85,12 @@ impl Drafts {
     /// `numbers` is how many consecutive sequence numbers to allocate, or 0 if the record already has one.
     /// `reservation` is the optional signature on the query. If the body is invalid, the answer comes with the field at
     /// fault.
-    pub(crate) async fn drafted(
+    pub(crate) async fn review(
         self: &Arc<Self>,
         record: Bytes,
         numbers: u32,
         reservation: Option<Bytes>,
-    ) -> Result<(Drafted, Option<&'static str>), DraftFailed> {
+    ) -> Result<(DraftReview, Option<&'static str>), DraftFailed> {
         let mut record: Record = codec::decode(&record, RECORD_BYTES_MAX)?;
         let author = record.author_key().ok_or(DraftFailed::Author)?;
         let unavailable = |what: String| DraftFailed::Unavailable(BarrierError(what));
@@ -106,19 +106,19 @@ impl Drafts {
             let asked = record.clone();
             let now_ms = self.time.now_ms();
             let check = move || reservation::verify(&reservation, &asked, numbers, &this.ledger.state.read(), now_ms);
-            if !self.context.seams.blocking.run(check).await {
+            if !self.context.deps.blocking.run(check).await {
                 return Err(DraftFailed::Reservation);
             }
         }
         if numbers > 0 {
-            let given = self.give_numbers(author, next, numbers.into(), signed).await;
+            let given = self.allocate_numbers(author, next, numbers.into(), signed).await;
             record.sequence = given.map_err(unavailable)?;
         }
         let sequence = record.sequence;
         let this = Arc::clone(self);
         let now_ms = self.time.now_ms();
         let review = move || {
-            let told = match Kind::from_number(record.kind) {
+            let may_reveal = match Kind::from_number(record.kind) {
                 // Roll leaves are public, but which of those voters have been admitted is not.
                 Some(Kind::RollAmendment) => false,
                 // A seal contains the root over all admitted voters and is slow to judge, so only its signer gets a
@@ -129,15 +129,15 @@ impl Drafts {
                 _ => true,
             };
             let state = this.ledger.state.read();
-            let verdict = if told { state.review_draft(now_ms, &record.to_bytes())? } else { None };
+            let verdict = if may_reveal { state.review_draft(now_ms, &record.to_bytes())? } else { None };
             // The root is checked last, so only an author who could seal voting now learns it.
             let due = matches!(verdict, Some(Verdict::Refused(Refusal::SealRootMismatch)));
             let is_invalid = matches!(verdict, Some(Verdict::Refused(Refusal::ContentInvalid)));
             let field = is_invalid.then(|| state.invalid_field(now_ms, &record.to_bytes())).flatten();
-            Ok((Drafted { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) }, field))
+            Ok((DraftReview { sequence, verdict, admitted_root: due.then(|| state.admitted_root()) }, field))
         };
-        let drafted = self.context.seams.blocking.run(review).await;
+        let drafted = self.context.deps.blocking.run(review).await;
         let damaged = |_| unavailable("a file of this node is damaged; ask another node".to_owned());
-        self.ledger.check_shelf().map_err(damaged).and(drafted)
+        self.ledger.check_disk_index().map_err(damaged).and(drafted)
     }
 }

@@ -19,10 +19,10 @@ use crate::leader::relay::Relay;
 use crate::roster::peers::FORWARD_RECORDS_MAX;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
-use crate::shared::linger::Gathering;
+use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
 
-/// A call with this many records indicates high load, for the batching delay ([`Gathering`]).
+/// A call with this many records indicates high load, for the batching delay ([`AdaptiveLinger`]).
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);
@@ -46,7 +46,7 @@ fn target(status: &Status, own: u32) -> Option<Target> {
 
 /// Delivers records to the leader's queue.
 #[derive(Debug)]
-pub(crate) struct Forwarding {
+pub(crate) struct Forwarder {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) relay: Arc<Relay>,
@@ -54,12 +54,12 @@ pub(crate) struct Forwarding {
     pub(crate) queue: Arc<Queue>,
 }
 
-impl Forwarding {
+impl Forwarder {
     /// Forwards records until this node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
         let mut last = None;
-        let mut gathering = Gathering::new(LARGE_CALL);
+        let mut linger = AdaptiveLinger::new(LARGE_CALL);
         loop {
             tokio::select! {
                 () = self.outbox.ready.notified() => {}
@@ -77,7 +77,7 @@ impl Forwarding {
             metrics::counter!("tamga_reforwarded_total").increment(stale as u64);
             let handing = async {
                 while let Some(target) = now
-                    && self.hand_over(target, &mut gathering).await
+                    && self.hand_over(target, &mut linger).await
                     && !self.context.is_stopping()
                 {}
             };
@@ -93,9 +93,9 @@ impl Forwarding {
     }
 
     /// Forwards the next records, and returns whether more may be ready immediately.
-    async fn hand_over(&self, to: Target, gathering: &mut Gathering) -> bool {
+    async fn hand_over(&self, to: Target, linger: &mut AdaptiveLinger) -> bool {
         if matches!(to, Target::Other { .. }) {
-            gathering.wait(|| self.outbox.ready_count()).await;
+            linger.wait(|| self.outbox.ready_count()).await;
         }
         let mut records = self.outbox.peek(FORWARD_RECORDS_MAX, BATCH_ITEM_BYTES_MAX);
         // Drop records that were applied between admission's ledger check and the outbox insert.
@@ -112,7 +112,7 @@ impl Forwarding {
             self.outbox.mark_handed(numbers.into_iter(), Instant::now());
             return more;
         };
-        gathering.took(records.len());
+        linger.took(records.len());
         let submissions: Vec<Bytes> = records.iter().map(|(_, _, bytes)| bytes.clone()).collect();
         metrics::counter!("tamga_forwarded_total").increment(submissions.len() as u64);
         match self.relay.deliver(leader, submissions).await {

@@ -56,7 +56,7 @@ impl Intake {
         // Read under a single lock, so that the ledger size and the answer are consistent.
         let now_ms = self.time.now_ms();
         let answer = inquiry.answer(&sent, &self.ledger.state.read(), now_ms);
-        self.ledger.check_shelf().map_err(|_| unavailable("a file of this node is damaged; ask another node"))?;
+        self.ledger.check_disk_index().map_err(|_| unavailable("a file of this node is damaged; ask another node"))?;
         let signed = self.context.signing(&self.members.promise_key(), move |key| answer.sign_with(key)).await;
         signed.map_err(|error| unavailable(&error.to_string()))
     }
@@ -66,6 +66,6 @@ impl Intake {
         let sent = sent.clone();
         let now_ms = self.time.now_ms();
         let check = move || Inquiry::admit(&sent, &this.ledger.state.read(), this.context.node, now_ms);
-        self.context.seams.blocking.run(check).await
+        self.context.deps.blocking.run(check).await
     }
 }

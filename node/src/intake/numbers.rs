@@ -23,9 +23,9 @@ use crate::proto::{ClaimNumbersReply, ClaimNumbersRequest};
 
 /// How far beyond the ledger's highest used number allocations may go.
 ///
-/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). Whichever allocated number is
-/// used first, the others therefore remain valid, and an attacker who keeps requesting numbers cannot push them so far
-/// that pending drafts are refused.
+/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). Whichever allocated
+/// number is used first, the others therefore remain valid, and an attacker who keeps requesting numbers cannot push
+/// them so far that pending drafts are refused.
 pub(crate) const NUMBERS_AHEAD: u64 = 192;
 /// The lower limit for unsigned requests, which keeps anonymous callers from exhausting the numbers above it.
 const NUMBERS_AHEAD_UNSIGNED: u64 = 128;
@@ -60,7 +60,7 @@ impl Numbers {
     /// Values further ahead than an honest node could be are ignored. Otherwise a lying peer could report a number that
     /// the ledger never reaches. This author's drafts would then get no unique numbers from this node, or from the
     /// nodes it answers.
-    fn heed(&self, author: KeyId, highest: u64, asked: u64) {
+    fn adopt_highest(&self, author: KeyId, highest: u64, asked: u64) {
         if highest <= asked.saturating_add(2 * NUMBERS_AHEAD) {
             self.claim(author, highest, highest);
         }
@@ -83,7 +83,7 @@ impl Drafts {
     ///
     /// # Errors
     /// Returns a message if a majority of the nodes does not respond.
-    pub(crate) async fn give_numbers(
+    pub(crate) async fn allocate_numbers(
         self: &Arc<Self>,
         author: KeyId,
         next: u64,
@@ -102,12 +102,12 @@ impl Drafts {
             if self.numbers.claim(author, first, last) && self.others_agree(author, first, last).await? {
                 return Ok(first);
             }
-            let [random] = random_bytes(&*self.context.seams.entropy);
+            let [random] = random_bytes(&*self.context.deps.entropy);
             sleep(Duration::from_millis(u64::from(random % PAUSE_MS_MAX))).await;
         }
         // The numbers are exhausted, by too many drafts or by abuse. Pick one at random, even though two drafts may
         // collide.
-        let random = u64::from_be_bytes(random_bytes(&*self.context.seams.entropy));
+        let random = u64::from_be_bytes(random_bytes(&*self.context.deps.entropy));
         Ok(next + random % (ahead - count + 1))
     }
 
@@ -128,7 +128,7 @@ impl Drafts {
                 Ok(reply) if reply.granted => agreed += 1,
                 Ok(reply) => {
                     // Treat the peer's allocations as our own, so that the next attempt starts after them.
-                    self.numbers.heed(author, reply.highest, last);
+                    self.numbers.adopt_highest(author, reply.highest, last);
                     refused += 1;
                 }
                 Err(error) => failure = Some(error),
@@ -163,10 +163,10 @@ mod tests {
     fn no_node_can_say_that_all_numbers_are_used_up() {
         let numbers = Numbers::default();
         let author = KeyId([1; 16]);
-        numbers.heed(author, 9, 5);
+        numbers.adopt_highest(author, 9, 5);
         assert_eq!(numbers.highest(&author), 9);
         for lie in [10 + 2 * NUMBERS_AHEAD, u64::MAX] {
-            numbers.heed(author, lie, 9);
+            numbers.adopt_highest(author, lie, 9);
             assert_eq!(numbers.highest(&author), 9, "{lie}");
         }
     }

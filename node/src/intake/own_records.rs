@@ -48,7 +48,7 @@ impl OwnRecords {
         let author = signer.public_key().id();
         let free = self.ledger.state.read().next_number(&author)?;
         let number = self.own_numbers.next(free);
-        let nonce = Nonce(random_bytes(&*self.context.seams.entropy));
+        let nonce = Nonce(random_bytes(&*self.context.deps.entropy));
         let record =
             Record::draft_for(*self.context.trust.election_id(), Scope::Election, &[author], number, nonce, body);
         let bytes = record.to_bytes();

@@ -1,8 +1,8 @@
 //! Records in the ledger which program this node runs, so that an audit can list the software that each node judged
 //! with.
 //!
-//! Such statements exist from rules version 2 (docs/reference/RULES.md §16). A node writes one whenever it starts with a
-//! different executable.
+//! Such statements exist from rules version 2 (docs/reference/RULES.md §16). A node writes one whenever it starts with
+//! a different executable.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use super::own_records::OwnRecords;
 use crate::shared::answer::Answer;
 
 /// How often to retry writing the statement.
-const LOOK: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl OwnRecords {
     /// Ensures that the statement is submitted, then waits until the node stops. Returns an error if it is refused.
@@ -27,7 +27,7 @@ impl OwnRecords {
         if let Some(program) = program {
             while !self.has_stated(program, started_ms).await? {
                 tokio::select! {
-                    () = sleep(LOOK) => {}
+                    () = sleep(RETRY_INTERVAL) => {}
                     () = self.context.stopped() => return Ok(()),
                 }
             }

@@ -38,14 +38,15 @@ const BACKOFF_MAX: Duration = Duration::from_secs(300);
 /// The proofs that wait for verification on this node.
 #[derive(Debug)]
 pub(crate) struct ProofQueue {
-    units: Mutex<Units>,
+    units: Mutex<UnitQueue>,
     slots: Arc<Semaphore>,
 }
 
 #[derive(Debug, Default)]
-struct Units {
+struct UnitQueue {
     queued: BTreeSet<Scope>,
-    /// The last back-off and its end. Only a unit's own signers can add it here, which bounds the size.
+    /// Each unit's last back-off period and when it ends. Only a unit's own signers can add it here, which bounds the
+    /// size.
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
     /// When the last station that was turned away will return.
     last_return: Option<Instant>,
@@ -57,7 +58,7 @@ impl Default for ProofQueue {
     }
 }
 
-impl Units {
+impl UnitQueue {
     /// Returns when the next station should return. All stations finish counting at about the same time, and uploading
     /// their proofs again every second would cost more than verifying them.
     fn schedule_return(&mut self) -> Duration {
@@ -71,12 +72,12 @@ impl Units {
 
 /// A unit's place in the queue. Dropping it frees the place.
 #[derive(Debug)]
-struct Place {
+struct QueuePlace {
     queue: Arc<ProofQueue>,
     unit: Scope,
 }
 
-impl Drop for Place {
+impl Drop for QueuePlace {
     fn drop(&mut self) {
         let mut units = self.queue.units.lock();
         units.queued.remove(&self.unit);
@@ -84,7 +85,7 @@ impl Drop for Place {
     }
 }
 
-impl Place {
+impl QueuePlace {
     fn back_off(&self) {
         let mut units = self.queue.units.lock();
         let pause = units.backoffs.get(&self.unit).map_or(BACKOFF_MIN, |(last, _)| BACKOFF_MAX.min(*last * 2));
@@ -94,7 +95,7 @@ impl Place {
 
 impl ProofQueue {
     /// Takes a place for a unit's proof, or returns the answer that tells the unit when to try again.
-    fn enter(self: &Arc<Self>, unit: Scope) -> Result<Place, Answer> {
+    fn enter(self: &Arc<Self>, unit: Scope) -> Result<QueuePlace, Answer> {
         let mut units = self.units.lock();
         let now = Instant::now();
         if let Some((_, until)) = units.backoffs.get(&unit).filter(|(_, until)| *until > now) {
@@ -112,11 +113,11 @@ impl ProofQueue {
         }
         units.queued.insert(unit);
         metrics::gauge!("tamga_proofs_queued").set(units.queued.len() as f64);
-        Ok(Place { queue: Arc::clone(self), unit })
+        Ok(QueuePlace { queue: Arc::clone(self), unit })
     }
 }
 
-fn defer_behind_others(units: &mut Units) -> Answer {
+fn defer_behind_others(units: &mut UnitQueue) -> Answer {
     defer(
         "full",
         "this node is verifying other stations' proofs; submit the record again later",

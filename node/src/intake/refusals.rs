@@ -22,10 +22,10 @@ type Counts = BTreeMap<(Option<KeyId>, String), u64>;
 
 /// Refusals at admission by author and code.
 #[derive(Debug, Default)]
-pub(crate) struct RefusalCounts(Mutex<Inner>);
+pub(crate) struct RefusalCounts(Mutex<RefusalTally>);
 
 #[derive(Debug, Default)]
-struct Inner {
+struct RefusalTally {
     since_start: Counts,
     /// Counts that are not in any summary yet.
     due: Counts,
@@ -43,7 +43,7 @@ fn add(counts: &mut Counts, author: Option<KeyId>, code: &str, count: u64) {
 impl RefusalCounts {
     /// Creates empty counts for a period starting at `now_ms`.
     pub(crate) fn new(now_ms: u64) -> Self {
-        Self(Mutex::new(Inner { from_ms: now_ms, ..Inner::default() }))
+        Self(Mutex::new(RefusalTally { from_ms: now_ms, ..RefusalTally::default() }))
     }
 
     pub(crate) fn count(&self, author: Option<KeyId>, code: &str) {

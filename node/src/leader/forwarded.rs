@@ -9,13 +9,13 @@ use tamga_ledger::batch::Item;
 use tokio::time::sleep;
 
 use super::proofs::ForwardedProofs;
-use super::queue::{Queue, Reserved};
+use super::queue::{Queue, QueueReservation};
 use super::relay::Relay;
 use crate::roster::peers::FORWARD_RECORDS_MAX;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::proofs::is_cell_proof;
-use crate::shared::verify::{Checked, Verifier, digest};
+use crate::shared::verify::{CheckedItem, Verifier, digest};
 
 /// The number of attempts for a forwarded record with an unknown key. This leader may be slightly behind the node that
 /// admitted it.
@@ -24,7 +24,7 @@ const KEY_RETRY: Duration = Duration::from_millis(50);
 
 /// Receives the records that other nodes forward to this node as the leader.
 #[derive(Debug)]
-pub(crate) struct Forwarded {
+pub(crate) struct ForwardedRecords {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verifier: Arc<Verifier>,
@@ -34,7 +34,7 @@ pub(crate) struct Forwarded {
     pub(crate) proofs: ForwardedProofs,
 }
 
-impl Forwarded {
+impl ForwardedRecords {
     pub(super) fn leads(&self) -> bool {
         self.context.consensus.get().is_some_and(|consensus| consensus.status().role == Role::Leader)
     }
@@ -55,7 +55,7 @@ impl Forwarded {
         true
     }
 
-    async fn check_forwarded(self: Arc<Self>, from: u32, mut due: Vec<Item>, mut reserved: Reserved) {
+    async fn check_forwarded(self: Arc<Self>, from: u32, mut due: Vec<Item>, mut reserved: QueueReservation) {
         for _ in 0..KEY_RETRIES {
             let checked = self.verifier.check_items(std::mem::take(&mut due)).await;
             let queued = checked.into_iter().filter_map(|checked| self.queue_forwarded(from, checked, &mut reserved));
@@ -68,7 +68,12 @@ impl Forwarded {
     }
 
     /// Queues an authentic record. Returns the item for a retry if it needs a key that may be registered shortly.
-    fn queue_forwarded(self: &Arc<Self>, from: u32, (item, result): Checked, reserved: &mut Reserved) -> Option<Item> {
+    fn queue_forwarded(
+        self: &Arc<Self>,
+        from: u32,
+        (item, result): CheckedItem,
+        reserved: &mut QueueReservation,
+    ) -> Option<Item> {
         match result {
             Ok(authentic) => {
                 let id = *authentic.id();

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::submission::Authentic;
 
-use super::forwarded::Forwarded;
+use super::forwarded::ForwardedRecords;
 use crate::shared::proofs::SLOTS;
 use crate::shared::verify::digest;
 
@@ -33,7 +33,7 @@ impl ForwardedProofs {
     }
 }
 
-impl Forwarded {
+impl ForwardedRecords {
     /// Verifies a proof in the background and then queues it. Other records of the same call do not wait.
     ///
     /// An invalid proof is queued too, because a peer may have promised it. The ledger then records its rejection.

@@ -15,14 +15,14 @@ const RECORD_BYTES_MIN: usize = 128;
 /// The leader's queue. It ignores duplicates of a record from [`push`](Self::push) until [`done`](Self::done).
 #[derive(Debug)]
 pub(crate) struct Queue {
-    inner: Arc<Mutex<Inner>>,
+    inner: Arc<Mutex<QueueState>>,
     bytes_max: usize,
     /// Notified when a record is pushed.
     pub(crate) pushed: Notify,
 }
 
 #[derive(Debug, Default)]
-struct Inner {
+struct QueueState {
     queue: VecDeque<(RecordId, Bytes)>,
     known: HashSet<RecordId>,
     bytes: usize,
@@ -35,18 +35,18 @@ pub(crate) type QueuedRecord = (RecordId, Bytes);
 
 /// Queue capacity reserved for records that are being checked. It is released on drop.
 #[derive(Debug)]
-pub(crate) struct Reserved {
-    inner: Arc<Mutex<Inner>>,
+pub(crate) struct QueueReservation {
+    inner: Arc<Mutex<QueueState>>,
     bytes: usize,
 }
 
-impl Drop for Reserved {
+impl Drop for QueueReservation {
     fn drop(&mut self) {
         lock(&self.inner).reserved -= self.bytes;
     }
 }
 
-fn lock(inner: &Mutex<Inner>) -> MutexGuard<'_, Inner> {
+fn lock(inner: &Mutex<QueueState>) -> MutexGuard<'_, QueueState> {
     inner.lock()
 }
 
@@ -55,13 +55,13 @@ impl Queue {
         Self { inner: Arc::default(), bytes_max, pushed: Notify::new() }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
+    fn lock(&self) -> MutexGuard<'_, QueueState> {
         lock(&self.inner)
     }
 
     /// Reserves capacity for records that must be checked before they are pushed, because they already use memory.
     /// Returns `None` if there is not enough.
-    pub(crate) fn reserve<'a>(&self, records: impl Iterator<Item = &'a Bytes>) -> Option<Reserved> {
+    pub(crate) fn reserve<'a>(&self, records: impl Iterator<Item = &'a Bytes>) -> Option<QueueReservation> {
         let bytes = records.map(|record| record.len().max(RECORD_BYTES_MIN)).sum();
         let mut inner = self.lock();
         if inner.bytes + inner.reserved + bytes > self.bytes_max {
@@ -69,11 +69,11 @@ impl Queue {
         }
         inner.reserved += bytes;
         drop(inner);
-        Some(Reserved { inner: Arc::clone(&self.inner), bytes })
+        Some(QueueReservation { inner: Arc::clone(&self.inner), bytes })
     }
 
     /// Like [`push`](Self::push), using capacity that was reserved for the record.
-    pub(crate) fn push_reserved(&self, reserved: &mut Reserved, id: RecordId, bytes: Bytes) -> bool {
+    pub(crate) fn push_reserved(&self, reserved: &mut QueueReservation, id: RecordId, bytes: Bytes) -> bool {
         let part = bytes.len().min(reserved.bytes);
         let mut inner = self.lock();
         reserved.bytes -= part;
@@ -143,7 +143,7 @@ impl Queue {
     pub(crate) fn end_term(&self, leads: impl FnOnce() -> bool) {
         let mut inner = self.lock();
         if !leads() {
-            *inner = Inner { reserved: inner.reserved, ..Inner::default() };
+            *inner = QueueState { reserved: inner.reserved, ..QueueState::default() };
         }
     }
 
@@ -153,7 +153,7 @@ impl Queue {
     }
 }
 
-impl Inner {
+impl QueueState {
     fn push(&mut self, id: RecordId, bytes: Bytes, bytes_max: usize) -> bool {
         if self.known.contains(&id) {
             return true;

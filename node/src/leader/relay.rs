@@ -149,7 +149,7 @@ impl Relay {
         loop {
             sleep(TICK).await;
             let found = self.unreachable_leader(&consensus.status()).await;
-            // It has to be found twice in a row: after the machine was paused, answers may still be unread.
+            // Require the same finding twice in a row: after the machine was paused, answers may still be unread.
             let confirmed = std::mem::replace(&mut suspected, found) == found;
             let Some((leader, term)) = found.filter(|_| confirmed && !planted::is("unreachable-leader-stays")) else {
                 continue;

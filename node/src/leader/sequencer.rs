@@ -23,50 +23,50 @@ use crate::roster::epoch::Epoch;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
-use crate::shared::linger::Gathering;
+use crate::shared::linger::AdaptiveLinger;
 
 /// The delay after a failed proposal or read.
 const BACKOFF: Duration = Duration::from_millis(50);
 /// How long a pending checkpoint may stay unpublished on an idle ledger before it is proposed again.
-const REPEAT_CANDIDATE: Duration = Duration::from_secs(15);
+const REPEAT_PENDING_AFTER: Duration = Duration::from_secs(15);
 /// The minimum interval between warnings about failed proposals. A leader without a quorum retries many times a second.
-const TELL_EVERY: Duration = Duration::from_secs(10);
+const WARN_EVERY: Duration = Duration::from_secs(10);
 /// Batches larger than this are signed on a blocking thread.
 const SIGN_INLINE_BYTES: usize = 64 << 10;
-/// A batch with this many records indicates high load, for the batching delay ([`Gathering`]). Other nodes batch-verify
-/// its signatures.
+/// A batch with this many records indicates high load, for the batching delay ([`AdaptiveLinger`]). Other nodes
+/// batch-verify its signatures.
 const LARGE_BATCH: usize = 96;
 
 /// One term of leadership.
-struct Term {
+struct LeaderTerm {
     term: u64,
     /// Number of the next batch in this term.
     number: u64,
     /// When the last batch was proposed.
     proposed: Instant,
     /// When a failed proposal was last logged.
-    told: Option<Instant>,
-    gathering: Gathering,
+    warned: Option<Instant>,
+    linger: AdaptiveLinger,
     totals: TotalScreen,
 }
 
-impl Term {
+impl LeaderTerm {
     fn new(term: u64) -> Self {
         Self {
             term,
             number: 1,
             proposed: Instant::now(),
-            told: None,
-            gathering: Gathering::new(LARGE_BATCH),
+            warned: None,
+            linger: AdaptiveLinger::new(LARGE_BATCH),
             totals: TotalScreen::default(),
         }
     }
 
     /// Rate-limits the warning about failed proposals. Returns whether to log one now.
-    fn is_to_tell(&mut self) -> bool {
-        let due = self.told.is_none_or(|told| told.elapsed() >= TELL_EVERY);
+    fn should_warn(&mut self) -> bool {
+        let due = self.warned.is_none_or(|warned| warned.elapsed() >= WARN_EVERY);
         if due {
-            self.told = Some(Instant::now());
+            self.warned = Some(Instant::now());
         }
         due
     }
@@ -89,7 +89,7 @@ impl Sequencer {
     /// Sequences records whenever this node is the leader, until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
-        while let Some(term) = self.ledger.leads_next(&mut statuses).await {
+        while let Some(term) = self.ledger.wait_for_leadership(&mut statuses).await {
             tokio::select! {
                 () = self.lead(&consensus, term) => {}
                 // A proposal in flight may or may not commit. Either way, its records stay in the outboxes of the nodes
@@ -123,7 +123,7 @@ impl Sequencer {
         }
         self.time.hear_clocks(consensus).await;
         tracing::info!(term, "this node leads");
-        let mut term = Term::new(term);
+        let mut term = LeaderTerm::new(term);
         while self.leads(consensus, term.term) {
             self.next_batch(consensus, &mut term).await;
         }
@@ -131,7 +131,7 @@ impl Sequencer {
     }
 
     /// Proposes one batch, or waits until there is a reason to.
-    async fn next_batch(self: &Arc<Self>, consensus: &Consensus, term: &mut Term) {
+    async fn next_batch(self: &Arc<Self>, consensus: &Consensus, term: &mut LeaderTerm) {
         if self.time.batch_time_ms().is_none() {
             // This node's clock is wrong, so leadership is being transferred. Records wait in the queue and in their
             // outboxes.
@@ -147,12 +147,12 @@ impl Sequencer {
             }
             return self.propose(consensus, term, vec![(id, decision)], false).await;
         }
-        term.gathering.wait(|| self.queue.len()).await;
+        term.linger.wait(|| self.queue.len()).await;
         let mut records = {
             let state = self.ledger.state.read();
             self.queue.take(BATCH_ITEMS_MAX, BATCH_ITEM_BYTES_MAX, |id| state.leaf_of(id).is_some())
         };
-        term.gathering.took(records.len());
+        term.linger.took(records.len());
         term.totals.screen(&mut records, &self.queue, &self.ledger, self.time.now_ms());
         if records.is_empty() {
             return self.idle(consensus, term).await;
@@ -162,14 +162,14 @@ impl Sequencer {
 
     /// Waits while the queue is empty. Once the checkpoint interval has passed, proposes a pending checkpoint so that
     /// the last records get published.
-    async fn idle(self: &Arc<Self>, consensus: &Consensus, term: &mut Term) {
+    async fn idle(self: &Arc<Self>, consensus: &Consensus, term: &mut LeaderTerm) {
         let interval = Duration::from_millis(self.context.trust.election().checkpoint_interval_ms);
-        let uncut = self.ledger.last_candidate.load(Ordering::Relaxed) < self.ledger.store.size().get();
+        let uncut = self.ledger.last_pending_size.load(Ordering::Relaxed) < self.ledger.store.size().get();
         let published = self.ledger.published.borrow().as_ref().map_or(0, |published| published.checkpoint.size.get());
         let unpublished = published < self.ledger.store.size().get();
         let cut_at = match (uncut, unpublished) {
             (true, _) => term.proposed + interval,
-            (false, true) => term.proposed + REPEAT_CANDIDATE.max(interval * 10),
+            (false, true) => term.proposed + REPEAT_PENDING_AFTER.max(interval * 10),
             (false, false) => Instant::now() + Duration::from_secs(3_600),
         };
         let mut statuses = consensus.watch_status();
@@ -188,7 +188,13 @@ impl Sequencer {
         }
     }
 
-    async fn propose(self: &Arc<Self>, consensus: &Consensus, term: &mut Term, records: Vec<QueuedRecord>, cut: bool) {
+    async fn propose(
+        self: &Arc<Self>,
+        consensus: &Consensus,
+        term: &mut LeaderTerm,
+        records: Vec<QueuedRecord>,
+        cut: bool,
+    ) {
         let Some(time_ms) = self.time.batch_time_ms() else {
             self.queue.put_back(records);
             return sleep(BACKOFF).await;
@@ -200,7 +206,7 @@ impl Sequencer {
             self.context.signing(&self.context.secrets.batch, sign).await
         } else {
             let signer = Arc::clone(&self.context.secrets.batch);
-            self.context.seams.blocking.run(move || sign(&*signer)).await
+            self.context.deps.blocking.run(move || sign(&*signer)).await
         };
         let Ok(payload) = signed else {
             // This leader cannot sign. The records are forwarded again once another node leads.
@@ -218,11 +224,11 @@ impl Sequencer {
                 // The batch is applied, so each record is now a leaf, already was one, or can never be one.
                 self.queue.done(&records);
             }
-            Err(error) => self.not_proposed(consensus, term, error, records).await,
+            Err(error) => self.handle_failed_proposal(consensus, term, error, records).await,
         }
     }
 
-    fn batch(&self, term: &Term, time_ms: u64, records: &[QueuedRecord], cut: bool) -> Batch {
+    fn batch(&self, term: &LeaderTerm, time_ms: u64, records: &[QueuedRecord], cut: bool) -> Batch {
         Batch {
             version: 1,
             election: *self.context.trust.election_id(),
@@ -236,10 +242,10 @@ impl Sequencer {
         }
     }
 
-    async fn not_proposed(
+    async fn handle_failed_proposal(
         &self,
         consensus: &Consensus,
-        term: &mut Term,
+        term: &mut LeaderTerm,
         error: ProposeError,
         records: Vec<QueuedRecord>,
     ) {
@@ -249,7 +255,7 @@ impl Sequencer {
             // After `Unknown`, the batch may still commit. Records that are applied in time are dropped from the next
             // batch, and apply recognises the rest as duplicates.
             ProposeError::Unknown(_) | ProposeError::Unavailable(_) | ProposeError::TooLarge { .. } => {
-                if term.is_to_tell() {
+                if term.should_warn() {
                     tracing::warn!(%error, records = records.len(), "a batch was not proposed; its records stay queued");
                 }
             }
@@ -286,12 +292,12 @@ mod tests {
     /// Without a quorum or with a full disk, a leader retries twenty times a second for as long as the problem lasts.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_cannot_propose_does_not_fill_the_log() {
-        let mut term = Term::new(5);
-        let mut told = 0;
+        let mut term = LeaderTerm::new(5);
+        let mut warned = 0;
         for _ in 0..1_200 {
-            told += u32::from(term.is_to_tell());
+            warned += u32::from(term.should_warn());
             tokio::time::advance(BACKOFF).await;
         }
-        assert_eq!(told, 6, "in a minute");
+        assert_eq!(warned, 6, "in a minute");
     }
 }

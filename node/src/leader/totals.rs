@@ -31,7 +31,8 @@ pub(crate) struct TotalScreen {
 
 impl TotalScreen {
     /// Takes stale totals out of the next batch. A total can only be checked as the first record of a batch, where the
-    /// applied state is the one that will judge it. So the batch ends before any other total, and the rest goes back.
+    /// applied state is the one that will judge it. So the batch is cut before any later total, and the remaining
+    /// records return to the queue.
     pub(crate) fn screen(&mut self, records: &mut Vec<QueuedRecord>, queue: &Queue, ledger: &Ledger, time_ms: u64) {
         while let Some((id, bytes)) = records.first()
             && is_stale_total(bytes, ledger, time_ms)
@@ -63,6 +64,6 @@ fn is_total(bytes: &[u8]) -> bool {
 
 fn is_stale_total(bytes: &[u8], ledger: &Ledger, time_ms: u64) -> bool {
     is_total(bytes)
-        && authenticate(bytes, ledger.context.trust.election_id(), &ledger.keys_known())
+        && authenticate(bytes, ledger.context.trust.election_id(), &ledger.key_cache())
             .is_ok_and(|authentic| ledger.state.read().exposes_counts(time_ms, &authentic).is_some())
 }

@@ -1,4 +1,5 @@
-//! Checks that a data folder can start under its id. `run` and `repair` share them, so that they give the same answer.
+//! Checks that a data folder can start under its id. `run` and `repair` share these checks, so that they give the same
+//! answer.
 
 use std::path::Path;
 
@@ -17,7 +18,7 @@ use crate::roster::incarnation::{Incarnations, rollback};
 pub(crate) struct OwnFiles {
     /// The other nodes have confirmed this folder, so it must have a Raft log.
     confirmed: bool,
-    /// A catch-up was interrupted. Until a start finishes it, ledger and log need not fit together.
+    /// Whether a catch-up was interrupted. Until the next start finishes it, the ledger and the log may not match.
     catching_up: bool,
 }
 
@@ -64,7 +65,7 @@ pub(crate) fn log_gone_error(node: u32, path: &Path) -> CoreError {
     CoreError::LivedBefore { node, what: format!("its Raft log is gone from {}", path.display()) }
 }
 
-/// A recovery that was interrupted while it swapped files must be finished by `recover`, not by running.
+/// Fails if a recovery was interrupted while swapping files. Only `recover` can finish it.
 fn refuse_half_recovered(disk: &dyn Disk, data_dir: &Path) -> Result<(), CoreError> {
     match recovery::is_unfinished(disk, data_dir) {
         Ok(false) => Ok(()),

@@ -15,7 +15,7 @@ use tamga_ledger::time::{ConfirmedTime, StepBack, cosigned_ms};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
 
-use super::{CheckpointSigner, Inner};
+use super::{CheckpointSigner, SigningState};
 
 /// The largest size that this process has cosigned, and the time that its cosignatures confirm.
 #[derive(Debug, Clone, Copy, Default)]
@@ -33,10 +33,10 @@ impl SignedTime {
 }
 
 impl CheckpointSigner {
-    /// The first backdated entry that a checkpoint of this size would add to what is signed or published already.
+    /// Returns the first backdated entry that a checkpoint of this size covers and no signed or published one does.
     pub(super) async fn find_backdated(
         self: &Arc<Self>,
-        inner: &Inner,
+        inner: &SigningState,
         size: u64,
         now_ms: u64,
     ) -> Result<Option<StepBack>, StoreError> {
@@ -49,7 +49,7 @@ impl CheckpointSigner {
             return Ok(None);
         }
         let this = Arc::clone(self);
-        let published = self.context.seams.blocking.run(move || this.read_published_time()).await?;
+        let published = self.context.deps.blocking.run(move || this.read_published_time()).await?;
         let times = [inner.signed_time.confirmed, published];
         Ok(steps.into_iter().find(|step| times.iter().any(|time| time.refutes(step, now_ms))))
     }

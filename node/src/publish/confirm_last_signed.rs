@@ -29,7 +29,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::Checkpoints;
-use super::last_signed::Shown;
+use super::last_signed::PeerNoteCheck;
 use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 
 /// The maximum size of a note accepted from a peer.
@@ -115,27 +115,27 @@ impl Checkpoints {
         }
         let mut inner = self.cosigning.inner.lock().await;
         let checkpoint = note.claimed().clone();
-        let Some(memory) = inner.memories.get_mut(place) else { return };
-        let folder = FolderProgress { ledger_size: size_at_start, last_signed: memory.size() };
+        let Some(state) = inner.last_signed_states.get_mut(place) else { return };
+        let folder = FolderProgress { ledger_size: size_at_start, last_signed: state.size() };
         if folder.is_refuted_by(checkpoint.size.get(), key, self.context.node, &self.members.trust_now()) {
             return self.stop_as_rolled_back().await;
         }
-        match memory.shown(&checkpoint) {
-            Shown::Known => {}
-            Shown::Higher(write) => {
+        match state.compare_and_adopt(&checkpoint) {
+            PeerNoteCheck::Known => {}
+            PeerNoteCheck::Higher(write) => {
                 let size = checkpoint.size;
                 tracing::warn!(peer, %size, "this node's key has signed more than its last-signed state says: adopted");
                 metrics::counter!("tamga_cosigning_memory_adopted_total").increment(1);
                 // After a crash before this is durable, nothing has been signed and the next start asks again.
-                if let Err(error) = self.context.seams.blocking.run(move || write.perform()).await {
+                if let Err(error) = self.context.deps.blocking.run(move || write.perform()).await {
                     let what = format!("the cosigning memory cannot be written: {error}; check the disk and restart");
                     inner.stopped = Some(what.clone());
                     self.context.fail(&what);
                 }
                 self.cosigning.standing.write().cosigned_size = inner.highest();
             }
-            Shown::Contradicts => {
-                let ours = inner.memories.get(place).map_or(0, super::Memory::size);
+            PeerNoteCheck::Contradicts => {
+                let ours = inner.last_signed_states.get(place).map_or(0, super::LastSignedState::size);
                 let what = format!(
                     "this key has signed two different checkpoints of size {ours}; it signs nothing any more: the \
                      organisation's standby key is needed in its place"
@@ -148,8 +148,8 @@ impl Checkpoints {
     /// Stops this node permanently, because its folder is older than what it has acknowledged.
     async fn stop_as_rolled_back(&self) {
         let context = Arc::clone(&self.context);
-        let mark = move || rollback::mark(context.seams.disk.as_ref(), &context.data_dir);
-        if let Err(error) = self.context.seams.blocking.run(mark).await {
+        let mark = move || rollback::mark(context.deps.disk.as_ref(), &context.data_dir);
+        if let Err(error) = self.context.deps.blocking.run(mark).await {
             tracing::error!(%error, "the data folder could not be marked as an older copy");
         }
         self.cosigning.standing.write().rolled_back = true;
@@ -161,18 +161,18 @@ impl Checkpoints {
         let in_hand = {
             let inner = self.cosigning.inner.lock().await;
             inner
-                .candidates
+                .pending_checkpoints
                 .newest_of(|note| has_signed(note, key))
                 .map(|note| (note.claimed().size, note.note().to_string()))
         };
         let store = Arc::clone(&self.ledger.store);
         let key = *key;
-        let archived = self.context.seams.blocking.run(move || find_last_cosigned(&store, &key)).await;
+        let archived = self.context.deps.blocking.run(move || find_last_cosigned(&store, &key)).await;
         let archived = archived.inspect_err(|error| self.ledger.read_failed(error)).ok().flatten();
         in_hand.into_iter().chain(archived).max_by_key(|(size, _)| *size).map(|(_, note)| note).unwrap_or_default()
     }
 
-    /// Takes over what peers have published, now that signing is allowed. Does nothing during a catch-up.
+    /// Fetches the peers' latest published checkpoints, now that signing is allowed. Does nothing during a catch-up.
     async fn register_tail_again(self: &Arc<Self>) {
         if !self.context.catching_up.load(std::sync::atomic::Ordering::SeqCst) {
             self.take_over_published().await;

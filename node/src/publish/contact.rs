@@ -17,11 +17,11 @@ use tokio::time::Instant;
 
 use crate::roster::members::Members;
 use crate::shared::context::Context;
-use crate::shared::disk_space::Room;
+use crate::shared::disk_space::DiskSpaceMonitor;
 
 /// Tracks whether entries have been arriving promptly.
 #[derive(Debug)]
-pub(crate) struct Clocks {
+pub(crate) struct ContactTracker {
     contact: Mutex<Contact>,
 }
 
@@ -30,29 +30,31 @@ pub(crate) struct Clocks {
 struct Contact {
     since: Instant,
     /// The time of the last check. A long gap means that the process was suspended.
-    looked: Instant,
+    checked: Instant,
 }
 
-impl Clocks {
+impl ContactTracker {
     pub(super) fn new() -> Self {
         let now = Instant::now();
-        Self { contact: Mutex::new(Contact { since: now, looked: now }) }
+        Self { contact: Mutex::new(Contact { since: now, checked: now }) }
     }
 
     /// Records whether entries can arrive now. `limit` is the age at which an entry counts as late.
-    fn look(&self, in_touch: bool, limit: Duration) {
-        let (mut contact, now) = (self.contact.lock(), Instant::now());
-        if !in_touch || now.duration_since(contact.looked) >= limit {
+    fn record_check(&self, in_touch: bool, limit: Duration) {
+        let mut contact = self.contact.lock();
+        let now = Instant::now();
+        if !in_touch || now.duration_since(contact.checked) >= limit {
             contact.since = now;
         }
-        contact.looked = now;
+        contact.checked = now;
     }
 
     /// Returns whether contact has been uninterrupted for at least `limit`, so that an entry of that age cannot just
     /// have been delayed.
     pub(crate) fn is_steady(&self, limit: Duration) -> bool {
-        let (contact, now) = (*self.contact.lock(), Instant::now());
-        now.duration_since(contact.looked) < limit && now.duration_since(contact.since) >= limit
+        let contact = *self.contact.lock();
+        let now = Instant::now();
+        now.duration_since(contact.checked) < limit && now.duration_since(contact.since) >= limit
     }
 }
 
@@ -68,16 +70,16 @@ pub(crate) fn record_skew(skew_ms: i64) {
 pub(crate) struct PeerContact {
     pub(crate) context: Arc<Context>,
     pub(crate) members: Arc<Members>,
-    pub(crate) room: Arc<Room>,
-    pub(crate) clocks: Clocks,
+    pub(crate) disk_space: Arc<DiskSpaceMonitor>,
+    pub(crate) tracker: ContactTracker,
 }
 
 impl PeerContact {
-    pub(crate) fn new(context: &Arc<Context>, members: &Arc<Members>, room: &Arc<Room>) -> Self {
+    pub(crate) fn new(context: &Arc<Context>, members: &Arc<Members>, disk_space: &Arc<DiskSpaceMonitor>) -> Self {
         let context = Arc::clone(context);
         let members = Arc::clone(members);
-        let room = Arc::clone(room);
-        Self { context, members, room, clocks: Clocks::new() }
+        let disk_space = Arc::clone(disk_space);
+        Self { context, members, disk_space, tracker: ContactTracker::new() }
     }
 
     /// Returns the skew at which this node withholds its cosignature.
@@ -87,18 +89,18 @@ impl PeerContact {
 
     /// Returns whether the age of an entry arriving now reflects the leader's clock.
     pub(crate) fn hears_in_time(&self) -> bool {
-        self.clocks.is_steady(self.skew_limit())
+        self.tracker.is_steady(self.skew_limit())
     }
 
     /// Checks whether entries can arrive: a majority is reachable and there is disk space.
-    pub(super) fn look_at_contact(&self) {
+    pub(super) fn check_contact(&self) {
         let peers = self.members.peers.ids();
         let heard = peers.iter().filter(|peer| self.members.peer_status.fresh(**peer).is_some()).count();
         // Count this node on both sides.
         let majority = 2 * (heard + 1) > peers.len() + 1;
-        let full = self.room.space.is_full()
+        let full = self.disk_space.gauge.is_full()
             || self.context.consensus.get().is_some_and(|consensus| consensus.status().disk_full);
-        self.clocks.look(majority && !full, self.skew_limit());
+        self.tracker.record_check(majority && !full, self.skew_limit());
     }
 }
 
@@ -110,29 +112,29 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn what_arrives_after_a_pause_or_a_cut_is_late_and_not_wrong() {
-        let clocks = Clocks::new();
+        let tracker = ContactTracker::new();
         let pass = async |seconds: u64, in_touch: bool| {
             for _ in 0..seconds {
                 tokio::time::advance(Duration::from_secs(1)).await;
-                clocks.look(in_touch, LIMIT);
+                tracker.record_check(in_touch, LIMIT);
             }
         };
-        assert!(!clocks.is_steady(LIMIT), "this node has just started");
+        assert!(!tracker.is_steady(LIMIT), "this node has just started");
         pass(60, true).await;
-        assert!(clocks.is_steady(LIMIT));
+        assert!(tracker.is_steady(LIMIT));
         // While the process is suspended, no check runs.
         tokio::time::advance(Duration::from_secs(70)).await;
-        assert!(!clocks.is_steady(LIMIT), "asked before the first look");
+        assert!(!tracker.is_steady(LIMIT), "asked before the first look");
         // The period restarts at the first check.
         pass(60, true).await;
-        assert!(!clocks.is_steady(LIMIT));
+        assert!(!tracker.is_steady(LIMIT));
         pass(1, true).await;
-        assert!(clocks.is_steady(LIMIT));
+        assert!(tracker.is_steady(LIMIT));
         // The node is disconnected or out of disk space.
         pass(10, false).await;
         pass(30, true).await;
-        assert!(!clocks.is_steady(LIMIT));
+        assert!(!tracker.is_steady(LIMIT));
         pass(30, true).await;
-        assert!(clocks.is_steady(LIMIT));
+        assert!(tracker.is_steady(LIMIT));
     }
 }

@@ -10,14 +10,14 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::pending::Permission;
 use super::sign::join;
-use super::{Checkpoints, Inner};
+use super::{Checkpoints, SigningState};
 
 /// Maximum size of a peer's note. It is ample for 64 signature lines.
 const OFFER_BYTES_MAX: usize = 32 * 1024;
 
 impl Checkpoints {
     /// Handles a note offered by node `from`. Returns our note for that size, or an empty string if we have none.
-    pub(crate) async fn offered(self: &Arc<Self>, from: u32, note: &str) -> String {
+    pub(crate) async fn handle_offer(self: &Arc<Self>, from: u32, note: &str) -> String {
         if note.len() > OFFER_BYTES_MAX || self.context.is_stopping() {
             return String::new();
         }
@@ -30,7 +30,7 @@ impl Checkpoints {
                 // updating the last-signed state in memory but before writing it to disk, and the next offer would be
                 // signed at once.
                 let merging = async move { supervisor.guard("cosigning", this.merge(Some(from), &note)).await };
-                let _a_panic_was_told = tokio::spawn(merging).await;
+                let _panic_is_already_reported = tokio::spawn(merging).await;
                 self.signatures(size).await
             }
             Err(error) => {
@@ -47,8 +47,8 @@ impl Checkpoints {
             return published.note.clone();
         }
         let inner = self.cosigning.inner.lock().await;
-        match inner.candidates.get(size.get()) {
-            Some(candidate) if !candidate.note.note().signatures().is_empty() => candidate.note.note().to_string(),
+        match inner.pending_checkpoints.get(size.get()) {
+            Some(pending) if !pending.note.note().signatures().is_empty() => pending.note.note().to_string(),
             _ => String::new(),
         }
     }
@@ -62,32 +62,32 @@ impl Checkpoints {
             return;
         }
         let mut inner = self.cosigning.inner.lock().await;
-        let Some(ours) = inner.candidates.get(size).map(|candidate| candidate.note.claimed().clone()) else {
-            if size > inner.candidates.newest().unwrap_or(0).max(inner.published) {
-                inner.candidates.add_early(theirs.clone());
+        let Some(ours) = inner.pending_checkpoints.get(size).map(|pending| pending.note.claimed().clone()) else {
+            if size > inner.pending_checkpoints.newest().unwrap_or(0).max(inner.published) {
+                inner.pending_checkpoints.add_early(theirs.clone());
             }
             drop(inner);
             return self.compare_with_ledger(from, theirs).await;
         };
         if ours != *claimed {
-            return self.differs(&mut inner, from, &ours, theirs).await;
+            return self.handle_different_roots(&mut inner, from, &ours, theirs).await;
         }
-        let Some(candidate) = inner.candidates.get_mut(size) else { return };
-        let new = self.cleaned(theirs, Some(candidate.note.note()));
-        let grown = new.is_some_and(|new| join(&mut candidate.note, new.note(), self.context.trust.origin()));
-        if candidate.note.note().signatures().is_empty() {
+        let Some(pending) = inner.pending_checkpoints.get_mut(size) else { return };
+        let new = self.verified_signatures(theirs, Some(pending.note.note()));
+        let grown = new.is_some_and(|new| join(&mut pending.note, new.note(), self.context.trust.origin()));
+        if pending.note.note().signatures().is_empty() {
             return;
         }
         // A key in the policy has signed this size. After a restart, apply cannot tell whether the end of the ledger is
         // a pending checkpoint; this signature shows that it is.
-        let shown = candidate.permission == Permission::WhenShown && !candidate.signed && !candidate.published;
+        let shown = pending.permission == Permission::WhenShown && !pending.signed && !pending.published;
         let newly_signed = shown
-            && inner.candidates.newest() == Some(size)
+            && inner.pending_checkpoints.newest() == Some(size)
             && !self.context.is_catching_up()
             && self.signer.sign(&mut inner, size).await;
         let mut newly_published = false;
         if grown || newly_signed {
-            self.signer.look_who_is_missing(&inner);
+            self.signer.update_missing_cosigners(&inner);
             newly_published = self.publisher.publish_if_satisfied(&mut inner, size).await;
         }
         drop(inner);
@@ -99,7 +99,11 @@ impl Checkpoints {
 
     /// Returns a copy of the note with only the signatures that verify under a policy key and are not already in
     /// `known`. Returns `None` if none remain.
-    fn cleaned(&self, theirs: &UnverifiedCheckpoint, known: Option<&SignedNote>) -> Option<UnverifiedCheckpoint> {
+    fn verified_signatures(
+        &self,
+        theirs: &UnverifiedCheckpoint,
+        known: Option<&SignedNote>,
+    ) -> Option<UnverifiedCheckpoint> {
         let trust = self.members.trust_now();
         let mut cleaned = UnverifiedCheckpoint::unsigned(theirs.claimed().clone()).ok()?;
         let text = theirs.note().text();
@@ -125,13 +129,13 @@ impl Checkpoints {
             return;
         }
         let this = Arc::clone(self);
-        let roots = self.context.seams.blocking.run(move || this.ledger.store.roots_at(size)).await;
+        let roots = self.context.deps.blocking.run(move || this.ledger.store.roots_at(size)).await;
         match roots {
             Ok(roots) if roots == theirs.claimed().roots => {}
             Ok(roots) => {
                 let ours = Checkpoint { roots, ..theirs.claimed().clone() };
                 let mut inner = self.cosigning.inner.lock().await;
-                self.differs(&mut inner, from, &ours, theirs).await;
+                self.handle_different_roots(&mut inner, from, &ours, theirs).await;
             }
             Err(error) => self.ledger.read_failed(&error),
         }
@@ -139,21 +143,21 @@ impl Checkpoints {
 
     /// Handles a note whose roots differ from ours. If a quorum signed it, this node is the one that diverged, and it
     /// halts.
-    async fn differs(
+    async fn handle_different_roots(
         self: &Arc<Self>,
-        inner: &mut Inner,
+        inner: &mut SigningState,
         from: Option<u32>,
         ours: &Checkpoint,
         theirs: &UnverifiedCheckpoint,
     ) {
-        let Some(cleaned) = self.cleaned(theirs, None) else { return };
+        let Some(cleaned) = self.verified_signatures(theirs, None) else { return };
         let trust = self.members.trust_now();
         let size = ours.size;
         let standing = cleaned.standing(trust.policy_at(size), trust.origin());
         let quorum = standing.is_ok_and(|standing| standing.evaluation.satisfied);
         tracing::error!(?from, %size, quorum, "a peer has signed other roots than this node has");
         metrics::counter!("tamga_roots_differ_total").increment(1);
-        let own = inner.candidates.get(size.get()).map(|candidate| candidate.note.note().clone());
+        let own = inner.pending_checkpoints.get(size.get()).map(|pending| pending.note.note().clone());
         let kept = self.evidence.suspect(&cleaned, own).await;
         for peer in from.map_or_else(|| self.members.peers.ids(), |peer| vec![peer]) {
             tokio::spawn(Arc::clone(&self.evidence).compare_with(peer));
@@ -179,7 +183,7 @@ impl Checkpoints {
     pub(super) async fn offer_to(self: &Arc<Self>, peers: Vec<u32>, size: u64) {
         let note = {
             let inner = self.cosigning.inner.lock().await;
-            inner.candidates.get(size).map(|candidate| candidate.note.note().to_string())
+            inner.pending_checkpoints.get(size).map(|pending| pending.note.note().to_string())
         };
         let Some(note) = note else { return };
         for peer in peers {
@@ -198,12 +202,12 @@ impl Checkpoints {
     pub(super) async fn offer_again(self: &Arc<Self>) {
         let (due, newest) = {
             let inner = self.cosigning.inner.lock().await;
-            let behind = inner.candidates.newest().is_some_and(|newest| newest > inner.published);
-            (inner.candidates.newest_unpublished().map(|(size, _)| size), behind)
+            let behind = inner.pending_checkpoints.newest().is_some_and(|newest| newest > inner.published);
+            (inner.pending_checkpoints.newest_unpublished().map(|(size, _)| size), behind)
         };
         let trust = self.members.trust_now();
-        if self.publisher.lacks_crossing().await {
-            self.publisher.cross().await;
+        if self.publisher.lacks_transition_checkpoint().await {
+            self.publisher.fetch_transition_checkpoints().await;
         }
         if let Some(size) = due {
             self.offer(size).await;

@@ -1,4 +1,4 @@
-//! The last-signed state ("memory") of a cosigner key: the highest checkpoint that it has ever signed. It is durable
+//! The last-signed state of a cosigner key: the highest checkpoint that it has ever signed. It is durable
 //! before the signature is released.
 //!
 //! The file has two slots that are written alternately, each with a checksum and a counter. A crash tears at most one
@@ -30,14 +30,14 @@ const RECORD_BYTES: usize = 8 + 8 + 16 + 8 + 32 + 4;
 
 /// A summary of a signed checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Signed {
+pub(crate) struct CheckpointSummary {
     pub(crate) size: u64,
     /// BLAKE3 of the note's text: origin, size and both roots.
     text: [u8; 32],
 }
 
-impl Signed {
-    pub(crate) fn of(checkpoint: &Checkpoint) -> Self {
+impl CheckpointSummary {
+    pub(crate) fn new(checkpoint: &Checkpoint) -> Self {
         let text = *blake3::hash(checkpoint.to_string().as_bytes()).as_bytes();
         Self { size: checkpoint.size.get(), text }
     }
@@ -45,26 +45,26 @@ impl Signed {
 
 /// The durable last-signed state of one cosigner key.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub(crate) struct LastSignedState {
     file: Arc<dyn DiskFile>,
     key: KeyId,
     counter: u64,
-    signed: Option<Signed>,
+    signed: Option<CheckpointSummary>,
     floor: u64,
     /// A checkpoint signed before this process started, or shown by a peer, that has not been compared with this node's
     /// ledger yet.
-    unchecked: Option<Signed>,
+    unchecked: Option<CheckpointSummary>,
     /// Why this key has stopped signing, if it has.
     silent: Option<String>,
 }
 
 /// How a checkpoint that the key has signed relates to its last-signed state.
 #[derive(Debug)]
-pub(crate) enum Shown {
+pub(crate) enum PeerNoteCheck {
     /// It is the recorded checkpoint or a smaller one.
     Known,
     /// It is larger. The write must be performed before anything else is signed.
-    Higher(Write),
+    Higher(SlotWrite),
     /// It has the recorded size but a different text.
     Contradicts,
 }
@@ -80,7 +80,7 @@ pub(crate) enum Forbidden {
     Silent(String),
 }
 
-impl Memory {
+impl LastSignedState {
     /// Opens the last-signed state of `key` in a node's folder.
     pub(crate) fn open_for(disk: &dyn Disk, folder: &Path, key: &PublicKey, floor: u64) -> Result<Self, CoreError> {
         let id = key.id();
@@ -125,7 +125,7 @@ impl Memory {
         }
         // An earlier process may have written this slot without syncing it. From now on the same text may be signed
         // without another write, so the slot must be made durable here.
-        Write { file: Arc::clone(&file), slot: newest }.perform().map_err(io("write again"))?;
+        SlotWrite { file: Arc::clone(&file), slot: newest }.perform().map_err(io("write again"))?;
         let signed = (newest.counter > 0).then_some(newest.signed);
         // After a recovery to an earlier size, or a restore from backup, the ledger may not contain what this key has
         // signed. The two are compared before the key signs again.
@@ -142,7 +142,7 @@ impl Memory {
         if let Some(silent) = &self.silent {
             return Err(Forbidden::Silent(silent.clone()));
         }
-        let asked = Signed::of(checkpoint);
+        let asked = CheckpointSummary::new(checkpoint);
         let lowest = self.size().max(self.floor);
         if planted::is("cosigns-smaller") {
             return Ok(());
@@ -157,30 +157,30 @@ impl Memory {
     }
 
     /// Compares a checkpoint that a peer shows this key to have signed, and adopts it if it is larger.
-    pub(crate) fn shown(&mut self, checkpoint: &Checkpoint) -> Shown {
-        let shown = Signed::of(checkpoint);
+    pub(crate) fn compare_and_adopt(&mut self, checkpoint: &Checkpoint) -> PeerNoteCheck {
+        let shown = CheckpointSummary::new(checkpoint);
         if shown.size < self.size() || self.signed == Some(shown) || shown.size == 0 {
-            return Shown::Known;
+            return PeerNoteCheck::Known;
         }
         if shown.size == self.size() {
-            return Shown::Contradicts;
+            return PeerNoteCheck::Contradicts;
         }
         match self.remember(checkpoint) {
             Some(write) => {
                 self.unchecked = Some(shown);
-                Shown::Higher(write)
+                PeerNoteCheck::Higher(write)
             }
-            None => Shown::Known,
+            None => PeerNoteCheck::Known,
         }
     }
 
     /// Returns the earlier signed checkpoint that still has to be compared with this node's ledger.
-    pub(crate) const fn unchecked(&self) -> Option<Signed> {
+    pub(crate) const fn unchecked(&self) -> Option<CheckpointSummary> {
         self.unchecked
     }
 
     /// Records that the ledger matches the earlier signed checkpoint.
-    pub(crate) fn agrees(&mut self) {
+    pub(crate) fn mark_checked(&mut self) {
         self.unchecked = None;
     }
 
@@ -191,14 +191,17 @@ impl Memory {
 
     /// Records `checkpoint` as signed, and returns the write that must be performed before signing it. Returns `None`
     /// if it is already recorded.
-    pub(crate) fn remember(&mut self, checkpoint: &Checkpoint) -> Option<Write> {
-        let signed = Signed::of(checkpoint);
+    pub(crate) fn remember(&mut self, checkpoint: &Checkpoint) -> Option<SlotWrite> {
+        let signed = CheckpointSummary::new(checkpoint);
         if self.signed == Some(signed) {
             return None;
         }
         self.counter += 1;
         self.signed = Some(signed);
-        Some(Write { file: Arc::clone(&self.file), slot: Slot { counter: self.counter, key: self.key, signed } })
+        Some(SlotWrite {
+            file: Arc::clone(&self.file),
+            slot: StateSlot { counter: self.counter, key: self.key, signed },
+        })
     }
 }
 
@@ -253,12 +256,12 @@ fn both_slots_unreadable(path: &Path) -> CoreError {
 
 /// A slot to be written.
 #[derive(Debug)]
-pub(crate) struct Write {
+pub(crate) struct SlotWrite {
     file: Arc<dyn DiskFile>,
-    slot: Slot,
+    slot: StateSlot,
 }
 
-impl Write {
+impl SlotWrite {
     /// Writes and syncs the slot. Blocks. After an error, nothing more may be signed.
     pub(crate) fn perform(&self) -> io::Result<()> {
         let offset = (self.slot.counter % 2) * SLOT_BYTES;
@@ -273,13 +276,13 @@ impl Write {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Slot {
+struct StateSlot {
     counter: u64,
     key: KeyId,
-    signed: Signed,
+    signed: CheckpointSummary,
 }
 
-impl Slot {
+impl StateSlot {
     fn to_bytes(self) -> [u8; RECORD_BYTES] {
         let mut bytes = [0; RECORD_BYTES];
         bytes[..8].copy_from_slice(MAGIC);
@@ -298,7 +301,7 @@ impl Slot {
         if &bytes[..8] != MAGIC || crc32c::crc32c(&bytes[..72]) != stated {
             return None;
         }
-        let signed = Signed { size: number(32), text: std::array::from_fn(|i| bytes[40 + i]) };
+        let signed = CheckpointSummary { size: number(32), text: std::array::from_fn(|i| bytes[40 + i]) };
         Some(Self { counter: number(8), key: KeyId(std::array::from_fn(|i| bytes[16 + i])), signed })
     }
 }
@@ -324,17 +327,17 @@ fn owner(disk: &dyn Disk, path: &Path) -> io::Result<Option<KeyId>> {
 
 /// Returns the contents of a new file, which records that nothing has been signed.
 fn first_bytes(key: KeyId) -> Vec<u8> {
-    let nothing = Slot { counter: 0, key, signed: Signed { size: 0, text: [0; 32] } };
+    let nothing = StateSlot { counter: 0, key, signed: CheckpointSummary { size: 0, text: [0; 32] } };
     let mut bytes = vec![0; 2 * SLOT_BYTES as usize];
     bytes[..RECORD_BYTES].copy_from_slice(&nothing.to_bytes());
     bytes
 }
 
 /// Reads a slot. Returns `None` if it is empty, torn or damaged.
-fn read_slot(file: &dyn DiskFile, slot: u64) -> io::Result<Option<Slot>> {
+fn read_slot(file: &dyn DiskFile, slot: u64) -> io::Result<Option<StateSlot>> {
     let mut bytes = [0; RECORD_BYTES];
     file.read_exact_at(&mut bytes, slot * SLOT_BYTES)?;
-    Ok(Slot::from_bytes(&bytes))
+    Ok(StateSlot::from_bytes(&bytes))
 }
 
 #[cfg(test)]
@@ -350,13 +353,13 @@ mod tests {
         Checkpoint { origin: KeyName::new("o/1").unwrap(), size: TreeSize::new(size).unwrap(), roots }
     }
 
-    fn open(disk: &MemDisk) -> Memory {
-        Memory::open(disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap()
+    fn open(disk: &MemDisk) -> LastSignedState {
+        LastSignedState::open(disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap()
     }
 
-    fn sign(memory: &mut Memory, checkpoint: &Checkpoint) {
-        memory.check(checkpoint).unwrap();
-        if let Some(write) = memory.remember(checkpoint) {
+    fn sign(state: &mut LastSignedState, checkpoint: &Checkpoint) {
+        state.check(checkpoint).unwrap();
+        if let Some(write) = state.remember(checkpoint) {
             write.perform().unwrap();
         }
     }
@@ -364,30 +367,30 @@ mod tests {
     #[test]
     fn never_signs_a_smaller_size_nor_other_roots_also_after_a_power_loss() {
         let disk = MemDisk::default();
-        let mut memory = open(&disk);
+        let mut state = open(&disk);
         for size in [3, 5, 9] {
-            sign(&mut memory, &checkpoint(size, 1));
+            sign(&mut state, &checkpoint(size, 1));
         }
         disk.power_loss();
-        let memory = open(&disk);
-        assert_eq!(memory.size(), 9);
-        assert_eq!(memory.check(&checkpoint(5, 1)), Err(Forbidden::Smaller { asked: 5, signed: 9 }));
-        assert_eq!(memory.check(&checkpoint(9, 2)), Err(Forbidden::OtherRoots(9)));
-        assert_eq!(memory.check(&checkpoint(9, 1)), Ok(()));
-        assert_eq!(memory.check(&checkpoint(10, 7)), Ok(()));
+        let state = open(&disk);
+        assert_eq!(state.size(), 9);
+        assert_eq!(state.check(&checkpoint(5, 1)), Err(Forbidden::Smaller { asked: 5, signed: 9 }));
+        assert_eq!(state.check(&checkpoint(9, 2)), Err(Forbidden::OtherRoots(9)));
+        assert_eq!(state.check(&checkpoint(9, 1)), Ok(()));
+        assert_eq!(state.check(&checkpoint(10, 7)), Ok(()));
     }
 
     #[test]
     fn a_torn_slot_leaves_the_one_before() {
         let disk = MemDisk::default();
-        let mut memory = open(&disk);
-        sign(&mut memory, &checkpoint(3, 1));
-        sign(&mut memory, &checkpoint(5, 1));
+        let mut state = open(&disk);
+        sign(&mut state, &checkpoint(3, 1));
+        sign(&mut state, &checkpoint(5, 1));
         // Counter 2 went to slot 0.
         disk.open(Path::new("/d/cosigning"), Open::ReadWrite).unwrap().write_all_at(b"xx", 20).unwrap();
         assert_eq!(open(&disk).size(), 3);
         disk.open(Path::new("/d/cosigning"), Open::ReadWrite).unwrap().write_all_at(b"xx", SLOT_BYTES + 20).unwrap();
-        assert!(Memory::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).is_err());
+        assert!(LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).is_err());
     }
 
     #[test]
@@ -395,30 +398,30 @@ mod tests {
         let disk = SimDisk::new(1);
         disk.create_dir_all(Path::new("/d")).unwrap();
         disk.record();
-        let mut memory = Memory::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap();
+        let mut state = LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap();
         // (size, asked at, durable at), in operations of the journal.
         let mut told = vec![(0, 0, 0)];
         for size in [3, 5, 9, 12] {
             let asked = disk.recorded();
-            sign(&mut memory, &checkpoint(size, 1));
+            sign(&mut state, &checkpoint(size, 1));
             told.push((size, asked, disk.recorded()));
         }
         let promises: Vec<usize> = told.iter().map(|(.., durable)| *durable).collect();
         let crashes = disk.journal().each_crash(&Plan::default(), &promises, |crash, disk| {
-            let memory = Memory::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0);
-            let mut memory = memory.unwrap_or_else(|error| panic!("{crash}: {error}"));
+            let state = LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0);
+            let mut state = state.unwrap_or_else(|error| panic!("{crash}: {error}"));
             let durable =
                 told.iter().filter(|(.., durable)| *durable <= crash.operations).map(|(size, ..)| *size).max();
             let asked = told.iter().filter(|(_, asked, _)| *asked <= crash.operations).map(|(size, ..)| *size).max();
-            assert!(Some(memory.size()) >= durable && Some(memory.size()) <= asked, "{crash}: {}", memory.size());
-            if memory.size() > 0 {
-                let other = checkpoint(memory.size(), 2);
-                assert_eq!(memory.check(&other), Err(Forbidden::OtherRoots(memory.size())), "{crash}");
+            assert!(Some(state.size()) >= durable && Some(state.size()) <= asked, "{crash}: {}", state.size());
+            if state.size() > 0 {
+                let other = checkpoint(state.size(), 2);
+                assert_eq!(state.check(&other), Err(Forbidden::OtherRoots(state.size())), "{crash}");
             }
-            sign(&mut memory, &checkpoint(20, 1));
+            sign(&mut state, &checkpoint(20, 1));
             disk.power_loss();
-            let memory = Memory::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap();
-            assert_eq!(memory.size(), 20, "{crash}");
+            let state = LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap();
+            assert_eq!(state.size(), 20, "{crash}");
         });
         assert!(crashes > 1_000, "{crashes}");
     }
@@ -426,20 +429,20 @@ mod tests {
     #[test]
     fn what_others_have_seen_is_taken_over_before_anything_is_signed() {
         let disk = MemDisk::default();
-        let mut memory = open(&disk);
-        sign(&mut memory, &checkpoint(5, 1));
-        assert!(matches!(memory.shown(&checkpoint(4, 9)), Shown::Known));
-        assert!(matches!(memory.shown(&checkpoint(5, 1)), Shown::Known));
-        assert!(matches!(memory.shown(&checkpoint(5, 2)), Shown::Contradicts));
-        let Shown::Higher(write) = memory.shown(&checkpoint(9, 1)) else { panic!("it is higher") };
+        let mut state = open(&disk);
+        sign(&mut state, &checkpoint(5, 1));
+        assert!(matches!(state.compare_and_adopt(&checkpoint(4, 9)), PeerNoteCheck::Known));
+        assert!(matches!(state.compare_and_adopt(&checkpoint(5, 1)), PeerNoteCheck::Known));
+        assert!(matches!(state.compare_and_adopt(&checkpoint(5, 2)), PeerNoteCheck::Contradicts));
+        let PeerNoteCheck::Higher(write) = state.compare_and_adopt(&checkpoint(9, 1)) else { panic!("it is higher") };
         write.perform().unwrap();
-        assert_eq!(memory.unchecked(), Some(Signed::of(&checkpoint(9, 1))));
+        assert_eq!(state.unchecked(), Some(CheckpointSummary::new(&checkpoint(9, 1))));
         disk.power_loss();
-        let mut memory = open(&disk);
-        assert_eq!(memory.check(&checkpoint(8, 1)), Err(Forbidden::Smaller { asked: 8, signed: 9 }));
-        assert_eq!(memory.check(&checkpoint(9, 2)), Err(Forbidden::OtherRoots(9)));
-        memory.silence("why".to_owned());
-        assert_eq!(memory.check(&checkpoint(10, 1)), Err(Forbidden::Silent("why".to_owned())));
+        let mut state = open(&disk);
+        assert_eq!(state.check(&checkpoint(8, 1)), Err(Forbidden::Smaller { asked: 8, signed: 9 }));
+        assert_eq!(state.check(&checkpoint(9, 2)), Err(Forbidden::OtherRoots(9)));
+        state.silence("why".to_owned());
+        assert_eq!(state.check(&checkpoint(10, 1)), Err(Forbidden::Silent("why".to_owned())));
     }
 
     #[test]
@@ -447,7 +450,7 @@ mod tests {
         let disk = MemDisk::default();
         let folder = Path::new("/d");
         let key = |n: u8| tamga_ledger::sign::public_key(&ed25519_dalek::SigningKey::from_bytes(&[n; 32]));
-        let open = |n: u8| Memory::open_for(&disk, folder, &key(n), 0).unwrap();
+        let open = |n: u8| LastSignedState::open_for(&disk, folder, &key(n), 0).unwrap();
         sign(&mut open(1), &checkpoint(7, 1));
         assert_eq!(open(2).size(), 0);
         sign(&mut open(2), &checkpoint(3, 1));
@@ -461,6 +464,6 @@ mod tests {
     fn another_key_is_refused() {
         let disk = MemDisk::default();
         sign(&mut open(&disk), &checkpoint(3, 1));
-        assert!(Memory::open(&disk, Path::new("/d/cosigning"), KeyId([2; 16]), 0).is_err());
+        assert!(LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([2; 16]), 0).is_err());
     }
 }

@@ -6,24 +6,23 @@ use std::collections::BTreeSet;
 use tamga_ledger::note::SignedNote;
 use tamga_ledger::policy::Policy;
 
-use super::{CheckpointSigner, Inner};
+use super::{CheckpointSigner, SigningState};
 use crate::shared::answer::MissingCosigner;
 
 impl CheckpointSigner {
     /// Updates the list of missing organisations after the newest pending checkpoint or its signatures changed.
-    pub(super) fn look_who_is_missing(&self, inner: &Inner) {
-        let Some(candidate) = inner.candidates.newest().and_then(|size| inner.candidates.get(size)) else { return };
+    pub(super) fn update_missing_cosigners(&self, inner: &SigningState) {
+        let Some(pending) = inner.pending_checkpoints.newest().and_then(|size| inner.pending_checkpoints.get(size))
+        else {
+            return;
+        };
         let trust = self.members.trust_now();
-        let size = candidate.note.claimed().size;
+        let size = pending.note.claimed().size;
         let policy = trust.policy_at(size);
-        let mut signed = organisations_under(candidate.note.note(), policy);
+        let mut signed = organisations_under(pending.note.note(), policy);
         // After a restart, the published note is available before the pending note has regained its signatures.
-        let published = self
-            .ledger
-            .published
-            .borrow()
-            .clone()
-            .filter(|published| published.checkpoint == *candidate.note.claimed());
+        let published =
+            self.ledger.published.borrow().clone().filter(|published| published.checkpoint == *pending.note.claimed());
         signed.extend(published.iter().flat_map(|published| published.organisations.iter().cloned()));
         let all = policy.organisations().iter().map(|organisation| organisation.name.to_string());
         let missing: Vec<String> = all.filter(|name| !signed.contains(name)).collect();
@@ -42,7 +41,7 @@ fn organisations_under(note: &SignedNote, policy: &Policy) -> BTreeSet<String> {
     policy.evaluate(signed).organisations.iter().map(ToString::to_string).collect()
 }
 
-/// An organisation that was missing already keeps its earlier time.
+/// Builds the new list of missing cosigners. An organisation that was already missing keeps its earlier time.
 fn still_missing(before: &[MissingCosigner], missing: Vec<String>, now_ms: u64) -> Vec<MissingCosigner> {
     let since = |name: &str| before.iter().find(|one| one.organisation == name).map_or(now_ms, |one| one.since_ms);
     let one = |organisation: String| MissingCosigner { since_ms: since(&organisation), organisation };

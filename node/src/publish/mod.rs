@@ -1,6 +1,6 @@
 //! Turns pending checkpoints into published ones.
 //!
-//! A pending checkpoint (a "candidate" in the code) is a size at which all nodes sign. The leader ends a batch there,
+//! A pending checkpoint is a size at which all nodes sign. The leader ends a batch there,
 //! and apply computes the roots.
 //!
 //! ```text
@@ -48,11 +48,11 @@ use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use self::backdating::SignedTime;
 pub(crate) use self::contact::{PeerContact, record_skew};
-pub(crate) use self::last_signed::{Memory, check_last_signed, cosigned_sizes};
-use self::pending::{Candidate, Candidates, Permission};
+pub(crate) use self::last_signed::{LastSignedState, check_last_signed, cosigned_sizes};
+use self::pending::{PendingNote, PendingNotes, Permission};
 pub(crate) use self::publisher::Publisher;
 pub(crate) use self::sign::CheckpointSigner;
-use crate::evidence::Evidence;
+use crate::evidence::EvidenceCollector;
 use crate::roster::members::Members;
 use crate::shared::answer::MissingCosigner;
 use crate::shared::clock::TimeKeeper;
@@ -64,7 +64,7 @@ use crate::view::View;
 
 /// A pending checkpoint, as produced by apply.
 #[derive(Debug, Clone)]
-pub(crate) struct CheckpointCandidate {
+pub(crate) struct PendingCheckpoint {
     pub(crate) head: TreeHead,
     /// The time of its last entry, ms UTC.
     pub(crate) time_ms: u64,
@@ -78,23 +78,23 @@ pub(crate) struct CheckpointCandidate {
 
 /// This node's cosigning keys and state.
 #[derive(Debug)]
-pub(crate) struct Cosigning {
+pub(crate) struct CosignerState {
     /// This node's cosigner keys, with their public keys. The policies in force determine which of them sign.
     keys: Vec<(NodeSigner, PublicKey)>,
     /// This node's log keys.
     logs: Vec<NodeSigner>,
     /// Serialises signing and publishing, whose file writes must happen in order.
-    inner: Mutex<Inner>,
+    inner: Mutex<SigningState>,
     standing: Lock<CosigningStatus>,
     /// When this process first needed to know the cluster's time.
     time_first_needed: OnceLock<Instant>,
 }
 
 #[derive(Debug)]
-struct Inner {
-    candidates: Candidates,
+struct SigningState {
+    pending_checkpoints: PendingNotes,
     /// The last-signed state of each key, in the order of `keys`.
-    memories: Vec<Memory>,
+    last_signed_states: Vec<LastSignedState>,
     signed_time: SignedTime,
     /// Size of the latest published checkpoint.
     published: u64,
@@ -120,27 +120,27 @@ pub(crate) struct CosigningStatus {
     pub(crate) missing: Vec<MissingCosigner>,
 }
 
-impl Inner {
+impl SigningState {
     /// The highest size that one of the keys has signed.
     fn highest(&self) -> u64 {
-        self.memories.iter().map(Memory::size).max().unwrap_or(0)
+        self.last_signed_states.iter().map(LastSignedState::size).max().unwrap_or(0)
     }
 }
 
-impl Cosigning {
+impl CosignerState {
     /// Creates the cosigning state. If `confirmed` is true, signing starts without asking peers what these keys last
     /// signed.
     pub(crate) fn new(
-        cosigners: Vec<(NodeSigner, Memory)>,
+        cosigners: Vec<(NodeSigner, LastSignedState)>,
         logs: Vec<NodeSigner>,
         published: u64,
         confirmed: bool,
     ) -> Self {
-        let (keys, memories): (Vec<_>, Vec<_>) =
-            cosigners.into_iter().map(|(key, memory)| ((Arc::clone(&key), key.public_key()), memory)).unzip();
-        let inner = Inner {
-            candidates: Candidates::default(),
-            memories,
+        let (keys, last_signed_states): (Vec<_>, Vec<_>) =
+            cosigners.into_iter().map(|(key, state)| ((Arc::clone(&key), key.public_key()), state)).unzip();
+        let inner = SigningState {
+            pending_checkpoints: PendingNotes::default(),
+            last_signed_states,
             signed_time: SignedTime::default(),
             published,
             stopped: None,
@@ -183,30 +183,30 @@ pub(crate) struct Checkpoints {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) contact: Arc<PeerContact>,
-    pub(crate) evidence: Arc<Evidence>,
-    pub(crate) cosigning: Arc<Cosigning>,
+    pub(crate) evidence: Arc<EvidenceCollector>,
+    pub(crate) cosigning: Arc<CosignerState>,
     pub(crate) signer: Arc<CheckpointSigner>,
     pub(crate) publisher: Arc<Publisher>,
 }
 
 impl Checkpoints {
     /// Cosigns, exchanges and publishes until this node stops.
-    pub(crate) async fn run(self: Arc<Self>, mut candidates: mpsc::UnboundedReceiver<CheckpointCandidate>) {
+    pub(crate) async fn run(self: Arc<Self>, mut pending_checkpoints: mpsc::UnboundedReceiver<PendingCheckpoint>) {
         let mut retry = interval(self.context.tuning.cosign_retry);
         retry.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                candidate = candidates.recv() => {
-                    let Some(mut newest) = candidate else { return };
+                pending = pending_checkpoints.recv() => {
+                    let Some(mut newest) = pending else { return };
                     // If there is a backlog, register every checkpoint but only sign the newest.
-                    while let Ok(next) = candidates.try_recv() {
+                    while let Ok(next) = pending_checkpoints.try_recv() {
                         self.register(std::mem::replace(&mut newest, next)).await;
                     }
                     self.register(newest).await;
                     self.sign_newest().await;
                 }
                 _ = retry.tick() => {
-                    self.contact.look_at_contact();
+                    self.contact.check_contact();
                     self.offer_again().await;
                     if let Some((missing, size)) = self.publisher.complete().await {
                         self.offer_to(missing, size).await;
@@ -234,29 +234,31 @@ impl Checkpoints {
     }
 
     /// Registers a pending checkpoint.
-    pub(super) async fn register(self: &Arc<Self>, candidate: CheckpointCandidate) {
-        let withheld = self.withheld(&candidate);
+    pub(super) async fn register(self: &Arc<Self>, pending: PendingCheckpoint) {
+        let withheld = self.withheld(&pending);
         self.cosigning.standing.write().withheld.clone_from(&withheld);
         // A checkpoint without a view is far behind the end of the log. A later one will be signed instead.
-        let Some(view) = candidate.view.clone() else { return };
+        let Some(view) = pending.view.clone() else { return };
         let permission = if withheld.is_none() { Permission::Granted } else { Permission::Withheld };
-        self.add_candidate(&candidate, view, permission).await;
+        self.add_pending(&pending, view, permission).await;
     }
 
-    async fn add_candidate(self: &Arc<Self>, candidate: &CheckpointCandidate, view: Arc<View>, permission: Permission) {
-        let size = candidate.head.size.get();
-        let note = match UnverifiedCheckpoint::unsigned(self.checkpoint(candidate.head)) {
+    async fn add_pending(self: &Arc<Self>, pending: &PendingCheckpoint, view: Arc<View>, permission: Permission) {
+        let size = pending.head.size.get();
+        let note = match UnverifiedCheckpoint::unsigned(self.checkpoint(pending.head)) {
             Ok(note) => note,
             Err(error) => return self.context.fail(&format!("no note can be made for size {size}: {error}")),
         };
-        let state = Candidate::new(note, candidate.time_ms, view, permission);
+        let state = PendingNote::new(note, pending.time_ms, view, permission);
         let early = {
             let mut inner = self.cosigning.inner.lock().await;
-            if size < inner.published || (size == inner.published && size > 0 && inner.candidates.get(size).is_some()) {
+            if size < inner.published
+                || (size == inner.published && size > 0 && inner.pending_checkpoints.get(size).is_some())
+            {
                 return;
             }
-            let early = inner.candidates.add(size, state);
-            self.signer.look_who_is_missing(&inner);
+            let early = inner.pending_checkpoints.add(size, state);
+            self.signer.update_missing_cosigners(&inner);
             early
         };
         for note in early {
@@ -265,12 +267,12 @@ impl Checkpoints {
     }
 
     /// Returns the reason for withholding this node's signature if the clocks disagree too much.
-    fn withheld(&self, candidate: &CheckpointCandidate) -> Option<String> {
-        let skew_ms = candidate.skew_ms.unsigned_abs();
-        if !candidate.comparable || skew_ms < self.context.tuning.skew_warn_ms {
+    fn withheld(&self, pending: &PendingCheckpoint) -> Option<String> {
+        let skew_ms = pending.skew_ms.unsigned_abs();
+        if !pending.comparable || skew_ms < self.context.tuning.skew_warn_ms {
             return None;
         }
-        let skew = candidate.skew_ms;
+        let skew = pending.skew_ms;
         let warn = self.context.tuning.skew_warn_ms;
         if skew_ms < self.context.tuning.skew_withhold_ms {
             tracing::warn!(skew_ms = skew, "this clock and sequenced time differ by more than {warn} ms");
@@ -287,7 +289,7 @@ impl Checkpoints {
         let this = Arc::clone(self);
         let (head, time_ms, view) = self
             .context
-            .seams
+            .deps
             .blocking
             .run(move || {
                 // Holding the lock blocks apply, so the head and the view have the same size.
@@ -298,8 +300,8 @@ impl Checkpoints {
         if head.size.is_empty() {
             return;
         }
-        let candidate = CheckpointCandidate { head, time_ms, view: None, skew_ms: 0, comparable: false };
-        self.add_candidate(&candidate, view, Permission::WhenShown).await;
+        let pending = PendingCheckpoint { head, time_ms, view: None, skew_ms: 0, comparable: false };
+        self.add_pending(&pending, view, Permission::WhenShown).await;
     }
 
     /// Signs the newest pending checkpoint if that is allowed, and offers the signature to the peers.
@@ -308,8 +310,8 @@ impl Checkpoints {
             return;
         }
         let mut inner = self.cosigning.inner.lock().await;
-        let Some(size) = inner.candidates.newest() else { return };
-        if inner.candidates.get(size).is_some_and(|candidate| candidate.permission == Permission::Granted)
+        let Some(size) = inner.pending_checkpoints.newest() else { return };
+        if inner.pending_checkpoints.get(size).is_some_and(|pending| pending.permission == Permission::Granted)
             && self.signer.sign(&mut inner, size).await
         {
             self.publisher.publish_if_satisfied(&mut inner, size).await;

@@ -1,4 +1,4 @@
-//! Pending checkpoints ("candidates"): the note that this node assembles for each size, and peers' notes for sizes that
+//! Pending checkpoints: the note that this node assembles for each size, and peers' notes for sizes that
 //! it has not reached yet.
 
 use std::collections::BTreeMap;
@@ -9,7 +9,7 @@ use tamga_ledger::note::{SignedNote, UnverifiedCheckpoint};
 use crate::view::View;
 
 /// The maximum number of pending checkpoints kept. Older ones are abandoned.
-const CANDIDATES_MAX: usize = 64;
+const PENDING_MAX: usize = 64;
 /// The maximum number of future sizes for which peers' notes are kept. `EARLY_NOTES_MAX` limits the notes per size.
 const EARLY_SIZES_MAX: usize = 16;
 const EARLY_NOTES_MAX: usize = 16;
@@ -28,7 +28,7 @@ pub(super) enum Permission {
 
 /// A pending checkpoint and the note that collects its signatures.
 #[derive(Debug)]
-pub(super) struct Candidate {
+pub(super) struct PendingNote {
     pub(super) note: UnverifiedCheckpoint,
     /// The time of its last entry, ms UTC.
     pub(super) time_ms: u64,
@@ -43,7 +43,7 @@ pub(super) struct Candidate {
     pub(super) asked: u8,
 }
 
-impl Candidate {
+impl PendingNote {
     pub(super) const fn new(note: UnverifiedCheckpoint, time_ms: u64, view: Arc<View>, permission: Permission) -> Self {
         Self {
             note,
@@ -60,17 +60,17 @@ impl Candidate {
 
 /// The pending checkpoints by size, and the notes from peers that are ahead of this node.
 #[derive(Debug, Default)]
-pub(super) struct Candidates {
-    by_size: BTreeMap<u64, Candidate>,
+pub(super) struct PendingNotes {
+    by_size: BTreeMap<u64, PendingNote>,
     early: BTreeMap<u64, Vec<UnverifiedCheckpoint>>,
 }
 
-impl Candidates {
-    pub(super) fn get(&self, size: u64) -> Option<&Candidate> {
+impl PendingNotes {
+    pub(super) fn get(&self, size: u64) -> Option<&PendingNote> {
         self.by_size.get(&size)
     }
 
-    pub(super) fn get_mut(&mut self, size: u64) -> Option<&mut Candidate> {
+    pub(super) fn get_mut(&mut self, size: u64) -> Option<&mut PendingNote> {
         self.by_size.get_mut(&size)
     }
 
@@ -82,29 +82,29 @@ impl Candidates {
     /// Returns the largest note for which `fits` is true, including notes for sizes that this node has not reached.
     pub(super) fn newest_of(&self, fits: impl Fn(&UnverifiedCheckpoint) -> bool) -> Option<&UnverifiedCheckpoint> {
         let early = self.early.values().rev().flatten().find(|note| fits(note));
-        early.or_else(|| self.by_size.values().rev().map(|candidate| &candidate.note).find(|note| fits(note)))
+        early.or_else(|| self.by_size.values().rev().map(|pending| &pending.note).find(|note| fits(note)))
     }
 
     /// Returns the newest checkpoint that this node has signed, unless it is already published.
-    pub(super) fn newest_unpublished(&self) -> Option<(u64, &Candidate)> {
-        let newest = self.by_size.iter().rev().find(|(_, candidate)| candidate.signed);
-        newest.map(|(size, candidate)| (*size, candidate)).filter(|(_, candidate)| !candidate.published)
+    pub(super) fn newest_unpublished(&self) -> Option<(u64, &PendingNote)> {
+        let newest = self.by_size.iter().rev().find(|(_, pending)| pending.signed);
+        newest.map(|(size, pending)| (*size, pending)).filter(|(_, pending)| !pending.published)
     }
 
     /// Adds a pending checkpoint and returns the peers' notes that arrived early for it.
     ///
     /// If the size is already known, only its permission and a missing view are updated. So a withheld checkpoint is
     /// signed once the leader repeats it with an acceptable time.
-    pub(super) fn add(&mut self, size: u64, candidate: Candidate) -> Vec<UnverifiedCheckpoint> {
+    pub(super) fn add(&mut self, size: u64, pending: PendingNote) -> Vec<UnverifiedCheckpoint> {
         if let Some(known) = self.by_size.get_mut(&size) {
-            if known.permission != Permission::Withheld || candidate.permission == Permission::Granted {
-                known.permission = known.permission.max(candidate.permission);
+            if known.permission != Permission::Withheld || pending.permission == Permission::Granted {
+                known.permission = known.permission.max(pending.permission);
             }
-            known.view = known.view.take().or(candidate.view);
+            known.view = known.view.take().or(pending.view);
             return Vec::new();
         }
-        self.by_size.insert(size, candidate);
-        while self.by_size.len() > CANDIDATES_MAX {
+        self.by_size.insert(size, pending);
+        while self.by_size.len() > PENDING_MAX {
             self.by_size.pop_first();
         }
         let notes = self.early.remove(&size).unwrap_or_default();
@@ -130,36 +130,35 @@ impl Candidates {
     }
 
     /// Marks a size as published, and drops the views up to that size, which are no longer needed.
-    pub(super) fn published(&mut self, size: u64, note: &SignedNote) {
-        for (_, candidate) in self.by_size.range_mut(..=size) {
-            candidate.view = None;
+    pub(super) fn mark_published(&mut self, size: u64, note: &SignedNote) {
+        for (_, pending) in self.by_size.range_mut(..=size) {
+            pending.view = None;
         }
-        if let Some(candidate) = self.by_size.get_mut(&size) {
-            candidate.published = true;
+        if let Some(pending) = self.by_size.get_mut(&size) {
+            pending.published = true;
         }
-        self.archived(size, note);
+        self.mark_archived(size, note);
     }
 
     /// Records that `note` is now archived for this size.
-    pub(super) fn archived(&mut self, size: u64, note: &SignedNote) {
-        let Some(candidate) = self.by_size.get_mut(&size) else { return };
+    pub(super) fn mark_archived(&mut self, size: u64, note: &SignedNote) {
+        let Some(pending) = self.by_size.get_mut(&size) else { return };
         // The texts should match: the archived note was either built from this one or is the same checkpoint from
         // elsewhere.
-        let known = candidate.note.merge(note).is_ok();
-        candidate.archived_lines =
-            if known { note.signatures().len() } else { candidate.note.note().signatures().len() };
+        let known = pending.note.merge(note).is_ok();
+        pending.archived_lines = if known { note.signatures().len() } else { pending.note.note().signatures().len() };
     }
 
     /// Returns the sizes of published checkpoints that have gained signatures since they were archived.
     pub(super) fn grown(&self) -> Vec<u64> {
-        let grown = |candidate: &Candidate| {
-            candidate.published && candidate.note.note().signatures().len() > candidate.archived_lines
+        let grown = |pending: &PendingNote| {
+            pending.published && pending.note.note().signatures().len() > pending.archived_lines
         };
-        self.by_size.iter().filter(|(_, candidate)| grown(candidate)).map(|(size, _)| *size).collect()
+        self.by_size.iter().filter(|(_, pending)| grown(pending)).map(|(size, _)| *size).collect()
     }
 
     /// Returns the newest checkpoint, if it is published.
-    pub(super) fn newest_published(&mut self) -> Option<&mut Candidate> {
-        self.by_size.values_mut().next_back().filter(|candidate| candidate.published)
+    pub(super) fn newest_published(&mut self) -> Option<&mut PendingNote> {
+        self.by_size.values_mut().next_back().filter(|pending| pending.published)
     }
 }

@@ -14,7 +14,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
 use tokio::time::Instant;
 
-use super::{CheckpointSigner, Cosigning, Inner};
+use super::{CheckpointSigner, CosignerState, SigningState};
 use crate::roster::members::Members;
 use crate::shared::answer::Published;
 use crate::shared::clock::TimeKeeper;
@@ -29,44 +29,46 @@ pub(crate) struct Publisher {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) time: Arc<TimeKeeper>,
-    pub(crate) cosigning: Arc<Cosigning>,
+    pub(crate) cosigning: Arc<CosignerState>,
     pub(crate) signer: Arc<CheckpointSigner>,
 }
 
 impl Publisher {
     /// Publishes the note of this size if it satisfies the policy, and returns whether it did. Later signatures are
     /// archived periodically by [`complete`](Self::complete).
-    pub(super) async fn publish_if_satisfied(self: &Arc<Self>, inner: &mut Inner, size: u64) -> bool {
-        let Some(candidate) = inner.candidates.get(size).filter(|candidate| !candidate.published) else { return false };
+    pub(super) async fn publish_if_satisfied(self: &Arc<Self>, inner: &mut SigningState, size: u64) -> bool {
+        let Some(pending) = inner.pending_checkpoints.get(size).filter(|pending| !pending.published) else {
+            return false;
+        };
         if size < inner.published {
             return false;
         }
         let trust = self.members.trust_now();
         let published = inner.published.min(size);
-        let at = candidate.note.claimed().size;
+        let at = pending.note.claimed().size;
         let mut due = trust.policies_due(TreeSize::new(published).unwrap_or(TreeSize::ZERO), at);
         // If readers do not know this node's log key, wait until another node has signed the note as the log.
         let own_log = self.cosigning.logs_under(trust.policy_at(at)).next().is_some();
         let logged = |logs: &[_]| !logs.is_empty() || own_log || trust.policy().logs().is_empty();
         let satisfies = |policy: &Policy| {
-            let standing = candidate.note.standing(policy, trust.origin());
+            let standing = pending.note.standing(policy, trust.origin());
             standing.is_ok_and(|standing| standing.evaluation.satisfied && logged(&standing.logs))
         };
         if !due.all(satisfies) {
             return false;
         }
         self.publish(inner, size).await;
-        inner.candidates.get(size).is_some_and(|candidate| candidate.published)
+        inner.pending_checkpoints.get(size).is_some_and(|pending| pending.published)
     }
 
     /// Archives and serves the note of this size. If it is already published, archives it again with any new
     /// signatures.
-    pub(super) async fn publish(self: &Arc<Self>, inner: &mut Inner, size: u64) {
-        let Some(candidate) = inner.candidates.get(size).filter(|_| inner.stopped.is_none()) else { return };
-        let Some(verified) = self.sealed(candidate.note.clone()).await else { return };
+    pub(super) async fn publish(self: &Arc<Self>, inner: &mut SigningState, size: u64) {
+        let Some(pending) = inner.pending_checkpoints.get(size).filter(|_| inner.stopped.is_none()) else { return };
+        let Some(verified) = self.add_log_signature(pending.note.clone()).await else { return };
         let note = verified.note().clone();
         let latest = self.ledger.published.borrow().clone();
-        let (view, since_ms) = match (&candidate.view, latest) {
+        let (view, since_ms) = match (&pending.view, latest) {
             (_, Some(latest)) if latest.checkpoint.size.get() == size => {
                 (Arc::clone(&latest.view), Some(latest.published_ms))
             }
@@ -74,7 +76,7 @@ impl Publisher {
             // Late signatures for an older checkpoint are archived, but it does not become the latest again.
             (None, _) => {
                 self.archive(verified, None).await;
-                return inner.candidates.archived(size, &note);
+                return inner.pending_checkpoints.mark_archived(size, &note);
             }
         };
         let first = since_ms.is_none();
@@ -82,7 +84,7 @@ impl Publisher {
         let published = Self::published_from(&verified, view, published_ms);
         self.archive(verified, Some(published)).await;
         inner.published = inner.published.max(size);
-        inner.candidates.published(size, &note);
+        inner.pending_checkpoints.mark_published(size, &note);
         if first {
             metrics::counter!("tamga_checkpoints_published_total").increment(1);
             metrics::gauge!("tamga_published_size").set(size as f64);
@@ -93,25 +95,25 @@ impl Publisher {
     /// Returns whether the newest pending checkpoint is blocked by a policy change that other nodes have already
     /// passed. It satisfies the current policy, but this node has no checkpoint that links that policy to the previous
     /// one.
-    pub(super) async fn lacks_crossing(&self) -> bool {
+    pub(super) async fn lacks_transition_checkpoint(&self) -> bool {
         let inner = self.cosigning.inner.lock().await;
         let trust = self.members.trust_now();
-        let Some(candidate) = inner
-            .candidates
+        let Some(pending) = inner
+            .pending_checkpoints
             .newest()
-            .and_then(|size| inner.candidates.get(size))
-            .filter(|candidate| !candidate.published)
+            .and_then(|size| inner.pending_checkpoints.get(size))
+            .filter(|pending| !pending.published)
         else {
             return false;
         };
-        let at = candidate.note.claimed().size;
+        let at = pending.note.claimed().size;
         let before = TreeSize::new(inner.published).unwrap_or(TreeSize::ZERO);
-        let standing = candidate.note.standing(trust.policy_at(at), trust.origin());
+        let standing = pending.note.standing(trust.policy_at(at), trust.origin());
         trust.policies_due(before, at).count() > 1 && standing.is_ok_and(|standing| standing.evaluation.satisfied)
     }
 
     /// Fetches from peers the checkpoints that satisfy both the old and the new policy at each policy change.
-    pub(super) async fn cross(self: &Arc<Self>) {
+    pub(super) async fn fetch_transition_checkpoints(self: &Arc<Self>) {
         for peer in self.members.peers.ids() {
             let Some(history) = self.members.learn_history(peer).await else { continue };
             let mut inner = self.cosigning.inner.lock().await;
@@ -125,7 +127,7 @@ impl Publisher {
                     continue;
                 }
                 let store = Arc::clone(&self.ledger.store);
-                match self.context.seams.blocking.run(move || store.roots_at(size)).await {
+                match self.context.deps.blocking.run(move || store.roots_at(size)).await {
                     Ok(roots) if roots == verified.checkpoint().roots => {}
                     Ok(_) => continue,
                     Err(error) => return self.ledger.read_failed(&error),
@@ -134,7 +136,7 @@ impl Publisher {
                 self.archive(verified, None).await;
                 inner.published = size.get();
             }
-            if let Some(newest) = inner.candidates.newest() {
+            if let Some(newest) = inner.pending_checkpoints.newest() {
                 self.publish_if_satisfied(&mut inner, newest).await;
             }
         }
@@ -151,11 +153,11 @@ impl Publisher {
         let note = verified.note().clone();
         self.archive(verified, Some(published)).await;
         inner.published = size;
-        inner.candidates.published(size, &note);
+        inner.pending_checkpoints.mark_published(size, &note);
     }
 
     /// Adds this node's log signature to the note, and verifies the result as a reader would.
-    async fn sealed(&self, mut note: UnverifiedCheckpoint) -> Option<VerifiedCheckpoint> {
+    async fn add_log_signature(&self, mut note: UnverifiedCheckpoint) -> Option<VerifiedCheckpoint> {
         let trust = self.members.trust_now();
         let size = note.claimed().size;
         let signers = self.signer.log_signers(size);
@@ -188,7 +190,7 @@ impl Publisher {
         let now_ms = self.time.corrected_ms(self.context.now_ms());
         let this = Arc::clone(self);
         let started = Instant::now();
-        let archived = self.context.seams.blocking.run(move || {
+        let archived = self.context.deps.blocking.run(move || {
             let size = verified.checkpoint().size;
             // Keep the first time recorded for a size, so that late cosignatures do not change it.
             let known = this.ledger.store.checkpoint_at(size)?;
@@ -239,13 +241,13 @@ impl Publisher {
     /// checkpoint's size.
     pub(super) async fn complete(self: &Arc<Self>) -> Option<(Vec<u32>, u64)> {
         let mut inner = self.cosigning.inner.lock().await;
-        for size in inner.candidates.grown() {
+        for size in inner.pending_checkpoints.grown() {
             self.publish(&mut inner, size).await;
         }
-        let candidate = inner.candidates.newest_published().filter(|candidate| candidate.asked < ASKED_MAX)?;
-        let size = candidate.note.claimed().size;
-        let missing = self.silent_logs(candidate.note.note(), candidate.note.claimed().size);
-        candidate.asked += 1;
+        let pending = inner.pending_checkpoints.newest_published().filter(|pending| pending.asked < ASKED_MAX)?;
+        let size = pending.note.claimed().size;
+        let missing = self.silent_logs(pending.note.note(), pending.note.claimed().size);
+        pending.asked += 1;
         (!missing.is_empty()).then_some((missing, size.get()))
     }
 
@@ -272,11 +274,11 @@ impl Publisher {
     /// does not remove them again.
     pub(crate) async fn add_outside(self: &Arc<Self>, size: TreeSize, lines: Vec<NoteSignature>) -> Option<SignedNote> {
         let mut inner = self.cosigning.inner.lock().await;
-        if let Some(candidate) = inner.candidates.get_mut(size.get()) {
-            join(&mut candidate.note, &lines);
+        if let Some(pending) = inner.pending_checkpoints.get_mut(size.get()) {
+            join(&mut pending.note, &lines);
         }
         let this = Arc::clone(self);
-        let archived = self.context.seams.blocking.run(move || this.ledger.store.checkpoint_at(size)).await;
+        let archived = self.context.deps.blocking.run(move || this.ledger.store.checkpoint_at(size)).await;
         let archived = match archived {
             Ok(archived) => archived?,
             Err(error) => {
@@ -285,8 +287,8 @@ impl Publisher {
             }
         };
         let mut note = UnverifiedCheckpoint::from_bytes(archived.note.as_bytes()).ok()?;
-        if let Some(candidate) = inner.candidates.get(size.get())
-            && note.merge(candidate.note.note()).is_err()
+        if let Some(pending) = inner.pending_checkpoints.get(size.get())
+            && note.merge(pending.note.note()).is_err()
         {
             tracing::warn!(%size, "the archived note and the one in hand cannot be joined");
         }
@@ -300,7 +302,7 @@ impl Publisher {
         let latest = self.ledger.published.borrow().clone().filter(|latest| latest.checkpoint.size == size);
         let shown = latest.map(|latest| Self::published_from(&verified, Arc::clone(&latest.view), latest.published_ms));
         self.archive(verified, shown).await;
-        inner.candidates.archived(size.get(), &whole);
+        inner.pending_checkpoints.mark_archived(size.get(), &whole);
         Some(whole)
     }
 }

@@ -10,9 +10,9 @@ use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 
-use super::last_signed::{Memory, Signed};
-use super::{Cosigning, Inner};
-use crate::evidence::Evidence;
+use super::last_signed::{CheckpointSummary, LastSignedState};
+use super::{CosignerState, SigningState};
+use crate::evidence::EvidenceCollector;
 use crate::roster::members::Members;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
@@ -27,20 +27,20 @@ pub(crate) struct CheckpointSigner {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) time: Arc<TimeKeeper>,
-    pub(crate) evidence: Arc<Evidence>,
+    pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) outbox: Arc<Outbox>,
-    pub(crate) cosigning: Arc<Cosigning>,
+    pub(crate) cosigning: Arc<CosignerState>,
 }
 
 impl CheckpointSigner {
     /// Adds this node's cosignature to the note of this size. Returns false if it declines to sign or has already
     /// signed.
-    pub(super) async fn sign(self: &Arc<Self>, inner: &mut Inner, size: u64) -> bool {
+    pub(super) async fn sign(self: &Arc<Self>, inner: &mut SigningState, size: u64) -> bool {
         let Some(checkpoint) = inner
-            .candidates
+            .pending_checkpoints
             .get(size)
-            .filter(|candidate| !candidate.signed)
-            .map(|candidate| candidate.note.claimed().clone())
+            .filter(|pending| !pending.signed)
+            .map(|pending| pending.note.claimed().clone())
         else {
             return false;
         };
@@ -71,17 +71,17 @@ impl CheckpointSigner {
         for place in 0..self.cosigning.keys.len() {
             signed |= self.sign_with(inner, place, &checkpoint, &due, now_ms / 1_000).await;
         }
-        let Some(candidate) = inner.candidates.get_mut(size).filter(|_| signed) else { return false };
-        candidate.signed = true;
-        inner.signed_time.observe(size, candidate.time_ms, now_ms);
-        self.look_who_is_missing(inner);
+        let Some(pending) = inner.pending_checkpoints.get_mut(size).filter(|_| signed) else { return false };
+        pending.signed = true;
+        inner.signed_time.observe(size, pending.time_ms, now_ms);
+        self.update_missing_cosigners(inner);
         self.cosigning.standing.write().cosigned_size = inner.highest();
         metrics::counter!("tamga_cosignatures_total").increment(1);
         true
     }
 
     /// Whether this node's clock is right and the checkpoint covers no backdated entry. If not, the status says why.
-    async fn check_times(self: &Arc<Self>, inner: &Inner, size: u64, now_ms: u64) -> bool {
+    async fn check_times(self: &Arc<Self>, inner: &SigningState, size: u64, now_ms: u64) -> bool {
         let off_ms = now_ms.abs_diff(self.time.corrected_ms(now_ms));
         let reason = if off_ms > 0 {
             format!("this node's clock differs from the other nodes' by {off_ms} ms")
@@ -109,7 +109,7 @@ impl CheckpointSigner {
     /// not sign.
     async fn sign_with(
         self: &Arc<Self>,
-        inner: &mut Inner,
+        inner: &mut SigningState,
         place: usize,
         checkpoint: &Checkpoint,
         due: &[&Policy],
@@ -122,14 +122,14 @@ impl CheckpointSigner {
             return false;
         }
         let size = checkpoint.size.get();
-        let Some(memory) = inner.memories.get_mut(place) else { return false };
-        if let Err(forbidden) = memory.check(checkpoint) {
+        let Some(state) = inner.last_signed_states.get_mut(place) else { return false };
+        if let Err(forbidden) = state.check(checkpoint) {
             // A larger size was already signed, perhaps before a restart. A later checkpoint will be signed instead.
             tracing::info!(size, %forbidden, "not cosigned");
             return false;
         }
-        if let Some(write) = memory.remember(checkpoint)
-            && let Err(error) = self.context.seams.blocking.run(move || write.perform()).await
+        if let Some(write) = state.remember(checkpoint)
+            && let Err(error) = self.context.deps.blocking.run(move || write.perform()).await
         {
             let what = format!("the cosigning memory cannot be written: {error}; check the disk and restart");
             inner.stopped = Some(what.clone());
@@ -137,7 +137,7 @@ impl CheckpointSigner {
             return false;
         }
         // After a crash here, the state records a signature that was never released. The same text may be signed again.
-        let Some(candidate) = inner.candidates.get_mut(size) else { return false };
+        let Some(pending) = inner.pending_checkpoints.get_mut(size) else { return false };
         for name in names {
             let key = match CosignerKey::new(name.clone(), Arc::clone(signer)) {
                 Ok(key) => key,
@@ -146,10 +146,10 @@ impl CheckpointSigner {
                     return false;
                 }
             };
-            let note = candidate.note.note().clone();
+            let note = pending.note.note().clone();
             let cosign =
                 move |_: &dyn Signer| key.cosign(&note, time_s).map_err(|error| SignerError(error.to_string()));
-            let signed = self.context.signing(signer, cosign).await.map(|signature| candidate.note.add(signature));
+            let signed = self.context.signing(signer, cosign).await.map(|signature| pending.note.add(signature));
             if !matches!(signed, Ok(Ok(_))) {
                 tracing::error!(size, ?signed, "the cosignature could not be added to the note");
                 return false;
@@ -159,12 +159,17 @@ impl CheckpointSigner {
     }
 
     /// Checks that the checkpoint that this key last signed is part of this node's ledger, and disables the key if not.
-    async fn agrees_with_signed(self: &Arc<Self>, inner: &mut Inner, place: usize, checkpoint: &Checkpoint) -> bool {
-        let unchecked = inner.memories.get(place).and_then(Memory::unchecked);
+    async fn agrees_with_signed(
+        self: &Arc<Self>,
+        inner: &mut SigningState,
+        place: usize,
+        checkpoint: &Checkpoint,
+    ) -> bool {
+        let unchecked = inner.last_signed_states.get(place).and_then(LastSignedState::unchecked);
         let Some(signed) = unchecked.filter(|signed| signed.size <= checkpoint.size.get()) else { return true };
         let Ok(size) = TreeSize::new(signed.size) else { return true };
         let store = Arc::clone(&self.ledger.store);
-        let roots = match self.context.seams.blocking.run(move || store.roots_at(size)).await {
+        let roots = match self.context.deps.blocking.run(move || store.roots_at(size)).await {
             Ok(roots) => roots,
             Err(error) => {
                 self.ledger.read_failed(&error);
@@ -172,9 +177,9 @@ impl CheckpointSigner {
             }
         };
         let ours = Checkpoint { size, roots, ..checkpoint.clone() };
-        if Signed::of(&ours) == signed {
-            if let Some(memory) = inner.memories.get_mut(place) {
-                memory.agrees();
+        if CheckpointSummary::new(&ours) == signed {
+            if let Some(state) = inner.last_signed_states.get_mut(place) {
+                state.mark_checked();
             }
             return true;
         }
@@ -187,18 +192,24 @@ impl CheckpointSigner {
     }
 
     /// Disables a key for the rest of this process, reports the reason and saves the evidence.
-    pub(super) async fn silence(self: &Arc<Self>, inner: &mut Inner, place: usize, what: String, evidence: String) {
+    pub(super) async fn silence(
+        self: &Arc<Self>,
+        inner: &mut SigningState,
+        place: usize,
+        what: String,
+        evidence: String,
+    ) {
         tracing::error!(what, "a cosigner key of this node is silent");
         metrics::counter!("tamga_cosigner_silenced_total").increment(1);
         let this = Arc::clone(self);
         let time_ms = self.context.now_ms();
         self.context
-            .seams
+            .deps
             .blocking
             .run(move || this.evidence.files.keep_raw("own-cosigner", time_ms, evidence.as_bytes()))
             .await;
-        if let Some(memory) = inner.memories.get_mut(place) {
-            memory.silence(what.clone());
+        if let Some(state) = inner.last_signed_states.get_mut(place) {
+            state.silence(what.clone());
         }
         self.cosigning.standing.write().silent = Some(what);
     }

@@ -25,11 +25,11 @@ const ADDRESS_BYTES_MAX: usize = 255;
 #[derive(Debug, Default)]
 pub(crate) struct Addresses {
     configured: BTreeMap<NodeId, String>,
-    inner: Mutex<Inner>,
+    inner: Mutex<LearnedAddresses>,
 }
 
 #[derive(Debug, Default)]
-struct Inner {
+struct LearnedAddresses {
     announced: BTreeMap<NodeId, String>,
     gossiped: BTreeMap<NodeId, String>,
     /// Which of a node's addresses is tried next.
@@ -57,10 +57,10 @@ impl Addresses {
     }
 
     /// Returns the address to use when adding `node` to Raft, if one is known.
-    pub(crate) fn of(&self, node: u32) -> Option<String> {
+    pub(crate) fn get(&self, node: u32) -> Option<String> {
         let id = NodeId(u64::from(node));
-        let told = |inner: &Inner| inner.announced.get(&id).or_else(|| inner.gossiped.get(&id)).cloned();
-        self.configured.get(&id).cloned().or_else(|| told(&self.inner.lock()))
+        let reported = |inner: &LearnedAddresses| inner.announced.get(&id).or_else(|| inner.gossiped.get(&id)).cloned();
+        self.configured.get(&id).cloned().or_else(|| reported(&self.inner.lock()))
     }
 
     /// Returns the address to try now. The next attempt uses a different one unless `keep` is called.
@@ -94,13 +94,13 @@ fn is_address(text: &str) -> bool {
 
 /// A dialer that tries each of a node's known addresses in rotation.
 #[derive(Debug)]
-pub(crate) struct FindingDialer {
+pub(crate) struct RotatingDialer {
     pub(crate) addresses: Arc<Addresses>,
     pub(crate) dialer: Arc<dyn Dialer>,
 }
 
 #[async_trait]
-impl Dialer for FindingDialer {
+impl Dialer for RotatingDialer {
     async fn dial(&self, node: NodeId, address: &str) -> io::Result<Box<dyn Stream>> {
         let unknown = || io::Error::new(io::ErrorKind::NotFound, format!("no address of {node} is known"));
         let (place, address) = self.addresses.attempt(node, address).ok_or_else(unknown)?;
@@ -135,10 +135,10 @@ mod tests {
         let addresses = Addresses::default();
         for bad in ["", "host", ":1", "host:0", "host:70000", "a b:1", "a\n:1", &format!("{}:1", "x".repeat(255))] {
             addresses.announced(7, bad);
-            assert_eq!(addresses.of(7), None, "{bad:?}");
+            assert_eq!(addresses.get(7), None, "{bad:?}");
         }
         addresses.announced(7, "[::1]:70");
-        assert_eq!(addresses.of(7).as_deref(), Some("[::1]:70"));
+        assert_eq!(addresses.get(7).as_deref(), Some("[::1]:70"));
         assert_eq!(configured("a:1").of(2).as_deref(), Some("a:1"));
     }
 }

@@ -21,7 +21,7 @@ use super::incarnation::Incarnation;
 use super::members::Members;
 use crate::proto::{AnnounceReply, AnnounceRequest, NodeAddress, Standing};
 use crate::shared::context::Context;
-use crate::shared::disk_space::Room;
+use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::Ledger;
 
 /// How often this node announces itself.
@@ -37,7 +37,7 @@ pub(crate) struct Announcer {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
-    pub(crate) room: Arc<Room>,
+    pub(crate) disk_space: Arc<DiskSpaceMonitor>,
     pub(crate) incarnation: Arc<Incarnation>,
 }
 
@@ -73,7 +73,7 @@ impl Announcer {
         match self.members.peers.announce(peer, request).await {
             Ok(AnnounceReply { standing, decisions, addresses }) => {
                 self.hear(peer, standing);
-                self.members.foresee(peer, decisions).await;
+                self.members.adopt_decisions(peer, decisions).await;
                 // Only keep the addresses of current nodes, so that a peer cannot exhaust this node's memory.
                 let roster = self.members.roster.now();
                 for NodeAddress { node, address } in addresses.into_iter().take(ADDRESSES_MAX) {
@@ -93,18 +93,18 @@ impl Announcer {
         self.incarnation.heard_of(from, &request.birth).await;
         let decisions = self.members.decisions(request.decided_leaf).await.unwrap_or_default();
         let roster = self.members.roster.now();
-        let known = roster.in_force().filter_map(|(node, _)| Some((node, self.members.addresses.of(node)?)));
+        let known = roster.in_force().filter_map(|(node, _)| Some((node, self.members.addresses.get(node)?)));
         let addresses = known.map(|(node, address)| NodeAddress { node, address }).take(ADDRESSES_MAX).collect();
         AnnounceReply { standing: Some(self.standing()), decisions, addresses }
     }
 
     fn standing(&self) -> Standing {
         Standing {
-            address: self.members.addresses.of(self.context.node).unwrap_or_default(),
+            address: self.members.addresses.get(self.context.node).unwrap_or_default(),
             software: self.context.tuning.software.clone(),
             rules_version: RULES_VERSION,
             applied_size: self.ledger.store.size().get(),
-            disk_low: self.room.disk_low(),
+            disk_low: self.disk_space.disk_low(),
             stopping: self.context.leaving.load(Ordering::Relaxed)
                 || self.context.is_stopping()
                 || self.ledger.damage.is_known(),

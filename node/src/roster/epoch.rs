@@ -23,7 +23,7 @@ use tamga_ledger::tree::{Hash, Roots};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 
-use super::Governed;
+use super::SignedDecision;
 use crate::shared::answer::CoreError;
 
 /// The file in the data folder that holds the decision for this node's epoch.
@@ -94,7 +94,7 @@ impl NewEpoch {
 
     /// Checks that the organisations signed the decision, according to the registry and policy in `trust`.
     pub(crate) fn check(&self, trust: &Trust) -> Result<(), NotAnEpoch> {
-        Governed::verify(&self.bytes, trust).map(drop).ok_or(NotAnEpoch::NotSigned)
+        SignedDecision::verify(&self.bytes, trust).map(drop).ok_or(NotAnEpoch::NotSigned)
     }
 
     /// Reads the decision from a node's data folder. Returns `None` if the cluster was never recovered.

@@ -19,8 +19,8 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::addresses::Addresses;
 use super::peer_status::PeerStatuses;
 use super::peers::Peers;
-use super::trust_policy::Trusted;
-use super::{Governed, RosterNow};
+use super::trust_policy::TrustTracker;
+use super::{LiveRoster, SignedDecision};
 use crate::shared::clock::PeerClocks;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
@@ -30,19 +30,19 @@ use crate::shared::settings::NodeSigner;
 const DECISIONS_MAX: usize = 256;
 const DECISIONS_BYTES_MAX: usize = super::peers::ANNOUNCE_BYTES_MAX / 2;
 
-/// All that this node knows of the other nodes.
+/// Everything that this node knows about the other nodes.
 #[derive(Debug)]
 pub(crate) struct Members {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     /// The current roster, used by everything that manages connections.
-    pub(crate) roster: RosterNow,
+    pub(crate) roster: LiveRoster,
     pub(crate) addresses: Arc<Addresses>,
     /// The status that each peer last announced.
     pub(crate) peer_status: PeerStatuses,
     pub(crate) peers: Peers,
     /// The current cosigning policy.
-    pub(crate) trusted: Trusted,
+    pub(crate) trusted: TrustTracker,
 }
 
 impl Members {
@@ -55,11 +55,12 @@ impl Members {
     /// Returns the signed decisions after leaf `after`, or `None` if they cannot be read.
     pub(crate) async fn decisions(self: &Arc<Self>, after: u64) -> Option<Vec<Bytes>> {
         let this = Arc::clone(self);
-        let read = self.context.seams.blocking.run(move || this.decisions_after(after)).await;
+        let read = self.context.deps.blocking.run(move || this.decisions_after(after)).await;
         read.map_err(|error| self.ledger.read_failed(&error)).ok()
     }
 
-    /// Leaf of the last decision about nodes in this node's ledger; 0 for none but the genesis record.
+    /// Returns the leaf of the last decision about nodes in this node's ledger, or 0 if there is only the genesis
+    /// record.
     pub(crate) fn decided_leaf(&self) -> u64 {
         self.decision_leaves().last().copied().unwrap_or(0)
     }
@@ -92,14 +93,14 @@ impl Members {
 
     /// Adopts decisions that this node's ledger does not have yet, if the organisations signed them with their current
     /// keys. A key that leaked and was replaced can no longer decide anything.
-    pub(crate) async fn foresee(self: &Arc<Self>, from: u32, decisions: Vec<Bytes>) {
+    pub(crate) async fn adopt_decisions(self: &Arc<Self>, from: u32, decisions: Vec<Bytes>) {
         if decisions.is_empty() {
             return;
         }
         let trust = self.trust_now();
-        let verified = self.context.seams.blocking.run(move || {
+        let verified = self.context.deps.blocking.run(move || {
             let decisions = decisions.iter().take(DECISIONS_MAX);
-            decisions.map(|decision| Governed::verify(decision, &trust)).collect::<Vec<_>>()
+            decisions.map(|decision| SignedDecision::verify(decision, &trust)).collect::<Vec<_>>()
         });
         let verified = verified.await;
         let bad = verified.iter().filter(|decision| decision.is_none()).count();
@@ -112,16 +113,17 @@ impl Members {
             );
             self.learn_history(from).await;
         }
-        self.roster.foresee(&verified.into_iter().flatten().collect::<Vec<_>>());
+        self.roster.adopt_decisions(&verified.into_iter().flatten().collect::<Vec<_>>());
     }
 
-    /// Like [`foresee`](Self::foresee), for all decisions since the genesis record, on a node that knows nothing later.
-    /// Each is verified with the keys that the organisations had at that point. Returns the valid ones.
-    pub(crate) async fn foresee_all(&self, mut decisions: Vec<Bytes>) -> Vec<Governed> {
+    /// Like [`adopt_decisions`](Self::adopt_decisions), for all decisions since the genesis record, on a node that
+    /// knows nothing later. Each is verified with the keys that the organisations had at that point. Returns the valid
+    /// ones.
+    pub(crate) async fn adopt_all_decisions(&self, mut decisions: Vec<Bytes>) -> Vec<SignedDecision> {
         decisions.truncate(DECISIONS_MAX);
         let genesis = Arc::clone(&self.context.trust);
-        let signed = self.context.seams.blocking.run(move || Governed::walk(&decisions, &genesis)).await;
-        self.roster.foresee(&signed);
+        let signed = self.context.deps.blocking.run(move || SignedDecision::walk(&decisions, &genesis)).await;
+        self.roster.adopt_decisions(&signed);
         signed
     }
 
@@ -193,7 +195,11 @@ impl Members {
 
     /// Returns whether a majority of the voters, counting this node, have recently announced a status that `counts`
     /// accepts.
-    pub(crate) fn hears_most(&self, status: &Status, counts: impl Fn(&crate::proto::Standing) -> bool) -> bool {
+    pub(crate) fn is_majority_reporting(
+        &self,
+        status: &Status,
+        counts: impl Fn(&crate::proto::Standing) -> bool,
+    ) -> bool {
         Self::is_majority_with_self(status, |node| self.peer_status.fresh(node).is_some_and(|one| counts(&one)))
     }
 
@@ -212,7 +218,7 @@ impl PeerClocks for Members {
     }
 
     fn has_majority_reported(&self, status: &Status) -> bool {
-        self.hears_most(status, |_| true)
+        self.is_majority_reporting(status, |_| true)
     }
 }
 

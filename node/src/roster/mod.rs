@@ -62,7 +62,7 @@ pub struct Roster {
 impl Roster {
     /// Builds the roster from the judging state, or from the genesis record if the ledger is empty.
     #[must_use]
-    pub fn of(state: &State, trust: &Trust) -> Self {
+    pub fn from_state(state: &State, trust: &Trust) -> Self {
         if state.head().size.is_empty() {
             return Self::of_genesis(trust);
         }
@@ -126,7 +126,7 @@ impl Roster {
 
     /// Applies a signed decision ahead of the ledger. Nodes already in the ledger are left unchanged: the judge is
     /// authoritative for them, and it may refuse a signed record.
-    pub(crate) fn foresee(&mut self, decision: &Governed) {
+    pub(crate) fn adopt_decisions(&mut self, decision: &SignedDecision) {
         match &decision.0 {
             Governance::NodeAdd { organisation, role, keys } => {
                 let Some(role) = NodeRole::from_number(*role) else { return };
@@ -160,11 +160,11 @@ impl Roster {
 }
 
 /// A governance decision signed by a quorum of organisations, which may not be in this node's ledger yet. Only
-/// [`Governed::verify`] creates one.
+/// [`SignedDecision::verify`] creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Governed(Governance);
+pub(crate) struct SignedDecision(Governance);
 
-impl Governed {
+impl SignedDecision {
     /// Verifies a record from a peer. Returns `None` unless it is a decision signed by a quorum of organisations.
     pub(crate) fn verify(bytes: &[u8], trust: &Trust) -> Option<Self> {
         let submission = Submission::from_bytes(bytes).ok()?;
@@ -201,9 +201,9 @@ impl Governed {
 }
 
 /// Returns the voters after applying `decisions` in ledger order.
-pub(crate) fn voters_after(genesis: &Nodes, decisions: &[Governed]) -> BTreeSet<u32> {
+pub(crate) fn voters_after(genesis: &Nodes, decisions: &[SignedDecision]) -> BTreeSet<u32> {
     let mut voters: BTreeSet<u32> = genesis.voters().map(|(id, _)| id).collect();
-    for Governed(decision) in decisions {
+    for SignedDecision(decision) in decisions {
         if let Governance::ClusterEpoch { voters: going_on, .. } = decision {
             voters = going_on.iter().copied().collect();
             continue;
@@ -245,9 +245,9 @@ impl KeySource for RecordKeys<'_> {
 
 /// Publishes the current roster to the components that manage connections.
 #[derive(Debug)]
-pub(crate) struct RosterNow(watch::Sender<Arc<Roster>>);
+pub(crate) struct LiveRoster(watch::Sender<Arc<Roster>>);
 
-impl RosterNow {
+impl LiveRoster {
     pub(crate) fn new(roster: Roster) -> Self {
         Self(watch::Sender::new(Arc::new(roster)))
     }
@@ -266,8 +266,8 @@ impl RosterNow {
     }
 
     /// Applies decisions received from peers.
-    pub(crate) fn foresee(&self, decisions: &[Governed]) {
-        self.change(|roster| decisions.iter().for_each(|decision| roster.foresee(decision)));
+    pub(crate) fn adopt_decisions(&self, decisions: &[SignedDecision]) {
+        self.change(|roster| decisions.iter().for_each(|decision| roster.adopt_decisions(decision)));
     }
 
     /// Records Raft's current voters.

@@ -22,22 +22,22 @@ pub(crate) struct PeerStatuses {
 
 impl PeerStatuses {
     /// Returns the age and contents of the last status from `node`.
-    pub(crate) fn of(&self, node: u32) -> Option<(Duration, Standing)> {
+    pub(crate) fn latest(&self, node: u32) -> Option<(Duration, Standing)> {
         self.heard.lock().get(&node).map(|(at, standing)| (at.elapsed(), standing.clone()))
     }
 
     /// Returns the status of `node`, unless it is stale.
     pub(crate) fn fresh(&self, node: u32) -> Option<Standing> {
-        self.of(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
+        self.latest(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
     }
 
     /// Estimates the current clock of each node that `counts` accepts, from its recent status.
     pub(crate) fn clocks(&self, counts: impl Fn(u32) -> bool) -> Vec<u64> {
         let heard = self.heard.lock();
-        let is_fresh = |at: &Instant, said: &Standing| at.elapsed() < FRESH && said.clock_ms > 0;
-        let fresh = heard.iter().filter(|(node, (at, said))| is_fresh(at, said) && counts(**node));
+        let is_fresh = |at: &Instant, status: &Standing| at.elapsed() < FRESH && status.clock_ms > 0;
+        let fresh = heard.iter().filter(|(node, (at, status))| is_fresh(at, status) && counts(**node));
         let since = |at: &Instant| u64::try_from(at.elapsed().as_millis()).unwrap_or(u64::MAX);
-        fresh.map(|(_, (at, said))| said.clock_ms.saturating_add(since(at))).collect()
+        fresh.map(|(_, (at, status))| status.clock_ms.saturating_add(since(at))).collect()
     }
 
     /// Whether `node` has called this one or answered it within `period`.

@@ -114,7 +114,7 @@ impl Peers {
         Ok(self.limited(to, call).await?.note)
     }
 
-    /// Asks `to` for the highest note it knows that this cosigner key has signed; empty for none.
+    /// Asks `to` for the highest note that it knows this cosigner key has signed. The reply is empty if there is none.
     pub(crate) async fn highest_cosigned(&self, to: u32, key: &PublicKey) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.get_highest_cosigned(GetHighestCosignedRequest { key: key.0.to_vec().into() });

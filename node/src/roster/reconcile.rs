@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep};
 use super::epoch::Epoch;
 use super::members::Members;
 use crate::shared::context::Context;
-use crate::shared::disk_space::Room;
+use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::Ledger;
 
 /// How often the leader compares the membership with the decisions.
@@ -40,7 +40,7 @@ const SUCCESSOR_ATTEMPTS: u32 = 3;
 
 /// One change of the membership.
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Step {
+enum MembershipStep {
     /// Add a node as a learner.
     Learn(Member),
     /// Promote a learner to voter once it has the log.
@@ -58,7 +58,7 @@ fn next_steps(
     members: &[MemberStatus],
     own: NodeId,
     address_of: impl Fn(u32) -> Option<String>,
-) -> Vec<Step> {
+) -> Vec<MembershipStep> {
     let id_of = |id: u32| NodeId(u64::from(id));
     let role = |member: &MemberStatus| {
         let id = u32::try_from(member.member.id.0).ok();
@@ -66,15 +66,17 @@ fn next_steps(
     };
     let is_member = |id: u32| members.iter().any(|member| member.member.id == id_of(id));
     let missing = decided.keys().copied().filter(|id| !is_member(*id));
-    let learn = missing.filter_map(|id| Some(Step::Learn(Member { id: id_of(id), address: address_of(id)? })));
+    let learn =
+        missing.filter_map(|id| Some(MembershipStep::Learn(Member { id: id_of(id), address: address_of(id)? })));
     let with = |voter: bool| members.iter().filter(move |member| member.voter == voter);
     // Demote the other nodes first, while this node is still leader and can do so.
     let (others, this): (Vec<&MemberStatus>, Vec<_>) = with(true).partition(|member| member.member.id != own);
     let surplus = others.into_iter().chain(this).filter(|member| role(member) != Some(NodeRole::Voter));
-    let demote = surplus.map(|member| Step::Demote(member.member.id));
-    let gone = with(false).filter(|member| role(member).is_none()).map(|member| Step::Leave(member.member.id));
+    let demote = surplus.map(|member| MembershipStep::Demote(member.member.id));
+    let gone =
+        with(false).filter(|member| role(member).is_none()).map(|member| MembershipStep::Leave(member.member.id));
     let due = with(false).filter(|member| role(member) == Some(NodeRole::Voter));
-    let promote = due.map(|member| Step::Promote(member.member.id));
+    let promote = due.map(|member| MembershipStep::Promote(member.member.id));
     learn.chain(demote).chain(gone).chain(promote).collect()
 }
 
@@ -84,7 +86,7 @@ pub(crate) struct Reconciler {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
-    pub(crate) room: Arc<Room>,
+    pub(crate) disk_space: Arc<DiskSpaceMonitor>,
     pub(crate) epoch: Arc<Epoch>,
 }
 
@@ -92,7 +94,7 @@ impl Reconciler {
     /// Reconciles whenever this node leads, until it stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
-        while let Some(term) = self.ledger.leads_next(&mut statuses).await {
+        while let Some(term) = self.ledger.wait_for_leadership(&mut statuses).await {
             tokio::select! {
                 () = self.reconcile_in(&consensus, term) => {}
                 () = self.context.stopped() => return,
@@ -116,16 +118,16 @@ impl Reconciler {
                 sleep(TICK).await;
                 continue;
             }
-            if self.room.space.is_low() && resigned.is_none_or(|at| at.elapsed() > RESIGN_AGAIN) {
+            if self.disk_space.gauge.is_low() && resigned.is_none_or(|at| at.elapsed() > RESIGN_AGAIN) {
                 resigned = Some(Instant::now());
                 self.resign(consensus, &status).await;
             }
             if status.joint {
-                self.succeeded(consensus.settle_membership().await, "completing a change that was half done");
+                self.log_step_result(consensus.settle_membership().await, "completing a change that was half done");
             }
             for step in self.steps(&status) {
                 // A lagging learner must not block the remaining steps.
-                if self.succeeded(self.take(consensus, &step).await, &step) {
+                if self.log_step_result(self.take(consensus, &step).await, &step) {
                     break;
                 }
             }
@@ -136,39 +138,43 @@ impl Reconciler {
     /// Transfers leadership to a voter that recently reported free disk space, because a leader with a full disk stops
     /// all sequencing. Consensus separately handles space for the log itself.
     async fn resign(&self, consensus: &Consensus, status: &Status) {
-        let roomy = |member: &&MemberStatus| {
+        let has_space = |member: &&MemberStatus| {
             let heard = u32::try_from(member.member.id.0).ok().and_then(|id| self.members.peer_status.fresh(id));
             member.voter && heard.is_some_and(|standing| !standing.disk_low && !standing.stopping)
         };
         let others = status.members.iter().filter(|member| member.member.id != status.id);
-        let Some(successor) = others.filter(roomy).max_by_key(|member| member.matched) else { return };
+        let Some(successor) = others.filter(has_space).max_by_key(|member| member.matched) else { return };
         tracing::warn!(successor = %successor.member, "this node leads and its disk is nearly full: it hands over");
         if let Err(error) = consensus.hand_over(Some(successor.member.id)).await {
             tracing::warn!(%error, "leadership is not handed over");
         }
     }
 
-    fn steps(&self, status: &Status) -> Vec<Step> {
+    fn steps(&self, status: &Status) -> Vec<MembershipStep> {
         let state = self.ledger.state.read();
         if state.head().size.is_empty() {
             return Vec::new();
         }
         let decided = state.nodes().members().map(|(id, node)| (id, node.role)).collect();
         drop(state);
-        next_steps(&decided, &status.members, status.id, |id| self.members.addresses.of(id))
+        next_steps(&decided, &status.members, status.id, |id| self.members.addresses.get(id))
     }
 
-    async fn take(&self, consensus: &Consensus, step: &Step) -> Result<LogPosition, MembershipError> {
+    async fn take(&self, consensus: &Consensus, step: &MembershipStep) -> Result<LogPosition, MembershipError> {
         match step {
-            Step::Learn(member) => consensus.add_learner(member.clone()).await,
-            Step::Promote(node) => consensus.promote(*node).await,
-            Step::Demote(node) => consensus.demote(*node).await,
-            Step::Leave(node) => consensus.remove(*node).await,
+            MembershipStep::Learn(member) => consensus.add_learner(member.clone()).await,
+            MembershipStep::Promote(node) => consensus.promote(*node).await,
+            MembershipStep::Demote(node) => consensus.demote(*node).await,
+            MembershipStep::Leave(node) => consensus.remove(*node).await,
         }
     }
 
     /// Logs the result of a step, and returns whether it succeeded or another change is in progress.
-    fn succeeded(&self, taken: Result<LogPosition, MembershipError>, what: &(impl std::fmt::Debug + ?Sized)) -> bool {
+    fn log_step_result(
+        &self,
+        taken: Result<LogPosition, MembershipError>,
+        what: &(impl std::fmt::Debug + ?Sized),
+    ) -> bool {
         match taken {
             Ok(position) => {
                 metrics::counter!("tamga_membership_changes_total").increment(1);
@@ -242,7 +248,7 @@ mod tests {
         listed.iter().map(member).collect()
     }
 
-    fn steps(decided: &[(u32, NodeRole)], listed: &[(u64, bool)]) -> Vec<Step> {
+    fn steps(decided: &[(u32, NodeRole)], listed: &[(u64, bool)]) -> Vec<MembershipStep> {
         let decided = decided.iter().copied().collect();
         next_steps(&decided, &members(listed), NodeId(1), |id| (id != 9).then(|| format!("host:{id}")))
     }
@@ -258,24 +264,27 @@ mod tests {
     #[test]
     fn a_new_node_learns_before_it_votes() {
         let decided = [(1, Voter), (2, Voter), (3, Voter), (4, Voter), (9, Voter)];
-        let learn = Step::Learn(Member { id: NodeId(4), address: "host:4".to_owned() });
+        let learn = MembershipStep::Learn(Member { id: NodeId(4), address: "host:4".to_owned() });
         assert_eq!(steps(&decided, &THREE), [learn], "nobody knows where node 9 is yet");
-        assert_eq!(steps(&decided, &[&THREE[..], &[(4, false)]].concat()), [Step::Promote(NodeId(4))]);
+        assert_eq!(steps(&decided, &[&THREE[..], &[(4, false)]].concat()), [MembershipStep::Promote(NodeId(4))]);
         assert_eq!(steps(&decided, &[&THREE[..], &[(4, true)]].concat()), []);
     }
 
     #[test]
     fn a_removed_node_first_loses_its_vote_and_the_leader_comes_last() {
-        assert_eq!(steps(&[(2, Voter)], &THREE), [Step::Demote(NodeId(3)), Step::Demote(NodeId(1))]);
+        assert_eq!(
+            steps(&[(2, Voter)], &THREE),
+            [MembershipStep::Demote(NodeId(3)), MembershipStep::Demote(NodeId(1))]
+        );
         let without_three = [(1, Voter), (2, Voter)];
-        assert_eq!(steps(&without_three, &[(1, true), (2, true), (3, false)]), [Step::Leave(NodeId(3))]);
+        assert_eq!(steps(&without_three, &[(1, true), (2, true), (3, false)]), [MembershipStep::Leave(NodeId(3))]);
         assert_eq!(steps(&without_three, &[(1, true), (2, true)]), []);
     }
 
     #[test]
     fn a_demoted_voter_stays_as_a_learner() {
         let decided = [(1, Voter), (2, Learner), (3, Voter)];
-        assert_eq!(steps(&decided, &THREE), [Step::Demote(NodeId(2))]);
+        assert_eq!(steps(&decided, &THREE), [MembershipStep::Demote(NodeId(2))]);
         assert_eq!(steps(&decided, &[(1, true), (2, false), (3, true)]), []);
     }
 }

@@ -71,10 +71,10 @@ fn ids(roster: &Roster) -> Vec<u32> {
 #[test]
 fn before_the_first_leaf_the_nodes_are_those_of_the_genesis_record_and_afterwards_the_ledgers() {
     let (election, trust) = election();
-    assert_eq!(Roster::of(&State::empty(), &trust), Roster::of_genesis(&trust));
-    let roster = Roster::of(&ledger(&election, &[]), &trust);
+    assert_eq!(Roster::from_state(&State::empty(), &trust), Roster::of_genesis(&trust));
+    let roster = Roster::from_state(&ledger(&election, &[]), &trust);
     assert_eq!((ids(&roster), &roster), (vec![1, 2, 3, 4], &Roster::of_genesis(&trust)));
-    let roster = Roster::of(&ledger(&election, &[add(5, 50), remove(3)]), &trust);
+    let roster = Roster::from_state(&ledger(&election, &[add(5, 50), remove(3)]), &trust);
     assert_eq!(ids(&roster), [1, 2, 4, 5]);
     assert_eq!(roster.get(5).unwrap().organisation, "org2");
     assert!(roster.is_removed(3) && roster.get(3).is_none() && !roster.is_removed(5) && !roster.is_removed(99));
@@ -86,22 +86,25 @@ fn before_the_first_leaf_the_nodes_are_those_of_the_genesis_record_and_afterward
 #[test]
 fn only_a_decision_that_a_quorum_of_organisations_has_signed_is_believed() {
     let (election, trust) = election();
-    assert_eq!(Governed::verify(&signed(&election, &[2, 1, 3], &add(5, 50)), &trust), Some(Governed(add(5, 50))));
-    assert_eq!(Governed::verify(&signed(&election, &[2, 1], &add(5, 50)), &trust), None, "two of four");
+    assert_eq!(
+        SignedDecision::verify(&signed(&election, &[2, 1, 3], &add(5, 50)), &trust),
+        Some(SignedDecision(add(5, 50)))
+    );
+    assert_eq!(SignedDecision::verify(&signed(&election, &[2, 1], &add(5, 50)), &trust), None, "two of four");
     // Three keys, one of which belongs to no organisation.
-    assert_eq!(Governed::verify(&signed(&election, &[2, 1, 9], &add(5, 50)), &trust), None);
+    assert_eq!(SignedDecision::verify(&signed(&election, &[2, 1, 9], &add(5, 50)), &trust), None);
     let other = TestElection::new(NODES, 1, 2, NOW_MS + 1);
     assert_ne!(other.id(), election.id());
-    assert_eq!(Governed::verify(&signed(&other, &[2, 1, 3], &add(5, 50)), &trust), None, "of another election");
-    assert_eq!(Governed::verify(&election.preparation()[0], &trust), None, "no decision");
-    assert_eq!(Governed::verify(&election.genesis().to_bytes(), &trust), None, "no decision either");
+    assert_eq!(SignedDecision::verify(&signed(&other, &[2, 1, 3], &add(5, 50)), &trust), None, "of another election");
+    assert_eq!(SignedDecision::verify(&election.preparation()[0], &trust), None, "no decision");
+    assert_eq!(SignedDecision::verify(&election.genesis().to_bytes(), &trust), None, "no decision either");
     let good = signed(&election, &[2, 1, 3], &add(5, 50));
     for bit in 0..good.len() * 8 {
         let mut bad = good.clone();
         bad[bit / 8] ^= 1 << (bit % 8);
-        assert_eq!(Governed::verify(&bad, &trust), None, "bit {bit}");
+        assert_eq!(SignedDecision::verify(&bad, &trust), None, "bit {bit}");
     }
-    assert!((0..good.len()).all(|cut| Governed::verify(&good[..cut], &trust).is_none()));
+    assert!((0..good.len()).all(|cut| SignedDecision::verify(&good[..cut], &trust).is_none()));
 }
 
 /// Decisions signed before a record key was replaced still determine the voters, a majority of whom a new node must
@@ -123,8 +126,8 @@ fn decisions_count_by_the_keys_that_the_organisations_had_then() {
         signed(&election, &[11, 12, 3], &add(6, 60)),
         signed(&election, &[2, 1, 3], &add(7, 70)),
     ];
-    let walked = Governed::walk(&shown.map(Bytes::from), &trust);
-    assert_eq!(walked, [add(5, 50), renewed(1), renewed(2), add(6, 60)].map(Governed));
+    let walked = SignedDecision::walk(&shown.map(Bytes::from), &trust);
+    assert_eq!(walked, [add(5, 50), renewed(1), renewed(2), add(6, 60)].map(SignedDecision));
     let voters = voters_after(&Nodes::of_genesis(trust.election()), &walked);
     assert_eq!(voters, (1..=6).collect::<BTreeSet<u32>>());
 }
@@ -133,30 +136,30 @@ fn decisions_count_by_the_keys_that_the_organisations_had_then() {
 fn what_peers_show_may_let_somebody_in_and_takes_nobodys_place() {
     let (_, trust) = election();
     let mut roster = Roster::of_genesis(&trust);
-    roster.foresee(&Governed(add(5, 50)));
+    roster.adopt_decisions(&SignedDecision(add(5, 50)));
     assert_eq!((ids(&roster), roster.ledger().len()), (vec![1, 2, 3, 4, 5], 4));
     let before = roster.clone();
     // The id or certificate is already used, by a node in the ledger or by one learned from peers.
     for taken in [add(3, 60), add(6, 3), add(5, 61), add(6, 50)] {
-        roster.foresee(&Governed(taken.clone()));
+        roster.adopt_decisions(&SignedDecision(taken.clone()));
         assert_eq!(roster, before, "{taken:?}");
     }
     // Only the ledger can remove a node that is in the ledger.
-    roster.foresee(&Governed(remove(3)));
+    roster.adopt_decisions(&SignedDecision(remove(3)));
     assert_eq!(roster, before);
-    roster.foresee(&Governed(Governance::NodeSetRole { node: 5, role: NodeRole::Learner as u8 }));
+    roster.adopt_decisions(&SignedDecision(Governance::NodeSetRole { node: 5, role: NodeRole::Learner as u8 }));
     assert_eq!(roster, before);
     let mut impossible = add(7, 70);
     if let Governance::NodeAdd { role, .. } = &mut impossible {
         *role = 9;
     }
-    roster.foresee(&Governed(impossible));
+    roster.adopt_decisions(&SignedDecision(impossible));
     assert_eq!(roster, before);
 
-    roster.foresee(&Governed(remove(5)));
+    roster.adopt_decisions(&SignedDecision(remove(5)));
     assert!(roster.is_removed(5) && roster.get(5).is_none() && !roster.pins().any(|(_, id)| id == NodeId(5)));
     // It stays removed, in whatever order the decisions are replayed.
-    roster.foresee(&Governed(add(5, 50)));
+    roster.adopt_decisions(&SignedDecision(add(5, 50)));
     assert!(roster.is_removed(5));
 }
 
@@ -165,7 +168,7 @@ fn no_peer_can_fill_the_roster() {
     let (_, trust) = election();
     let mut roster = Roster::of_genesis(&trust);
     for id in 5..5 + 2 * SHOWN_MAX as u32 {
-        roster.foresee(&Governed(add(id, id as u8)));
+        roster.adopt_decisions(&SignedDecision(add(id, id as u8)));
     }
     assert_eq!(ids(&roster).len(), NODES as usize + SHOWN_MAX);
 }
@@ -175,7 +178,7 @@ fn the_ledgers_word_replaces_what_was_shown() {
     let (election, trust) = election();
     let mut roster = Roster::of_genesis(&trust);
     for shown in [add(5, 50), add(6, 60), add(7, 70)] {
-        roster.foresee(&Governed(shown));
+        roster.adopt_decisions(&SignedDecision(shown));
     }
     // Node 5 was added as announced. Node 8 took the certificate announced for node 6, so node 6 can never be accepted.
     let state = ledger(&election, &[add(5, 50), add(8, 60)]);
@@ -186,19 +189,19 @@ fn the_ledgers_word_replaces_what_was_shown() {
     assert_eq!(pins.get(&Digest([60; 32])), Some(&NodeId(8)));
     let removed = ledger(&election, &[add(5, 50), add(8, 60), remove(5)]);
     roster.follow(Arc::clone(removed.nodes()));
-    roster.foresee(&Governed(add(5, 50)));
+    roster.adopt_decisions(&SignedDecision(add(5, 50)));
     assert!(roster.is_removed(5) && roster.get(5).is_none(), "shown again, it stays removed");
 }
 
 #[test]
 fn whoever_follows_hears_of_changes_only() {
     let (election, trust) = election();
-    let now = RosterNow::new(Roster::of_genesis(&trust));
+    let now = LiveRoster::new(Roster::of_genesis(&trust));
     let mut follower = now.subscribe();
     now.follow(Arc::new(Nodes::of_genesis(trust.election())));
-    now.foresee(&[Governed(remove(3)), Governed(add(3, 60))]);
+    now.adopt_decisions(&[SignedDecision(remove(3)), SignedDecision(add(3, 60))]);
     assert!(!follower.has_changed().unwrap());
-    now.foresee(&[Governed(add(5, 50))]);
+    now.adopt_decisions(&[SignedDecision(add(5, 50))]);
     assert!(follower.has_changed().unwrap());
     assert_eq!(ids(&follower.borrow_and_update()), [1, 2, 3, 4, 5]);
     now.follow(Arc::clone(ledger(&election, &[add(5, 50)]).nodes()));

@@ -24,17 +24,17 @@ use crate::shared::lock::Lock;
 
 /// Maximum number of archived checkpoints searched per decision. The first one matches unless this node got its archive
 /// from peers.
-const CANDIDATES_MAX: usize = 256;
+const SEARCHED_MAX: usize = 256;
 
 /// The trust policy in force, and the history that proves it.
 #[derive(Debug)]
-pub(crate) struct Trusted {
+pub(crate) struct TrustTracker {
     now: Lock<Arc<Trust>>,
     /// The leaf of the last decision in the cached history (0 if none), and the encoded history.
     history: Mutex<(u64, Arc<Vec<u8>>)>,
 }
 
-impl Trusted {
+impl TrustTracker {
     /// Starts from the genesis record, updated with the ledger's registry.
     pub(crate) fn new(genesis: &Trust, ledger: &Nodes) -> Self {
         let trusted = Self {
@@ -116,7 +116,7 @@ impl Members {
         let published = self.ledger.store.size();
         let Ok(before) = TreeSize::new(leaf.get()) else { return Ok(None) };
         let Ok(end) = TreeSize::new(published.get() + 1) else { return Ok(None) };
-        let archived = self.ledger.store.checkpoints(leaf.size_after()..end, CANDIDATES_MAX)?;
+        let archived = self.ledger.store.checkpoints(leaf.size_after()..end, SEARCHED_MAX)?;
         Ok(archived.into_iter().find(|archived| trust.verify_due(before, archived.note.as_bytes()).is_ok()))
     }
 
@@ -132,7 +132,7 @@ impl Members {
             }
         };
         let this = Arc::clone(self);
-        let walked = self.context.seams.blocking.run(move || {
+        let walked = self.context.deps.blocking.run(move || {
             let history = History::from_bytes(&bytes)?;
             this.context.trust.follow(&history).map(|trust| (history, trust))
         });

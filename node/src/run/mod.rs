@@ -29,7 +29,7 @@ use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use self::prepare::Prepared;
+use self::prepare::NodeInputs;
 use self::serve::{serve_admin, serve_peers, serve_public};
 use self::sockets::{AddressesFile, Sockets};
 use crate::admin::Admin;
@@ -42,6 +42,9 @@ use crate::server::{Network, Stop, Stopper};
 use crate::shared::supervisor::Supervisor;
 use crate::witnesses::WitnessesError;
 
+#[doc(hidden)]
+pub use crate::compat::run::Seams;
+
 /// The name of the file in the data folder that lists the node's listening addresses.
 pub const ADDRESSES_FILE: &str = "addresses.json";
 /// How long connecting to a peer may take, handshake included.
@@ -51,7 +54,7 @@ const HAND_OVER: Duration = Duration::from_secs(10);
 
 /// A node's injected dependencies, which a simulation can replace.
 #[derive(Clone)]
-pub struct Seams {
+pub struct NodeDeps {
     /// The file system.
     pub disk: Arc<dyn Disk>,
     /// Wall clock.
@@ -72,7 +75,7 @@ pub struct Seams {
     pub readers: Option<Handle>,
 }
 
-impl std::fmt::Debug for Seams {
+impl std::fmt::Debug for NodeDeps {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Seams").field("disk", &self.disk).field("network", &self.network).finish_non_exhaustive()
     }
@@ -83,11 +86,11 @@ impl std::fmt::Debug for Seams {
 pub struct Addresses {
     /// The node's id.
     pub node: u32,
-    /// For other nodes.
+    /// The address of the listener for other nodes.
     pub peer: SocketAddr,
-    /// For the public.
+    /// The address of the public listener.
     pub public: SocketAddr,
-    /// For the operator.
+    /// The address of the operator's listener.
     pub admin: SocketAddr,
 }
 
@@ -158,8 +161,8 @@ pub enum RunError {
 ///
 /// # Errors
 /// Returns a [`RunError`] if the node did not start or had to stop. The process should then exit with a non-zero code.
-pub async fn run(config: Config, seams: Seams, shutdown: impl Future<Output = ()> + Send) -> Result<(), RunError> {
-    run_with_address(config, None, seams, shutdown).await
+pub async fn run(config: Config, deps: NodeDeps, shutdown: impl Future<Output = ()> + Send) -> Result<(), RunError> {
+    run_with_address(config, None, deps, shutdown).await
 }
 
 /// Like [`run`], with the address that the site shows in QR codes and commands.
@@ -169,36 +172,36 @@ pub async fn run(config: Config, seams: Seams, shutdown: impl Future<Output = ()
 pub async fn run_with_address(
     config: Config,
     address: Option<PublicAddress>,
-    seams: Seams,
+    deps: NodeDeps,
     shutdown: impl Future<Output = ()> + Send,
 ) -> Result<(), RunError> {
-    let prepared = Prepared::new(&config, &seams)?;
+    let inputs = NodeInputs::new(&config, &deps)?;
     let supervisor = Supervisor::default();
     let (admin_stopper, admin_stop) = Stopper::new();
-    let admin = Admin::new(seams.metrics.clone());
-    let sockets = Sockets::bind(&config, seams.network.as_ref()).await?;
+    let admin = Admin::new(deps.metrics.clone());
+    let sockets = Sockets::bind(&config, deps.network.as_ref()).await?;
     let addresses = sockets.addresses(&config)?;
     let admin_task = serve_admin(&config, &supervisor, &admin, sockets.admin, admin_stop);
     tokio::pin!(shutdown);
-    let setup = prepared.setup(&config, addresses.peer);
-    let core_seams = prepared.core_seams(&seams)?;
+    let setup = inputs.setup(&config, addresses.peer);
+    let core_deps = inputs.core_deps(&deps)?;
     // Replay can take a long time, so a signal cancels it. That is safe, because replay only reads.
     let core = tokio::select! {
         biased;
         () = &mut shutdown => return Ok(()),
-        core = Core::start_under(supervisor.clone(), setup, core_seams) => core?,
+        core = Core::start_under(supervisor.clone(), setup, core_deps) => core?,
     };
-    admin.started(&core);
-    admin.certified(&prepared.certificates);
+    admin.set_core(&core);
+    admin.set_certificates(&inputs.certificates);
     let (peer_stopper, peer_stop) = Stopper::new();
     let (public_stopper, public_stop) = Stopper::new();
-    let connections = follow_keys(&supervisor, &prepared, &core, &peer_stop);
-    let witnesses = ask_witnesses(&supervisor, &prepared, &core, &admin, &public_stop);
-    let peer_task = serve_peers(&config, &prepared, &core, sockets.peer, peer_stop)?;
-    let public_task = serve_public(&config, address, &seams, &prepared, &core, sockets.public, public_stop)?;
-    let file = AddressesFile::write(seams.disk.as_ref(), &config.data_dir, &addresses)?;
+    let connections = follow_keys(&supervisor, &inputs, &core, &peer_stop);
+    let witnesses = ask_witnesses(&supervisor, &inputs, &core, &admin, &public_stop);
+    let peer_task = serve_peers(&config, &inputs, &core, sockets.peer, peer_stop)?;
+    let public_task = serve_public(&config, address, &deps, &inputs, &core, sockets.public, public_stop)?;
+    let file = AddressesFile::write(deps.disk.as_ref(), &config.data_dir, &addresses)?;
     tracing::info!(
-        node = config.node, election = %prepared.trust.election_id(), peer = %addresses.peer,
+        node = config.node, election = %inputs.trust.election_id(), peer = %addresses.peer,
         public = %addresses.public, admin = %addresses.admin, size = %core.store().size(), "node started"
     );
     tokio::select! {
@@ -211,10 +214,10 @@ pub async fn run_with_address(
             core.leave(HAND_OVER).await;
         }
     }
-    file.remove(seams.disk.as_ref());
+    file.remove(deps.disk.as_ref());
     public_stopper.stop();
-    ended(witnesses).await;
-    ended([public_task]).await;
+    join_all(witnesses).await;
+    join_all([public_task]).await;
     let drain = Duration::from_millis(config.limits.drain_ms);
     if core.watch_fatal().borrow().is_none() && !core.settle_promises(drain).await {
         tracing::warn!("records that this node promised are not sequenced yet; it takes them up again when it starts");
@@ -222,10 +225,10 @@ pub async fn run_with_address(
     // A crash before this point is like a power cut: everything acknowledged is already durable.
     core.shutdown().await;
     peer_stopper.stop();
-    ended([peer_task]).await;
-    ended(connections).await;
+    join_all([peer_task]).await;
+    join_all(connections).await;
     admin_stopper.stop();
-    ended([admin_task]).await;
+    join_all([admin_task]).await;
     tracing::info!("stopped");
     // Also report failures during shutdown, after which some data may not be durable or its state may be unknown.
     let fatal = core.watch_fatal().borrow().clone();
@@ -237,13 +240,13 @@ pub async fn run_with_address(
 }
 
 /// Starts the tasks that keep the accepted peer keys and the served certificates in line with the ledger.
-fn follow_keys(supervisor: &Supervisor, prepared: &Prepared, core: &Arc<Core>, stop: &Stop) -> [JoinHandle<()>; 2] {
+fn follow_keys(supervisor: &Supervisor, inputs: &NodeInputs, core: &Arc<Core>, stop: &Stop) -> [JoinHandle<()>; 2] {
     let nodes = core.nodes();
-    let pins = prepared.pins.clone();
+    let pins = inputs.pins.clone();
     let until = stop.clone();
     let follow = move || follow_nodes(nodes.clone(), pins.clone(), until.clone());
     let nodes = core.nodes();
-    let certificates = prepared.certificates.clone();
+    let certificates = inputs.certificates.clone();
     let until = stop.clone();
     let keep = move || certificates.clone().keep(nodes.clone(), until.clone());
     [supervisor.side("pinned keys", stop, follow), supervisor.side("certificates", stop, keep)]
@@ -251,13 +254,13 @@ fn follow_keys(supervisor: &Supervisor, prepared: &Prepared, core: &Arc<Core>, s
 
 fn ask_witnesses(
     supervisor: &Supervisor,
-    prepared: &Prepared,
+    inputs: &NodeInputs,
     core: &Arc<Core>,
     admin: &Admin,
     stop: &Stop,
 ) -> Option<JoinHandle<()>> {
-    let witnesses = prepared.witnesses.clone()?;
-    admin.witnessed(&witnesses);
+    let witnesses = inputs.witnesses.clone()?;
+    admin.set_witnesses(&witnesses);
     let core = Arc::clone(core);
     let until = stop.clone();
     Some(supervisor.side("witnesses", stop, move || witnesses.clone().ask(Arc::clone(&core), until.clone())))
@@ -276,7 +279,7 @@ async fn follow_nodes(mut nodes: watch::Receiver<Arc<Roster>>, pins: LivePins, s
 }
 
 /// Waits for tasks to finish. The supervisor has already reported any failure.
-async fn ended(tasks: impl IntoIterator<Item = JoinHandle<()>>) {
+async fn join_all(tasks: impl IntoIterator<Item = JoinHandle<()>>) {
     for task in tasks {
         let _ = task.await;
     }

@@ -10,9 +10,9 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 
 use super::sockets::AddressesFile;
-use super::{DIAL_TIMEOUT, RunError, Seams, disk_error};
+use super::{DIAL_TIMEOUT, NodeDeps, RunError, disk_error};
 use crate::config::Config;
-use crate::core::{CoreSeams, CoreSetup};
+use crate::core::{CoreDeps, CoreSetup};
 use crate::keys::LoadedIdentity;
 use crate::provision::read_genesis;
 use crate::server::certificates::Certificates;
@@ -20,7 +20,7 @@ use crate::server::tls::{LivePins, Pins, TlsDialer};
 use crate::witnesses::Witnesses;
 
 /// The validated inputs for starting a node.
-pub(super) struct Prepared {
+pub(super) struct NodeInputs {
     genesis: Submission,
     pub(super) trust: Trust,
     pub(super) identity: LoadedIdentity,
@@ -29,25 +29,25 @@ pub(super) struct Prepared {
     pub(super) certificates: Certificates,
 }
 
-impl Prepared {
-    pub(super) fn new(config: &Config, seams: &Seams) -> Result<Self, RunError> {
-        let disk = seams.disk.as_ref();
+impl NodeInputs {
+    pub(super) fn new(config: &Config, deps: &NodeDeps) -> Result<Self, RunError> {
+        let disk = deps.disk.as_ref();
         disk.create_dir_all(&config.data_dir).map_err(disk_error("create", &config.data_dir))?;
-        AddressesFile::of(&config.data_dir).remove(disk);
+        AddressesFile::new(&config.data_dir).remove(disk);
         let genesis = read_genesis(disk, &config.genesis)?;
         let trust = Trust::from_submission(genesis.clone(), None)
             .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
-        let identity = LoadedIdentity::load(disk, &config.keys_dir, &seams.passphrases)?;
+        let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases)?;
         identity.check_clear(trust.election().real != 0)?;
         match trust.node(config.node) {
             Some(registered) => identity.check(&registered.keys, &config.keys_dir)?,
             None => check_joining(config, &trust, &identity)?,
         }
-        let pins = LivePins::new(Pins::of(&trust));
-        let dialer = || Arc::clone(&seams.dialer);
+        let pins = LivePins::new(Pins::from_trust(&trust));
+        let dialer = || Arc::clone(&deps.dialer);
         let witnesses = config.witnesses.as_ref().map(|witnesses| Witnesses::open(disk, witnesses, dialer()));
         let witnesses = witnesses.transpose()?;
-        let certificates = Certificates::open(config, seams, &identity.tls)?;
+        let certificates = Certificates::open(config, deps, &identity.tls)?;
         Ok(Self { genesis, trust, identity, pins, witnesses, certificates })
     }
 
@@ -63,13 +63,13 @@ impl Prepared {
         }
     }
 
-    pub(super) fn core_seams(&self, seams: &Seams) -> Result<CoreSeams, RunError> {
-        let dialer = TlsDialer::new(&self.certificates.peer(), &self.pins, Arc::clone(&seams.dialer), DIAL_TIMEOUT)?;
-        Ok(CoreSeams {
-            disk: Arc::clone(&seams.disk),
-            clock: Arc::clone(&seams.clock),
-            entropy: Arc::clone(&seams.entropy),
-            blocking: Arc::clone(&seams.blocking),
+    pub(super) fn core_deps(&self, deps: &NodeDeps) -> Result<CoreDeps, RunError> {
+        let dialer = TlsDialer::new(&self.certificates.peer(), &self.pins, Arc::clone(&deps.dialer), DIAL_TIMEOUT)?;
+        Ok(CoreDeps {
+            disk: Arc::clone(&deps.disk),
+            clock: Arc::clone(&deps.clock),
+            entropy: Arc::clone(&deps.entropy),
+            blocking: Arc::clone(&deps.blocking),
             dialer: Arc::new(dialer),
         })
     }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use tokio::task::JoinHandle;
 
-use super::prepare::Prepared;
-use super::{RunError, Seams};
+use super::prepare::NodeInputs;
+use super::{NodeDeps, RunError};
 use crate::admin::{Admin, AdminListener};
 use crate::api::{self, Site, peer};
 use crate::config::{Config, PublicAddress};
@@ -21,7 +21,8 @@ const PEER_DRAIN: Duration = Duration::from_millis(500);
 const PEER_STREAMS_MAX: u32 = 1_024;
 /// The HTTP/2 flow-control window for peers. It is large because appends of several megabytes are in flight at once.
 const PEER_WINDOW_BYTES: u32 = 16 << 20;
-/// The memory that public connections may hold for what their clients have sent. docs/reference/api.md lists the same number.
+/// The memory that public connections may hold for what their clients have sent. docs/reference/api.md lists the same
+/// number.
 const INBOUND_BYTES_MAX: usize = 48 << 20;
 /// The maximum number of connections to the admin listener.
 const ADMIN_CONNECTIONS_MAX: u32 = 64;
@@ -64,7 +65,7 @@ pub(super) fn serve_admin(
 
 pub(super) fn serve_peers(
     config: &Config,
-    prepared: &Prepared,
+    inputs: &NodeInputs,
     core: &Arc<Core>,
     listener: Box<dyn Listener>,
     stop: Stop,
@@ -72,8 +73,8 @@ pub(super) fn serve_peers(
     let handler = PeerListener {
         server: HttpServer::new(peer::router(core), header_timeout(config), PEER_STREAMS_MAX)
             .with_window(PEER_WINDOW_BYTES),
-        tls: peer_server(&prepared.certificates.peer(), &prepared.pins)?,
-        pins: prepared.pins.clone(),
+        tls: peer_server(&inputs.certificates.peer(), &inputs.pins)?,
+        pins: inputs.pins.clone(),
         handshake_timeout: header_timeout(config),
         write_stall_max: Duration::from_millis(config.limits.write_stall_ms_max),
     };
@@ -86,15 +87,15 @@ pub(super) fn serve_peers(
 pub(super) fn serve_public(
     config: &Config,
     address: Option<PublicAddress>,
-    seams: &Seams,
-    prepared: &Prepared,
+    deps: &NodeDeps,
+    inputs: &NodeInputs,
     core: &Arc<Core>,
     listener: Box<dyn Listener>,
     stop: Stop,
 ) -> Result<JoinHandle<()>, RunError> {
     let limits = &config.limits;
-    let blocking = Arc::clone(&seams.blocking);
-    let clock = Arc::clone(&seams.clock);
+    let blocking = Arc::clone(&deps.blocking);
+    let clock = Arc::clone(&deps.clock);
     let site = Site::with_address(Arc::clone(core), blocking, clock, limits.clone(), stop.clone(), address);
     let router = api::router(&site);
     let quick = api::quick(&site);
@@ -102,11 +103,11 @@ pub(super) fn serve_public(
     let server = server.with_shortcut(api::submit::Submit::new(&site)).with_inbound_limit(INBOUND_BYTES_MAX);
     let handler = PublicListener {
         server: server.with_quick(Arc::new(move |request| quick.answer(request))),
-        tls: public_server_by_name(&prepared.certificates.public(), &prepared.certificates.peer())?,
+        tls: public_server_by_name(&inputs.certificates.public(), &inputs.certificates.peer())?,
         plaintext: config.public.plaintext,
         handshake_timeout: header_timeout(config),
         write_stall_max: Duration::from_millis(limits.write_stall_ms_max),
-        readers: seams.readers.clone(),
+        readers: deps.readers.clone(),
     };
     let gate = Gate::new(limits.public_connections_max, limits.public_connections_per_address_max);
     let drain = Duration::from_millis(limits.drain_ms);

@@ -46,13 +46,13 @@ pub(super) struct AddressesFile(PathBuf);
 
 impl AddressesFile {
     /// Returns a handle to the file in `folder`, whether or not it exists.
-    pub(super) fn of(folder: &Path) -> Self {
+    pub(super) fn new(folder: &Path) -> Self {
         Self(folder.join(ADDRESSES_FILE))
     }
 
     /// Writes the file. A full disk is not an error, because the file is only a hint.
     pub(super) fn write(disk: &dyn Disk, folder: &Path, addresses: &Addresses) -> Result<Self, RunError> {
-        let Self(path) = Self::of(folder);
+        let Self(path) = Self::new(folder);
         // Serialising numbers and addresses cannot fail.
         let text = serde_json::to_string_pretty(addresses).unwrap_or_default() + "\n";
         match disk.replace(&path, text.as_bytes()) {

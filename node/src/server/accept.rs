@@ -118,14 +118,14 @@ const TLS_HANDSHAKE: u8 = 0x16;
 
 /// The protocol indicated by a connection's first bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Opening {
+pub(super) enum DetectedProtocol {
     Tls,
     Http2,
     Http1,
 }
 
 /// An accepted stream whose writes fail if the peer stops reading for too long.
-pub(super) struct Guarded {
+pub(super) struct GuardedStream {
     inner: Box<dyn Stream>,
     seen: Vec<u8>,
     given: usize,
@@ -134,7 +134,7 @@ pub(super) struct Guarded {
     meter: Option<Meter>,
 }
 
-impl Guarded {
+impl GuardedStream {
     pub(super) fn new(inner: Box<dyn Stream>, stall_max: Duration) -> Self {
         Self { inner, seen: Vec::new(), given: 0, stall_max, stalled: None, meter: None }
     }
@@ -144,26 +144,26 @@ impl Guarded {
         Self { meter, ..self }
     }
 
-    /// Like [`watched`](Self::watched), for a write of data.
+    /// Like [`limit_stall`](Self::limit_stall), for a write of data.
     fn count_write(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         if let (Some(meter), Poll::Ready(Ok(1..))) = (&self.meter, &poll) {
             meter.count_write();
         }
-        self.watched(cx, poll)
+        self.limit_stall(cx, poll)
     }
 
     /// Reads just enough to detect the protocol. The bytes are replayed to the next reader. The caller must apply a
     /// timeout.
-    pub(super) async fn opening(&mut self) -> io::Result<Opening> {
+    pub(super) async fn detect_protocol(&mut self) -> io::Result<DetectedProtocol> {
         loop {
             if self.seen.first() == Some(&TLS_HANDSHAKE) {
-                return Ok(Opening::Tls);
+                return Ok(DetectedProtocol::Tls);
             }
             if !HTTP2_PREFACE.starts_with(&self.seen) {
-                return Ok(Opening::Http1);
+                return Ok(DetectedProtocol::Http1);
             }
             if self.seen.len() == HTTP2_PREFACE.len() {
-                return Ok(Opening::Http2);
+                return Ok(DetectedProtocol::Http2);
             }
             let mut next = [0; 24];
             let wanted = HTTP2_PREFACE.len() - self.seen.len();
@@ -176,7 +176,7 @@ impl Guarded {
     }
 
     /// Fails when `poll` has been pending for too long without a break.
-    fn watched<T>(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
+    fn limit_stall<T>(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
         if poll.is_ready() {
             self.stalled = None;
             return poll;
@@ -192,7 +192,7 @@ impl Guarded {
     }
 }
 
-impl AsyncRead for Guarded {
+impl AsyncRead for GuardedStream {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = &mut *self;
         if this.given < this.seen.len() {
@@ -212,7 +212,7 @@ impl AsyncRead for Guarded {
     }
 }
 
-impl AsyncWrite for Guarded {
+impl AsyncWrite for GuardedStream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let poll = Pin::new(&mut self.inner).poll_write(cx, bytes);
         self.count_write(cx, poll)
@@ -220,12 +220,12 @@ impl AsyncWrite for Guarded {
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let poll = Pin::new(&mut self.inner).poll_flush(cx);
-        self.watched(cx, poll)
+        self.limit_stall(cx, poll)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let poll = Pin::new(&mut self.inner).poll_shutdown(cx);
-        self.watched(cx, poll)
+        self.limit_stall(cx, poll)
     }
 
     fn poll_write_vectored(
@@ -248,12 +248,12 @@ mod tests {
 
     use super::*;
 
-    async fn opening_of(bytes: &[u8]) -> (Opening, Vec<u8>) {
+    async fn opening_of(bytes: &[u8]) -> (DetectedProtocol, Vec<u8>) {
         let (mut client, server) = duplex(64);
         client.write_all(bytes).await.unwrap();
         drop(client);
-        let mut guarded = Guarded::new(Box::new(server), Duration::from_secs(1));
-        let opening = guarded.opening().await.unwrap();
+        let mut guarded = GuardedStream::new(Box::new(server), Duration::from_secs(1));
+        let opening = guarded.detect_protocol().await.unwrap();
         let mut all = Vec::new();
         guarded.read_to_end(&mut all).await.unwrap();
         (opening, all)
@@ -262,11 +262,11 @@ mod tests {
     #[tokio::test]
     async fn first_bytes_tell_the_protocol_and_are_not_lost() {
         for (bytes, expected) in [
-            (&b"\x16\x03\x01\x02\x00"[..], Opening::Tls),
-            (b"GET / HTTP/1.1\r\n\r\n", Opening::Http1),
-            (b"PROPFIND / HTTP/1.1\r\n\r\n", Opening::Http1),
-            (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nmore", Opening::Http2),
-            (b"\x00", Opening::Http1),
+            (&b"\x16\x03\x01\x02\x00"[..], DetectedProtocol::Tls),
+            (b"GET / HTTP/1.1\r\n\r\n", DetectedProtocol::Http1),
+            (b"PROPFIND / HTTP/1.1\r\n\r\n", DetectedProtocol::Http1),
+            (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nmore", DetectedProtocol::Http2),
+            (b"\x00", DetectedProtocol::Http1),
         ] {
             assert_eq!(opening_of(bytes).await, (expected, bytes.to_vec()));
         }
@@ -275,7 +275,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_peer_that_takes_nothing_is_given_up() {
         let (_client, server) = duplex(4);
-        let mut guarded = Guarded::new(Box::new(server), Duration::from_secs(30));
+        let mut guarded = GuardedStream::new(Box::new(server), Duration::from_secs(30));
         let error = guarded.write_all(&[0; 100]).await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::TimedOut);
     }

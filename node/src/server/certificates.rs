@@ -24,11 +24,11 @@ use tamga_platform::disk::Disk;
 use tokio::sync::watch;
 
 use super::Stop;
-use super::tls::{Shown, TlsIdentity};
+use super::tls::{ReloadableCertificate, TlsIdentity};
 use crate::config::{Config, Public};
 use crate::core::Roster;
 use crate::keys::{KeyError, Passphrases, load_tls};
-use crate::run::{RunError, Seams};
+use crate::run::{NodeDeps, RunError};
 
 /// How often the files are checked.
 const CHECK: Duration = Duration::from_secs(60);
@@ -60,31 +60,31 @@ pub struct CertificatesStatus {
 /// The certificates of a running node. Clones share the same state.
 #[derive(Debug, Clone)]
 pub struct Certificates {
-    inner: Arc<Inner>,
+    inner: Arc<CertificateStore>,
 }
 
 #[derive(Debug)]
-struct Inner {
+struct CertificateStore {
     node: u32,
     keys_dir: PathBuf,
-    files: Option<Files>,
+    files: Option<CertificateFiles>,
     check: Duration,
-    seams: CertificateSeams,
-    public: Shown,
-    peer: Shown,
+    deps: CertificateDeps,
+    public: ReloadableCertificate,
+    peer: ReloadableCertificate,
     /// The node's own identity, as loaded at startup.
     own: TlsIdentity,
-    now: Mutex<Now>,
+    now: Mutex<CurrentCertificates>,
 }
 
-struct CertificateSeams {
+struct CertificateDeps {
     disk: Arc<dyn Disk>,
     clock: Arc<dyn Clock>,
     blocking: Arc<dyn Blocking>,
     passphrases: Passphrases,
 }
 
-impl std::fmt::Debug for CertificateSeams {
+impl std::fmt::Debug for CertificateDeps {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("CertificateSeams")
     }
@@ -92,13 +92,13 @@ impl std::fmt::Debug for CertificateSeams {
 
 /// The paths of the public certificate and its key.
 #[derive(Debug, Clone)]
-struct Files {
+struct CertificateFiles {
     certificate: PathBuf,
     key: PathBuf,
 }
 
 #[derive(Debug)]
-struct Now {
+struct CurrentCertificates {
     public: TlsIdentity,
     peer: TlsIdentity,
     next: Option<Digest>,
@@ -106,8 +106,8 @@ struct Now {
     warned_s: i64,
 }
 
-impl Files {
-    fn of(public: &Public) -> Result<Option<Self>, RunError> {
+impl CertificateFiles {
+    fn from_config(public: &Public) -> Result<Option<Self>, RunError> {
         match (&public.certificate, &public.key) {
             (Some(certificate), Some(key)) => Ok(Some(Self { certificate: certificate.clone(), key: key.clone() })),
             (None, None) => Ok(None),
@@ -132,38 +132,38 @@ impl Certificates {
     /// # Errors
     /// [`RunError::Config`] if only one of certificate and key is configured, or [`RunError::Keys`] if they are
     /// unreadable or do not match.
-    pub fn open(config: &Config, seams: &Seams, own: &TlsIdentity) -> Result<Self, RunError> {
-        let files = Files::of(&config.public)?;
-        let public = files.as_ref().map(|files| files.read(&*seams.disk)).transpose()?;
+    pub fn open(config: &Config, deps: &NodeDeps, own: &TlsIdentity) -> Result<Self, RunError> {
+        let files = CertificateFiles::from_config(&config.public)?;
+        let public = files.as_ref().map(|files| files.read(&*deps.disk)).transpose()?;
         let public = public.unwrap_or_else(|| own.clone());
-        let inner = Inner {
+        let inner = CertificateStore {
             node: config.node,
             keys_dir: config.keys_dir.clone(),
             files,
             check: config.public.certificate_check_ms.map_or(CHECK, Duration::from_millis),
-            seams: CertificateSeams {
-                disk: Arc::clone(&seams.disk),
-                clock: Arc::clone(&seams.clock),
-                blocking: Arc::clone(&seams.blocking),
-                passphrases: seams.passphrases.clone(),
+            deps: CertificateDeps {
+                disk: Arc::clone(&deps.disk),
+                clock: Arc::clone(&deps.clock),
+                blocking: Arc::clone(&deps.blocking),
+                passphrases: deps.passphrases.clone(),
             },
-            public: Shown::new(&public)?,
-            peer: Shown::new(own)?,
+            public: ReloadableCertificate::new(&public)?,
+            peer: ReloadableCertificate::new(own)?,
             own: own.clone(),
-            now: Mutex::new(Now { public, peer: own.clone(), next: None, fault: None, warned_s: 0 }),
+            now: Mutex::new(CurrentCertificates { public, peer: own.clone(), next: None, fault: None, warned_s: 0 }),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
 
     /// Returns the certificate that the public listener presents.
     #[must_use]
-    pub fn public(&self) -> Shown {
+    pub fn public(&self) -> ReloadableCertificate {
         self.inner.public.clone()
     }
 
     /// Returns the certificate that the peer listener and the dialer present to other nodes.
     #[must_use]
-    pub fn peer(&self) -> Shown {
+    pub fn peer(&self) -> ReloadableCertificate {
         self.inner.peer.clone()
     }
 
@@ -192,7 +192,7 @@ impl Certificates {
             let roster = Arc::clone(&nodes.borrow_and_update());
             let inner = Arc::clone(&self.inner);
             let registered = roster.get(self.inner.node).map(|node| node.keys.tls_spki_sha256);
-            self.inner.seams.blocking.run(move || inner.look(registered)).await;
+            self.inner.deps.blocking.run(move || inner.refresh(registered)).await;
             tokio::select! {
                 biased;
                 () = &mut stopped => return,
@@ -203,23 +203,23 @@ impl Certificates {
     }
 }
 
-impl Inner {
+impl CertificateStore {
     fn clock_s(&self) -> i64 {
-        i64::try_from(self.seams.clock.now_ms() / 1_000).unwrap_or(i64::MAX)
+        i64::try_from(self.deps.clock.now_ms() / 1_000).unwrap_or(i64::MAX)
     }
 
     /// Updates both certificates and warns of expiry. Blocks.
-    fn look(&self, registered: Option<Digest>) {
+    fn refresh(&self, registered: Option<Digest>) {
         let mut now = self.now.lock();
-        self.look_at_peer(&mut now, registered);
-        self.look_at_public(&mut now);
+        self.refresh_peer(&mut now, registered);
+        self.refresh_public(&mut now);
         self.warn(&mut now);
     }
 
     /// Switches the peer certificate to whichever of the node's own and its successor is registered.
-    fn look_at_peer(&self, now: &mut Now, registered: Option<Digest>) {
+    fn refresh_peer(&self, now: &mut CurrentCertificates, registered: Option<Digest>) {
         let folder = self.keys_dir.join("next");
-        let next = match load_tls(&*self.seams.disk, &folder, &self.seams.passphrases) {
+        let next = match load_tls(&*self.deps.disk, &folder, &self.deps.passphrases) {
             Ok((next, _)) => Some(next),
             Err(KeyError::File(KeyFileError::Io { source, .. })) if source.kind() == std::io::ErrorKind::NotFound => {
                 None
@@ -245,9 +245,9 @@ impl Inner {
     }
 
     /// Reloads the public certificate from the configured files, or uses the peer certificate if none are configured.
-    fn look_at_public(&self, now: &mut Now) {
+    fn refresh_public(&self, now: &mut CurrentCertificates) {
         let read = match &self.files {
-            Some(files) => files.read(&*self.seams.disk),
+            Some(files) => files.read(&*self.deps.disk),
             None => Ok(now.peer.clone()),
         };
         let fault = match read {
@@ -269,7 +269,7 @@ impl Inner {
         now.fault = fault;
     }
 
-    fn warn(&self, now: &mut Now) {
+    fn warn(&self, now: &mut CurrentCertificates) {
         let clock_s = self.clock_s();
         let not_after_s = now.public.valid_s().1;
         let left_s = not_after_s.saturating_sub(clock_s);

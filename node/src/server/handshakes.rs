@@ -20,11 +20,11 @@ const PROVEN_NETWORKS_MAX: usize = 256;
 #[derive(Debug)]
 pub(super) struct Handshakes {
     max: usize,
-    state: Mutex<State>,
+    state: Mutex<HandshakeQueue>,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct HandshakeQueue {
     /// Oldest first. Dropping a sender ends its handshake.
     pending: Vec<(IpAddr, oneshot::Sender<()>)>,
     proven: VecDeque<IpAddr>,
@@ -57,7 +57,7 @@ impl Handshakes {
     }
 }
 
-impl State {
+impl HandshakeQueue {
     fn displace_one(&mut self) {
         let mut counts = BTreeMap::<IpAddr, usize>::new();
         for (network, _) in &self.pending {

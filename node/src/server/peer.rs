@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::accept::{Guarded, Handler};
+use super::accept::{GuardedStream, Handler};
 use super::handshakes::Handshakes;
 use super::http::{HttpServer, Version};
 use super::tls::LivePins;
@@ -25,7 +25,7 @@ const WARNING_PERIOD: Duration = Duration::from_secs(60);
 pub struct PeerListener {
     /// The HTTP/2 server with the peer services.
     pub server: HttpServer,
-    /// From [`super::tls::peer_server`].
+    /// The TLS acceptor, created by [`super::tls::peer_server`].
     pub tls: TlsAcceptor,
     /// The mapping from pinned certificates to nodes.
     pub pins: LivePins,
@@ -42,7 +42,7 @@ impl std::fmt::Debug for PeerListener {
 }
 
 impl PeerListener {
-    fn identity(&self, stream: &TlsStream<Guarded>) -> Option<(NodeId, Digest)> {
+    fn identity(&self, stream: &TlsStream<GuardedStream>) -> Option<(NodeId, Digest)> {
         let (_, connection) = stream.get_ref();
         self.pins.node_and_pin(connection.peer_certificates()?.first()?)
     }
@@ -57,7 +57,7 @@ impl PeerListener {
 
     /// Runs the TLS handshake. The error is the reason for the log.
     async fn authenticate(&self, stream: Box<dyn Stream>) -> Result<NodeConnection, String> {
-        let stream = Guarded::new(stream, self.write_stall_max);
+        let stream = GuardedStream::new(stream, self.write_stall_max);
         let stream = match tokio::time::timeout(self.handshake_timeout, self.tls.accept(stream)).await {
             Ok(Ok(stream)) => stream,
             Ok(Err(error)) => return Err(format!("the TLS handshake failed: {error}")),
@@ -87,7 +87,7 @@ impl PeerListener {
 
 /// A connection whose certificate belongs to a node.
 struct NodeConnection {
-    stream: TlsStream<Guarded>,
+    stream: TlsStream<GuardedStream>,
     node: NodeId,
     pin: Digest,
 }
@@ -106,7 +106,7 @@ impl Handler for PeerListener {
     }
 }
 
-/// See [`PeerListener::with_handshake_limit`].
+/// A peer listener that limits unauthenticated connections. [`PeerListener::with_handshake_limit`] creates it.
 struct GuardedPeerListener {
     listener: PeerListener,
     handshakes: Handshakes,
@@ -146,7 +146,7 @@ fn report_refusal(from: SocketAddr, reason: &str, suppressed: Option<u64>) {
     }
 }
 
-/// Keeps strangers from filling the log.
+/// Limits warnings about refused connections, so that strangers cannot fill the log.
 #[derive(Debug, Default)]
 struct WarningLimit {
     period_start: Option<Instant>,

@@ -12,7 +12,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::runtime::Handle;
 use tokio_rustls::TlsAcceptor;
 
-use super::accept::{Guarded, Handler, Opening};
+use super::accept::{DetectedProtocol, GuardedStream, Handler};
 use super::http::{HttpServer, Version};
 use super::inbound::Meter;
 use crate::shared::stop::Stop;
@@ -51,7 +51,7 @@ impl RefusalMark {
 pub struct PublicListener {
     /// The public router.
     pub server: HttpServer,
-    /// From [`super::tls::public_server`].
+    /// The TLS acceptor, created by [`super::tls::public_server`].
     pub tls: TlsAcceptor,
     /// Whether to answer without TLS too.
     pub plaintext: bool,
@@ -72,23 +72,23 @@ impl std::fmt::Debug for PublicListener {
 
 /// A stream that is ready for HTTP.
 enum Ready {
-    Tls(Box<tokio_rustls::server::TlsStream<Guarded>>, Version),
-    Plain(Guarded, Version),
+    Tls(Box<tokio_rustls::server::TlsStream<GuardedStream>>, Version),
+    Plain(GuardedStream, Version),
     Refused,
 }
 
 impl PublicListener {
     async fn open(&self, stream: Box<dyn Stream>, meter: Option<Meter>) -> io::Result<Ready> {
-        let mut stream = Guarded::new(stream, self.write_stall_max).with_meter(meter);
-        let version = match stream.opening().await? {
-            Opening::Tls => {
+        let mut stream = GuardedStream::new(stream, self.write_stall_max).with_meter(meter);
+        let version = match stream.detect_protocol().await? {
+            DetectedProtocol::Tls => {
                 let mut stream = self.tls.accept(stream).await?;
                 stream.get_mut().1.set_buffer_limit(Some(TLS_BUFFER_BYTES));
                 let http2 = stream.get_ref().1.alpn_protocol() == Some(b"h2");
                 return Ok(Ready::Tls(Box::new(stream), if http2 { Version::Two } else { Version::One }));
             }
-            Opening::Http2 => Version::Two,
-            Opening::Http1 => Version::One,
+            DetectedProtocol::Http2 => Version::Two,
+            DetectedProtocol::Http1 => Version::One,
         };
         if self.plaintext {
             return Ok(Ready::Plain(stream, version));

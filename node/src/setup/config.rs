@@ -47,8 +47,8 @@ pub struct Config {
     /// Timeouts and sizes for the core. Omitted values keep their defaults.
     #[serde(default)]
     pub tuning: CoreTuning,
-    /// The cluster epoch. Only a node that joins a recovered cluster needs it (docs/guides/operations.md), because existing
-    /// nodes already know it.
+    /// The cluster epoch. Only a node that joins a recovered cluster needs it (docs/guides/operations.md), because
+    /// existing nodes already know it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_epoch: Option<u32>,
     /// How the node logs.

@@ -10,7 +10,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::{Notify, watch};
 
-use super::settings::{CoreSeams, NodeSigner, NodeSigners, Tuning};
+use super::settings::{CoreDeps, NodeSigner, NodeSigners, Tuning};
 use super::stall::Stall;
 use super::supervisor::Supervisor;
 
@@ -19,7 +19,7 @@ pub(crate) struct Context {
     pub(crate) node: u32,
     pub(crate) secrets: NodeSigners,
     pub(crate) tuning: Tuning,
-    pub(crate) seams: CoreSeams,
+    pub(crate) deps: CoreDeps,
     pub(crate) data_dir: PathBuf,
     /// The election's identity, from the genesis record. For the current cosigning policy, use `Members::trust_now`.
     pub(crate) trust: Arc<Trust>,
@@ -34,7 +34,7 @@ pub(crate) struct Context {
     pub(crate) catching_up: AtomicBool,
     /// Set during a planned shutdown, in which submissions are refused and leadership is transferred.
     pub(crate) leaving: AtomicBool,
-    /// The organisations have removed this node.
+    /// Set once the organisations have removed this node.
     pub(crate) removed: AtomicBool,
     /// Why this node cannot do its work at present. Only the health monitor sets it.
     pub(crate) stall: watch::Sender<Option<Stall>>,
@@ -54,7 +54,7 @@ impl Context {
         node: u32,
         secrets: NodeSigners,
         tuning: Tuning,
-        seams: CoreSeams,
+        deps: CoreDeps,
         data_dir: PathBuf,
         trust: Arc<Trust>,
         supervisor: Supervisor,
@@ -63,7 +63,7 @@ impl Context {
             node,
             secrets,
             tuning,
-            seams,
+            deps,
             data_dir,
             trust,
             fatal: supervisor.fatal().clone(),
@@ -80,7 +80,7 @@ impl Context {
 
     /// Returns the time on this node's clock, ms UTC.
     pub(crate) fn now_ms(&self) -> u64 {
-        self.seams.clock.now_ms()
+        self.deps.clock.now_ms()
     }
 
     /// Whether this node has not applied yet what was committed when it started.
@@ -125,7 +125,7 @@ impl Context {
             work(&**signer)
         } else {
             let signer = Arc::clone(signer);
-            self.seams.blocking.run(move || work(&*signer)).await
+            self.deps.blocking.run(move || work(&*signer)).await
         };
         if let Err(error) = &signed {
             metrics::counter!("tamga_signer_failures_total").increment(1);

@@ -20,7 +20,7 @@ use tamga_platform::disk::Disk;
 
 use super::answer::CoreError;
 use super::context::Context;
-use super::settings::CoreSeams;
+use super::settings::CoreDeps;
 
 /// Name of the file in the data folder.
 const FILE: &str = "damaged";
@@ -70,9 +70,9 @@ pub(crate) struct Damage {
 
 impl Damage {
     /// Creates the tracker, loading any unrepaired damage that an earlier run recorded.
-    pub(crate) fn open(seams: &CoreSeams, data_dir: &Path, store: Arc<Store>) -> Result<Self, CoreError> {
+    pub(crate) fn open(deps: &CoreDeps, data_dir: &Path, store: Arc<Store>) -> Result<Self, CoreError> {
         let path = data_dir.join(FILE);
-        let found = match seams.disk.read(&path, FILE_BYTES_MAX) {
+        let found = match deps.disk.read(&path, FILE_BYTES_MAX) {
             Ok(bytes) => OnceLock::from(serde_json::from_slice(&bytes).unwrap_or_else(|_| LedgerDamage {
                 file: data_dir.join("ledger"),
                 byte: 0,
@@ -101,11 +101,11 @@ impl Damage {
         if self.found.set(damage.clone()).is_err() {
             return;
         }
-        let disk = Arc::clone(&context.seams.disk);
+        let disk = Arc::clone(&context.deps.disk);
         let path = context.data_dir.join(FILE);
         // Serialising strings and numbers cannot fail.
         let text = serde_json::to_string_pretty(&damage).unwrap_or_default() + "\n";
-        let written = context.seams.blocking.run(move || disk.replace(&path, text.as_bytes())).await;
+        let written = context.deps.blocking.run(move || disk.replace(&path, text.as_bytes())).await;
         if let Err(error) = written {
             tracing::error!(%error, "a restart will not know of the damage before it reads those bytes again");
         }

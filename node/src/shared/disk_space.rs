@@ -37,7 +37,7 @@ const OUTBOX_OVERHEAD_BYTES: u64 = 64;
 
 /// The last measurement of free space, and the write budget until the next one.
 #[derive(Debug, Default)]
-pub(crate) struct Space {
+pub(crate) struct SpaceGauge {
     /// Set while submissions are refused.
     low: AtomicBool,
     /// Set while Raft entries are refused.
@@ -48,7 +48,7 @@ pub(crate) struct Space {
     budget: AtomicI64,
 }
 
-impl Space {
+impl SpaceGauge {
     /// Deducts a record of `bytes` from the budget and returns whether it fits.
     pub(crate) fn take(&self, bytes: usize) -> bool {
         let bytes = i64::try_from(bytes as u64 + OUTBOX_OVERHEAD_BYTES).unwrap_or(i64::MAX);
@@ -68,7 +68,7 @@ impl Space {
     }
 
     /// Updates the flags and the budget from a new measurement.
-    fn measured(&self, ledger: u64, outbox: u64, backlog: u64, reserve: u64) {
+    fn update(&self, ledger: u64, outbox: u64, backlog: u64, reserve: u64) {
         let due = backlog.saturating_mul(2);
         let above = |flag: &AtomicBool, free: u64, limit: u64| {
             // Hysteresis: once a flag is set, clearing it needs 1/16 more space, so that it does not flap.
@@ -79,24 +79,24 @@ impl Space {
         self.free.store(free, Ordering::Relaxed);
         above(&self.low, free, reserve.saturating_add(due));
         above(&self.full, ledger, (reserve / 2).saturating_add(due));
-        let room = outbox.saturating_sub(reserve / 2);
-        self.budget.store(i64::try_from(room).unwrap_or(i64::MAX), Ordering::Relaxed);
+        let available = outbox.saturating_sub(reserve / 2);
+        self.budget.store(i64::try_from(available).unwrap_or(i64::MAX), Ordering::Relaxed);
     }
 }
 
 /// The task that measures free disk space and applies backpressure.
 #[derive(Debug)]
-pub(crate) struct Room {
+pub(crate) struct DiskSpaceMonitor {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verifier: Arc<Verifier>,
-    pub(crate) space: Space,
+    pub(crate) gauge: SpaceGauge,
 }
 
-impl Room {
+impl DiskSpaceMonitor {
     /// Returns whether this node is refusing submissions for lack of disk space.
     pub(crate) fn disk_low(&self) -> bool {
-        self.space.is_low() || self.context.consensus.get().is_some_and(tamga_consensus::Consensus::lacks_room)
+        self.gauge.is_low() || self.context.consensus.get().is_some_and(tamga_consensus::Consensus::lacks_room)
     }
 
     /// Measures free space periodically until the node stops.
@@ -114,9 +114,9 @@ impl Room {
 
     /// Measures free space once and pauses or resumes consensus accordingly.
     pub(crate) async fn measure_space(self: &Arc<Self>) {
-        let disk = Arc::clone(&self.context.seams.disk);
+        let disk = Arc::clone(&self.context.deps.disk);
         let folder = self.context.data_dir.clone();
-        let measured = self.context.seams.blocking.run(move || {
+        let measured = self.context.deps.blocking.run(move || {
             let free = |name: &str| disk.free_bytes(&folder.join(Path::new(name)));
             Ok::<_, std::io::Error>((free("ledger")?, free("outbox")?))
         });
@@ -126,16 +126,16 @@ impl Room {
                 return self.context.fail(&format!("the free space of the data folder cannot be measured: {error}"));
             }
         };
-        let was_low = self.space.is_low();
-        let was_full = self.space.is_full();
-        self.space.measured(ledger, outbox, self.backlog_bytes(), self.context.tuning.ledger_reserve_bytes);
-        let low = self.space.is_low();
-        let full = self.space.is_full();
+        let was_low = self.gauge.is_low();
+        let was_full = self.gauge.is_full();
+        self.gauge.update(ledger, outbox, self.backlog_bytes(), self.context.tuning.ledger_reserve_bytes);
+        let low = self.gauge.is_low();
+        let full = self.gauge.is_full();
         if let Some(consensus) = self.context.consensus.get() {
             consensus.hold_entries(full);
         }
         if (low, full) != (was_low, was_full) {
-            let free_mib = self.space.free() >> 20;
+            let free_mib = self.gauge.free() >> 20;
             match (low, full) {
                 (true, true) => tracing::error!(free_mib, "the disk is full: this node takes nothing, and still reads"),
                 (true, false) => tracing::warn!(free_mib, "the disk is nearly full: no submissions are taken"),
@@ -160,9 +160,9 @@ mod tests {
 
     #[test]
     fn admission_stops_before_consensus_and_both_begin_again() {
-        let space = Space::default();
+        let space = SpaceGauge::default();
         let standing = |free, backlog| {
-            space.measured(free, free, backlog, 256 * MIB);
+            space.update(free, free, backlog, 256 * MIB);
             (space.is_low(), space.is_full())
         };
         assert_eq!(standing(300 * MIB, 0), (false, false));
@@ -180,12 +180,12 @@ mod tests {
 
     #[test]
     fn between_two_measurements_no_more_is_taken_than_there_was() {
-        let space = Space::default();
+        let space = SpaceGauge::default();
         assert!(!space.take(1), "nothing is taken before the first measurement");
-        space.measured(100_000, 1_000, 0, 0);
+        space.update(100_000, 1_000, 0, 0);
         assert!(space.take(400) && space.take(400));
         assert!(!space.take(400));
-        space.measured(100_000, 1_000, 0, 0);
+        space.update(100_000, 1_000, 0, 0);
         assert!(space.take(400));
     }
 }

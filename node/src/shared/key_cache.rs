@@ -15,24 +15,24 @@ use super::lock::Lock;
 /// Keys are only ever added, and an id is the hash of its key, so lookups at different times agree. A key that has been
 /// found is cached with its curve point.
 #[derive(Debug, Clone)]
-pub(crate) struct Keys {
+pub(crate) struct KeyCache {
     state: Arc<Lock<State>>,
     found: Arc<Lock<KeyRing>>,
     /// The rules version, taken from the pinned genesis record because records are checked before the state may have
     /// it.
     rules: u32,
     /// The randomness for batch verification of signatures.
-    pub(crate) chance: Chance,
+    pub(crate) randomness: Chance,
 }
 
-impl Keys {
-    /// The keys of a ledger judged by this version of the rules.
-    pub(crate) fn new(state: Arc<Lock<State>>, rules: u32, chance: Chance) -> Self {
-        Self { state, found: Arc::default(), rules, chance }
+impl KeyCache {
+    /// Creates an empty cache for a ledger that is judged by this version of the rules.
+    pub(crate) fn new(state: Arc<Lock<State>>, rules: u32, randomness: Chance) -> Self {
+        Self { state, found: Arc::default(), rules, randomness }
     }
 }
 
-impl KeySource for Keys {
+impl KeySource for KeyCache {
     fn find(&self, id: &KeyId) -> Option<VerificationKey> {
         if let Some(key) = self.found.read().find(id) {
             return Some(key);

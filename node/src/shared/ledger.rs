@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use super::answer::Published;
 use super::context::Context;
 use super::damage::Damage;
-use super::key_cache::Keys;
+use super::key_cache::KeyCache;
 use super::lock::ReadOnly;
 use crate::view::Views;
 
@@ -33,16 +33,16 @@ pub(crate) struct Ledger {
     pub(crate) damage: Damage,
     /// A read-only handle to the judging state. Only apply and catch-up have write access.
     pub(crate) state: ReadOnly<State>,
-    /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_shelf`].
-    pub(crate) shelf: Arc<Folder>,
+    /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_disk_index`].
+    pub(crate) disk_index: Arc<Folder>,
     /// The nodes listed in the genesis record, which apply until leaf 0 exists.
     pub(crate) genesis_nodes: Nodes,
     /// The registered keys, for authentication.
-    pub(crate) keys: Keys,
+    pub(crate) keys: KeyCache,
     pub(crate) views: Views,
     pub(crate) published: watch::Sender<Option<Arc<Published>>>,
     /// The size of the latest pending checkpoint.
-    pub(crate) last_candidate: AtomicU64,
+    pub(crate) last_pending_size: AtomicU64,
     /// The time of the latest batch, whether or not it produced leaves.
     pub(crate) last_batch_ms: AtomicU64,
     /// The number of entries that were judged again at startup.
@@ -72,7 +72,7 @@ impl Ledger {
     pub(crate) async fn record_status(self: &Arc<Self>, id: RecordId) -> Result<RecordStatus, StoreError> {
         let Some(leaf) = self.stored_leaf(&id) else { return Ok(RecordStatus::Absent) };
         let this = Arc::clone(self);
-        self.context.seams.blocking.run(move || this.read_status(&id, leaf)).await
+        self.context.deps.blocking.run(move || this.read_status(&id, leaf)).await
     }
 
     /// The leaf of the record with this whole id, if it is applied. Reads the entry.
@@ -118,8 +118,8 @@ impl Ledger {
 
     /// Stops this node if a read from the on-disk index has failed, because the state may then give wrong answers. Call
     /// this after querying the state about records or voters and before sending the answer.
-    pub(crate) fn check_shelf(&self) -> Result<(), String> {
-        let Some(failure) = self.shelf.failure() else { return Ok(()) };
+    pub(crate) fn check_disk_index(&self) -> Result<(), String> {
+        let Some(failure) = self.disk_index.failure() else { return Ok(()) };
         let why = format!(
             "{failure}; nothing is lost: the next start judges the ledger's entries again. Check the disk if this repeats"
         );
@@ -143,19 +143,19 @@ impl Ledger {
     }
 
     /// The registered keys.
-    pub(crate) fn keys_known(&self) -> Keys {
+    pub(crate) fn key_cache(&self) -> KeyCache {
         self.keys.clone()
     }
 
     /// Calls `look` with the nodes as the ledger records them. Batches and decisions are judged against these.
-    pub(crate) fn with_nodes<T>(&self, look: impl FnOnce(&Nodes) -> T) -> T {
+    pub(crate) fn with_nodes<T>(&self, read: impl FnOnce(&Nodes) -> T) -> T {
         let state = self.state.read();
-        if state.size().is_empty() { look(&self.genesis_nodes) } else { look(state.nodes()) }
+        if state.size().is_empty() { read(&self.genesis_nodes) } else { read(state.nodes()) }
     }
 
     /// Waits until this node is the leader and returns the term, or `None` if the node is stopping. A node with a
     /// damaged ledger never acts as leader, even if consensus elects it.
-    pub(crate) async fn leads_next(&self, statuses: &mut watch::Receiver<Status>) -> Option<u64> {
+    pub(crate) async fn wait_for_leadership(&self, statuses: &mut watch::Receiver<Status>) -> Option<u64> {
         let leads = |status: &Status| status.role == Role::Leader && !self.damage.is_known();
         tokio::select! {
             led = statuses.wait_for(leads) => led.ok().map(|status| status.term),

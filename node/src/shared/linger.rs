@@ -10,20 +10,20 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 /// A burst is over when no batch has been large for this long.
-const CROWD_LASTS: Duration = Duration::from_secs(1);
+const BURST_LASTS: Duration = Duration::from_secs(1);
 /// The length of one pause and (below) the maximum number of pauses per batch. Together they bound the added latency.
 const PAUSE: Duration = Duration::from_millis(5);
 const PAUSES_MAX: u32 = 4;
 
 /// Decides whether the next batch should wait for more records.
 #[derive(Debug)]
-pub(crate) struct Gathering {
+pub(crate) struct AdaptiveLinger {
     /// A batch of this many records indicates a burst. Waiting ends once twice as many are queued.
     large: usize,
     last_large: Option<Instant>,
 }
 
-impl Gathering {
+impl AdaptiveLinger {
     pub(crate) const fn new(large: usize) -> Self {
         Self { large, last_large: None }
     }
@@ -37,7 +37,7 @@ impl Gathering {
 
     /// During a burst, waits while records keep arriving and too few are queued. `waiting` returns the queue length.
     pub(crate) async fn wait(&self, waiting: impl Fn() -> usize) {
-        if self.last_large.is_none_or(|last| last.elapsed() > CROWD_LASTS) {
+        if self.last_large.is_none_or(|last| last.elapsed() > BURST_LASTS) {
             return;
         }
         let mut before = 0;
@@ -57,23 +57,23 @@ mod tests {
     use super::*;
 
     /// Counts the pauses taken when one record is queued and `coming` more arrive during each pause.
-    async fn pauses(gathering: &Gathering, coming: usize) -> u32 {
+    async fn pauses(linger: &AdaptiveLinger, coming: usize) -> u32 {
         let began = Instant::now();
         let made = || (began.elapsed().as_millis() / PAUSE.as_millis()) as u32;
-        gathering.wait(|| 1 + coming * made() as usize).await;
+        linger.wait(|| 1 + coming * made() as usize).await;
         made()
     }
 
     #[tokio::test(start_paused = true)]
     async fn records_wait_only_in_a_crowd_and_only_while_more_come() {
-        let mut gathering = Gathering::new(10);
-        gathering.took(9);
-        assert_eq!(pauses(&gathering, 1).await, 0, "no crowd");
-        gathering.took(10);
-        assert_eq!(pauses(&gathering, 1).await, PAUSES_MAX);
-        assert_eq!(pauses(&gathering, 10).await, 2, "there are enough");
-        assert_eq!(pauses(&gathering, 0).await, 1, "no more come");
-        sleep(CROWD_LASTS).await;
-        assert_eq!(pauses(&gathering, 1).await, 0, "the crowd has gone");
+        let mut linger = AdaptiveLinger::new(10);
+        linger.took(9);
+        assert_eq!(pauses(&linger, 1).await, 0, "no crowd");
+        linger.took(10);
+        assert_eq!(pauses(&linger, 1).await, PAUSES_MAX);
+        assert_eq!(pauses(&linger, 10).await, 2, "there are enough");
+        assert_eq!(pauses(&linger, 0).await, 1, "no more come");
+        sleep(BURST_LASTS).await;
+        assert_eq!(pauses(&linger, 1).await, 0, "the crowd has gone");
     }
 }

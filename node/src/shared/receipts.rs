@@ -20,7 +20,7 @@ impl Ledger {
             return Err(ReceiptError::NotYet { leaf, published: latest });
         };
         let this = Arc::clone(self);
-        let proven = self.context.seams.blocking.run(move || this.prove(leaf, &published));
+        let proven = self.context.deps.blocking.run(move || this.prove(leaf, &published));
         proven.await.map_err(ReceiptError::Store)
     }
 

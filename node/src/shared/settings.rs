@@ -199,8 +199,8 @@ pub struct Tuning {
     pub log_entries_kept: u64,
     /// Maximum total size of the entries kept after compaction.
     pub log_bytes_kept: u64,
-    /// Submissions are refused when the ledger's disk has fewer free bytes than this. See `shared/disk_space.rs` for the
-    /// calculation.
+    /// Submissions are refused when the ledger's disk has fewer free bytes than this. See `shared/disk_space.rs` for
+    /// the calculation.
     pub ledger_reserve_bytes: u64,
     /// The software version that this node reports. Override it only to rehearse an upgrade.
     pub software: String,
@@ -262,7 +262,7 @@ impl Default for Tuning {
 
 /// A core's injected dependencies, which a simulation can replace.
 #[derive(Debug, Clone)]
-pub struct CoreSeams {
+pub struct CoreDeps {
     /// The file system.
     pub disk: Arc<dyn Disk>,
     /// Wall clock.

@@ -28,12 +28,12 @@ impl Stopper {
 
 impl Stop {
     /// Wraps a watch channel. The signal fires when its value becomes true or its sender is dropped.
-    pub(crate) const fn following(signal: watch::Receiver<bool>) -> Self {
+    pub(crate) const fn from_watch(signal: watch::Receiver<bool>) -> Self {
         Self(signal)
     }
 
     /// Returns whether the signal has been sent.
-    pub(crate) fn is_given(&self) -> bool {
+    pub(crate) fn is_signalled(&self) -> bool {
         *self.0.borrow() || self.0.has_changed().is_err()
     }
 

@@ -40,28 +40,28 @@ const OTHER_REASON: Duration = Duration::from_millis(200);
 
 /// Starts and monitors a node's tasks. Clones share the same state.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Supervisor(Arc<Inner>);
+pub(crate) struct Supervisor(Arc<SupervisorState>);
 
 #[derive(Debug, Default)]
-struct Inner {
+struct SupervisorState {
     /// The reason this node must stop. Only the first reason is kept.
     fatal: watch::Sender<Option<String>>,
-    failed: Mutex<BTreeMap<&'static str, Failed>>,
+    failed: Mutex<BTreeMap<&'static str, FailureHistory>>,
 }
 
 /// A task's return type: `()`, or a result with an error message.
-pub(crate) trait Ending: Send {
+pub(crate) trait TaskResult: Send {
     /// Returns the error message, if any.
     fn failure(self) -> Option<String>;
 }
 
-impl Ending for () {
+impl TaskResult for () {
     fn failure(self) -> Option<String> {
         None
     }
 }
 
-impl Ending for Result<(), String> {
+impl TaskResult for Result<(), String> {
     fn failure(self) -> Option<String> {
         self.err()
     }
@@ -69,7 +69,7 @@ impl Ending for Result<(), String> {
 
 /// The failure history of a side task.
 #[derive(Debug)]
-struct Failed {
+struct FailureHistory {
     times: u64,
     last: String,
     at: Instant,
@@ -94,7 +94,7 @@ pub struct FailedTask {
 
 impl Supervisor {
     /// Spawns a task that the node cannot run without. The handle resolves when the task ends.
-    pub(crate) fn essential<E: Ending>(
+    pub(crate) fn essential<E: TaskResult>(
         &self,
         name: &'static str,
         stop: &Stop,
@@ -111,7 +111,7 @@ impl Supervisor {
                     if supervisor.is_over(&stop) {
                         return;
                     }
-                    UNTOLD.to_owned()
+                    ENDED_EARLY.to_owned()
                 }
             };
             supervisor.fail(&format!("the task \"{name}\" failed: {failure}"));
@@ -119,7 +119,7 @@ impl Supervisor {
     }
 
     /// Spawns a task that restarts when it fails. The handle resolves when it ends for good, at shutdown.
-    pub(crate) fn side<E: Ending, F: Future<Output = E> + Send + 'static>(
+    pub(crate) fn side<E: TaskResult, F: Future<Output = E> + Send + 'static>(
         &self,
         name: &'static str,
         stop: &Stop,
@@ -138,12 +138,12 @@ impl Supervisor {
                 if started.elapsed() >= PAUSE_MAX {
                     pause = PAUSE_MIN;
                 }
-                supervisor.side_failed(name, failure.unwrap_or_else(|| UNTOLD.to_owned()), pause);
+                supervisor.record_side_failure(name, failure.unwrap_or_else(|| ENDED_EARLY.to_owned()), pause);
                 tokio::select! {
                     () = sleep(pause) => {}
                     () = stop.stopped() => return,
                 }
-                supervisor.runs_again(name);
+                supervisor.mark_restarted(name);
                 pause = (pause * 2).min(PAUSE_MAX);
             }
         })
@@ -151,7 +151,7 @@ impl Supervisor {
 
     /// Returns whether tasks are expected to end, because of the stop signal or a fatal error.
     fn is_over(&self, stop: &Stop) -> bool {
-        stop.is_given() || self.0.fatal.borrow().is_some()
+        stop.is_signalled() || self.0.fatal.borrow().is_some()
     }
 
     /// Runs essential work in the caller's task, as when consensus runs the judge in its own task. A panic stops the
@@ -190,7 +190,7 @@ impl Supervisor {
 
     /// Side tasks that have failed since the start, by name.
     pub(crate) fn failed_tasks(&self) -> Vec<FailedTask> {
-        let line = |(name, failed): (&&'static str, &Failed)| FailedTask {
+        let line = |(name, failed): (&&'static str, &FailureHistory)| FailedTask {
             name,
             failures: failed.times,
             last_failure: failed.last.clone(),
@@ -200,11 +200,11 @@ impl Supervisor {
         self.failed().iter().map(line).collect()
     }
 
-    fn failed(&self) -> MutexGuard<'_, BTreeMap<&'static str, Failed>> {
+    fn failed(&self) -> MutexGuard<'_, BTreeMap<&'static str, FailureHistory>> {
         self.0.failed.lock()
     }
 
-    fn side_failed(&self, name: &'static str, what: String, pause: Duration) {
+    fn record_side_failure(&self, name: &'static str, what: String, pause: Duration) {
         tracing::error!(
             task = name,
             what,
@@ -214,10 +214,10 @@ impl Supervisor {
         metrics::counter!("tamga_task_failures_total", "task" => name).increment(1);
         let mut failed = self.failed();
         let times = failed.get(name).map_or(0, |before| before.times) + 1;
-        failed.insert(name, Failed { times, last: what, at: Instant::now(), paused: true });
+        failed.insert(name, FailureHistory { times, last: what, at: Instant::now(), paused: true });
     }
 
-    fn runs_again(&self, name: &'static str) {
+    fn mark_restarted(&self, name: &'static str) {
         if let Some(failed) = self.failed().get_mut(name) {
             failed.paused = false;
         }
@@ -225,17 +225,17 @@ impl Supervisor {
 }
 
 /// The failure message for a task that ended early without an error.
-const UNTOLD: &str = "it ended although nobody had told it to; please report this";
+const ENDED_EARLY: &str = "it ended although nobody had told it to; please report this";
 
 /// Runs a task to completion and returns its panic or error message, if any.
-async fn failure<E: Ending>(task: impl Future<Output = E>) -> Option<String> {
+async fn failure<E: TaskResult>(task: impl Future<Output = E>) -> Option<String> {
     match AssertUnwindSafe(task).catch_unwind().await {
         Ok(ended) => ended.failure(),
         Err(panic) => Some(panicked(panic.as_ref())),
     }
 }
 
-fn panicked(panic: &(dyn Any + Send)) -> String {
+fn describe_panic(panic: &(dyn Any + Send)) -> String {
     format!("it panicked: {}; please report this", panic_text(panic))
 }
 

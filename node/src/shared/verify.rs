@@ -37,40 +37,40 @@ const LARGE: usize = 64;
 const TASKS_MAX: usize = 4;
 
 /// An item and the result of authenticating it.
-pub(crate) type Checked = (Item, Result<Box<Authentic>, Rejection>);
+pub(crate) type CheckedItem = (Item, Result<Box<Authentic>, Rejection>);
 
 /// A payload that is ready to be applied.
 #[derive(Debug)]
 pub(crate) struct PreparedBatch {
     /// The batch without its items, or why it is void.
     pub(crate) batch: Result<SignedBatch, BatchError>,
-    /// Its items, checked.
-    pub(crate) items: Vec<Checked>,
+    /// The batch's items, each with the result of authenticating it.
+    pub(crate) items: Vec<CheckedItem>,
     /// The original payload, kept in case it is needed as evidence.
     pub(crate) payload: Bytes,
 }
 
 /// The results of preparing payloads in advance, by log index.
 #[derive(Debug, Default)]
-pub(crate) struct Prepared(Mutex<Inner>);
+pub(crate) struct PreparedBatches(Mutex<PreparedState>);
 
 #[derive(Debug, Default)]
-struct Inner {
-    ahead: BTreeMap<u64, Slot>,
+struct PreparedState {
+    ahead: BTreeMap<u64, PendingPreparation>,
     bytes: usize,
     /// The length of each payload in the log that was unapplied at the last call of `backlog_bytes`.
     backlog: BTreeMap<u64, usize>,
 }
 
 #[derive(Debug)]
-struct Slot {
+struct PendingPreparation {
     position: LogPosition,
     bytes: usize,
     result: oneshot::Receiver<PreparedBatch>,
 }
 
-impl Prepared {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
+impl PreparedBatches {
+    fn lock(&self) -> MutexGuard<'_, PreparedState> {
         self.0.lock()
     }
 
@@ -97,7 +97,7 @@ impl Prepared {
         }
         let (send, result) = oneshot::channel();
         inner.bytes += bytes;
-        if let Some(dropped) = inner.ahead.insert(position.index, Slot { position, bytes, result }) {
+        if let Some(dropped) = inner.ahead.insert(position.index, PendingPreparation { position, bytes, result }) {
             inner.bytes -= dropped.bytes;
         }
         Some(send)
@@ -123,7 +123,7 @@ pub(crate) struct Verifier {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verified_cache: VerifiedCache,
-    pub(crate) prepared: Prepared,
+    pub(crate) prepared: PreparedBatches,
     pub(crate) proofs: ProofVerifier,
 }
 
@@ -140,7 +140,7 @@ impl Verifier {
     pub(crate) async fn prepare(self: Arc<Self>, payload: Bytes) -> PreparedBatch {
         let this = Arc::clone(&self);
         let bytes = payload.clone();
-        let read = self.context.seams.blocking.run(move || {
+        let read = self.context.deps.blocking.run(move || {
             // Only use nodes from the ledger. Node ids and keys are never reused, so a node that is known now has the
             // same key at the batch's position. If it is not known yet, apply verifies again.
             let key_of = |id| this.ledger.with_nodes(|nodes| nodes.batch_key(id));
@@ -161,7 +161,7 @@ impl Verifier {
     }
 
     /// Verifies the cell proofs of a batch, so that apply does not have to while it holds the state's lock.
-    async fn verify_proofs(&self, items: &mut [Checked], time_ms: u64) {
+    async fn verify_proofs(&self, items: &mut [CheckedItem], time_ms: u64) {
         let mut verifications = Vec::new();
         for (item, result) in items {
             if let Ok(proof) = result
@@ -182,7 +182,7 @@ impl Verifier {
     }
 
     /// Checks items in parallel, using more threads for larger batches.
-    pub(crate) async fn check_items(self: &Arc<Self>, items: Vec<Item>) -> Vec<Checked> {
+    pub(crate) async fn check_items(self: &Arc<Self>, items: Vec<Item>) -> Vec<CheckedItem> {
         let each = if items.len() < LARGE { ITEMS_A_TASK } else { ITEMS_TOGETHER };
         let tasks = items.len().div_ceil(each).clamp(1, TASKS_MAX);
         let size = items.len().div_ceil(tasks).max(1);
@@ -194,15 +194,15 @@ impl Verifier {
                 break;
             }
             let this = Arc::clone(self);
-            running.push(self.context.seams.blocking.run(move || this.check(part)));
+            running.push(self.context.deps.blocking.run(move || this.check(part)));
         }
-        let checked: Vec<Vec<Checked>> = join_all(running).await;
+        let checked: Vec<Vec<CheckedItem>> = join_all(running).await;
         checked.into_iter().flatten().collect()
     }
 
-    fn check(&self, items: Vec<Item>) -> Vec<Checked> {
+    fn check(&self, items: Vec<Item>) -> Vec<CheckedItem> {
         let election = *self.context.trust.election_id();
-        let keys = self.ledger.keys_known();
+        let keys = self.ledger.key_cache();
         let due = items.into_iter().map(|item| {
             let known = self.verified_cache.take(&digest(&item.0)).map(Ok);
             let read = || Submission::from_bytes(&item.0).map_err(|error| Err(Rejection::Submission(error)));
@@ -211,7 +211,7 @@ impl Verifier {
                 Err(result) => ((item, Some(result)), None),
             }
         });
-        let all = authenticate_all(due, &keys, Confidential::Required, keys.chance).into_iter();
+        let all = authenticate_all(due, &keys, Confidential::Required, keys.randomness).into_iter();
         let checked = all.map(|((item, known), result)| {
             let result = match known.or(result.map(|result| result.map(Box::new))) {
                 // The genesis record carries the zero election id, and apply decides whether it is at leaf 0. `None`
@@ -223,7 +223,7 @@ impl Verifier {
             };
             (item, result)
         });
-        let checked: Vec<Checked> = checked.collect();
+        let checked: Vec<CheckedItem> = checked.collect();
         let mut authentic = checked.iter().filter_map(|(_, result)| result.as_ref().ok());
         if authentic.any(|record| matches!(record.content(), Content::Identification(..))) {
             self.proofs.note_identifications();
@@ -247,21 +247,22 @@ pub(crate) fn digest(submission: &[u8]) -> SubmissionDigest {
 
 /// A bounded cache that evicts the oldest records first.
 #[derive(Debug, Default)]
-pub(crate) struct VerifiedCache(Mutex<Cached>);
+pub(crate) struct VerifiedCache(Mutex<CacheEntries>);
 
 #[derive(Debug, Default)]
-struct Cached {
+struct CacheEntries {
     known: HashMap<SubmissionDigest, Box<Authentic>>,
     order: VecDeque<(SubmissionDigest, usize)>,
     bytes: usize,
 }
 
 impl VerifiedCache {
-    fn lock(&self) -> MutexGuard<'_, Cached> {
+    fn lock(&self) -> MutexGuard<'_, CacheEntries> {
         self.0.lock()
     }
 
-    /// Whether this submission is known to be authentic, and has no counts that admission must look at again.
+    /// Whether this submission is known to be authentic, and has no vote counts whose secrecy admission must check
+    /// again.
     pub(crate) fn is_admissible(&self, digest: &SubmissionDigest) -> bool {
         self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }

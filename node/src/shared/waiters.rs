@@ -16,22 +16,22 @@ pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judged>>>>
 /// Dropping it unregisters, including when a connection reset cancels the request. Otherwise a record that is never
 /// applied would leak the registration.
 #[derive(Debug)]
-pub(crate) struct Waiting<'a> {
+pub(crate) struct VerdictWaiter<'a> {
     waiters: &'a Waiters,
     id: RecordId,
-    told: oneshot::Receiver<Judged>,
+    verdict: oneshot::Receiver<Judged>,
 }
 
-impl Waiting<'_> {
+impl VerdictWaiter<'_> {
     /// Waits until this node has applied the record, and returns the verdict. Fails if it has already been delivered.
     pub(crate) async fn verdict(&mut self) -> Result<Judged, oneshot::error::RecvError> {
-        (&mut self.told).await
+        (&mut self.verdict).await
     }
 }
 
-impl Drop for Waiting<'_> {
+impl Drop for VerdictWaiter<'_> {
     fn drop(&mut self) {
-        self.told.close();
+        self.verdict.close();
         self.waiters.forget_closed(&self.id);
     }
 }
@@ -39,14 +39,14 @@ impl Drop for Waiting<'_> {
 impl Waiters {
     /// Registers for the verdict on `id`. Check the ledger *afterwards*, because only records applied from now on are
     /// reported.
-    pub(crate) fn register(&self, id: RecordId) -> Waiting<'_> {
-        let (send, told) = oneshot::channel();
+    pub(crate) fn register(&self, id: RecordId) -> VerdictWaiter<'_> {
+        let (send, verdict) = oneshot::channel();
         self.0.lock().entry(id).or_default().push(send);
-        Waiting { waiters: self, id, told }
+        VerdictWaiter { waiters: self, id, verdict }
     }
 
     /// Sends the verdict to everyone waiting for this record.
-    pub(crate) fn tell(&self, id: &RecordId, judged: &Judged) {
+    pub(crate) fn deliver_verdict(&self, id: &RecordId, judged: &Judged) {
         let Some(waiting) = self.0.lock().remove(id) else { return };
         for waiter in waiting {
             // A caller that has given up gets its answer by submitting again.

@@ -12,7 +12,8 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use tamga_consensus::{
-    Application, ClusterId, Committed, Config, Consensus, Dialer, EntryKind, Fatal, LogPosition, Seams, Stream,
+    Application, ClusterId, CommittedEntry, Config, Consensus, ConsensusDeps, Dialer, EntryKind, Fatal, LogPosition,
+    Stream,
 };
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::{CosignerKey, KeyName, SignedNote};
@@ -23,7 +24,7 @@ use tamga_platform::disk::Disk;
 
 use super::{TestElection, cosigner_name, secrets};
 use crate::core::{
-    Answer, Core, CoreError, CoreSeams, CoreSetup, Index, Member, NodeId, NodeSigners, Published, Tuning,
+    Answer, Core, CoreDeps, CoreError, CoreSetup, Index, Member, NodeId, NodeSigners, Published, Tuning,
 };
 
 /// The id of the only running node.
@@ -55,7 +56,7 @@ impl Application for Forgetful {
         self.0
     }
 
-    async fn apply(&mut self, entries: Vec<Committed>) -> Result<Vec<Bytes>, Fatal> {
+    async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal> {
         self.0 = entries.last().map(|entry| entry.position).or(self.0);
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
@@ -80,7 +81,7 @@ pub struct AloneSetup {
     /// The node's folder.
     pub folder: PathBuf,
     /// The injected disk, clock, randomness, blocking executor and dialer.
-    pub seams: Seams,
+    pub seams: ConsensusDeps,
     /// The tuning, usually based on [`alone_tuning`].
     pub tuning: Tuning,
 }
@@ -104,19 +105,19 @@ pub fn alone_tuning() -> Tuning {
 
 /// Bundles the given dependencies with a dialer that reaches no node.
 #[must_use]
-pub fn alone_seams(
+pub fn alone_deps(
     disk: Arc<dyn Disk>,
     clock: Arc<dyn tamga_platform::clock::Clock>,
     entropy: Arc<dyn tamga_platform::entropy::Entropy>,
     blocking: Arc<dyn tamga_platform::blocking::Blocking>,
-) -> Seams {
-    Seams { disk, clock, entropy, blocking, dialer: Arc::new(Nobody) }
+) -> ConsensusDeps {
+    ConsensusDeps { disk, clock, entropy, blocking, dialer: Arc::new(Nobody) }
 }
 
 impl AloneSetup {
     /// Creates the setup for node 1 of a test election.
     #[must_use]
-    pub fn of(election: &TestElection, folder: &Path, seams: Seams) -> Self {
+    pub fn new(election: &TestElection, folder: &Path, seams: ConsensusDeps) -> Self {
         let genesis = election.genesis().clone();
         let secrets = secrets(NODE).into();
         Self { genesis, nodes: election.nodes(), secrets, folder: folder.to_owned(), seams, tuning: alone_tuning() }
@@ -161,8 +162,8 @@ impl AloneSetup {
     /// # Errors
     /// Returns an error if [`Core::start`] fails, or if the node hits a fatal error or never becomes ready.
     pub async fn start(&self) -> Result<Alone, CoreError> {
-        let Seams { disk, clock, entropy, blocking, dialer } = self.seams.clone();
-        let seams = CoreSeams { disk, clock, entropy, blocking, dialer };
+        let ConsensusDeps { disk, clock, entropy, blocking, dialer } = self.seams.clone();
+        let seams = CoreDeps { disk, clock, entropy, blocking, dialer };
         let setup = CoreSetup {
             node: NODE,
             genesis: self.genesis.clone(),

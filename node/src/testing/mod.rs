@@ -22,8 +22,11 @@ use tamga_test_election::founding::{Founding, Role, cosigner_name, sign_by, stan
 
 pub use tamga_test_election::founding::organisation_name;
 
-pub use self::alone::{Alone, AloneSetup, alone_seams, alone_tuning, other_cosigners};
+pub use self::alone::{Alone, AloneSetup, alone_deps, alone_tuning, other_cosigners};
 use crate::core::NodeSecrets;
+
+#[doc(hidden)]
+pub use crate::compat::testing::alone_seams;
 
 /// The election and the authors' sequence numbers.
 #[derive(Debug)]
@@ -128,7 +131,7 @@ impl TestElection {
     /// Panics if the numbers do not form a valid election.
     #[must_use]
     pub fn under_rules(version: u32, nodes: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
-        Self::of(founding(version, nodes, stations, now_ms), voters, now_ms)
+        Self::from_founding(founding(version, nodes, stations, now_ms), voters, now_ms)
     }
 
     /// Creates a single-node election for load tests with thousands of voters per second.
@@ -141,10 +144,10 @@ impl TestElection {
     #[must_use]
     pub fn in_a_hurry(stations: u32, voters: u32, now_ms: u64) -> Self {
         let founding = Founding { attestation_validity_ms: 30_000, ..founding(1, 1, stations, now_ms) };
-        Self::of(founding, voters, now_ms)
+        Self::from_founding(founding, voters, now_ms)
     }
 
-    fn of(founding: Founding, voters: u32, now_ms: u64) -> Self {
+    fn from_founding(founding: Founding, voters: u32, now_ms: u64) -> Self {
         let nodes = founding.organisations;
         let keys: Vec<SigningKey> = (1..=nodes).map(record_key).collect();
         let genesis = sign_by(&founding.election(), &keys);

@@ -73,14 +73,14 @@ impl Caller {
     }
 
     async fn post_unbounded(&self, place: &SubmissionPrefix, body: String) -> Result<Exchange, String> {
-        let words = |error: &dyn std::fmt::Display| error.to_string();
+        let describe = |error: &dyn std::fmt::Display| error.to_string();
         let address = format!("{}:{}", place.host, place.port);
         // The node id is a dummy: this dialer only opens connections.
-        let stream = self.dialer.dial(NodeId(0), &address).await.map_err(|error| words(&error))?;
+        let stream = self.dialer.dial(NodeId(0), &address).await.map_err(|error| describe(&error))?;
         let stream: Box<dyn Stream> = if place.tls {
             let host = place.host.trim_matches(['[', ']']).to_owned();
-            let name = ServerName::try_from(host).map_err(|error| words(&error))?;
-            Box::new(self.tls.connect(name, stream).await.map_err(|error| words(&error))?)
+            let name = ServerName::try_from(host).map_err(|error| describe(&error))?;
+            Box::new(self.tls.connect(name, stream).await.map_err(|error| describe(&error))?)
         } else {
             stream
         };
@@ -88,20 +88,20 @@ impl Caller {
             .max_headers(64)
             .handshake::<_, Full<Bytes>>(TokioIo::new(stream))
             .await
-            .map_err(|error| words(&error))?;
+            .map_err(|error| describe(&error))?;
         let request = http::Request::post(&place.path)
             .header(http::header::HOST, &address)
             .header(http::header::CONTENT_TYPE, "text/plain; charset=utf-8")
             .header(http::header::CONNECTION, "close")
             .body(Full::new(Bytes::from(body)))
-            .map_err(|error| words(&error))?;
+            .map_err(|error| describe(&error))?;
         let answer = async {
-            let response = sender.send_request(request).await.map_err(|error| words(&error))?;
+            let response = sender.send_request(request).await.map_err(|error| describe(&error))?;
             let status = response.status().as_u16();
             let content_type = response.headers().get(http::header::CONTENT_TYPE);
             let content_type = content_type.and_then(|value| value.to_str().ok()).unwrap_or_default().to_owned();
             let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await;
-            Ok((status, content_type, body.map_err(|error| words(&error))?.to_bytes()))
+            Ok((status, content_type, body.map_err(|error| describe(&error))?.to_bytes()))
         };
         // The connection only makes progress while polled, and it may close cleanly before the response is consumed.
         tokio::pin!(answer);
@@ -109,7 +109,7 @@ impl Caller {
             answer = &mut answer => answer,
             ended = connection => match ended {
                 Ok(()) => answer.await,
-                Err(error) => Err(words(&error)),
+                Err(error) => Err(describe(&error)),
             },
         }
     }

@@ -38,7 +38,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use self::http::{Caller, SubmissionPrefix};
-use self::protocol::Answer;
+use self::protocol::WitnessReply;
 use crate::config;
 use crate::core::{Core, Published};
 use crate::server::Stop;
@@ -103,10 +103,10 @@ struct Witness {
 /// The configured witnesses, loaded and validated. Clones share their status.
 #[derive(Clone)]
 pub struct Witnesses {
-    inner: Arc<Inner>,
+    inner: Arc<WitnessSet>,
 }
 
-struct Inner {
+struct WitnessSet {
     policy: Policy,
     list: Vec<Witness>,
     caller: Caller,
@@ -129,7 +129,7 @@ struct Milestones {
 }
 
 impl Milestones {
-    fn of(view: &View) -> Self {
+    fn from_view(view: &View) -> Self {
         let closed = |status: UnitStatus| status == UnitStatus::Closed;
         Self {
             seals: view.counts.by_kind.get(&Kind::Seal).map_or(0, |[accepted, flagged, _]| accepted + flagged),
@@ -173,7 +173,7 @@ impl Witnesses {
         let witnesses = list.iter().map(|one| WitnessStanding { name: one.name.clone(), ..WitnessStanding::default() });
         let standing = WitnessesStanding { witnesses: witnesses.collect(), ..WitnessesStanding::default() };
         let interval = Duration::from_secs(config.interval_s);
-        Ok(Self { inner: Arc::new(Inner { policy, list, caller, interval, standing: RwLock::new(standing) }) })
+        Ok(Self { inner: Arc::new(WitnessSet { policy, list, caller, interval, standing: RwLock::new(standing) }) })
     }
 
     /// Returns the status of the witnesses.
@@ -218,7 +218,7 @@ impl Witnesses {
         loop {
             let latest = published.borrow_and_update().clone();
             if let Some(latest) = latest {
-                let milestones = Milestones::of(&latest.view);
+                let milestones = Milestones::from_view(&latest.view);
                 let size = latest.checkpoint.size;
                 let news = asked.as_ref().is_none_or(|(_, asked)| *asked != size.get());
                 let milestone = asked.as_ref().is_none_or(|(before, _)| *before != milestones);
@@ -241,7 +241,7 @@ impl Witnesses {
     }
 }
 
-impl Inner {
+impl WitnessSet {
     fn change(&self, change: impl FnOnce(&mut WitnessesStanding)) {
         change(&mut self.standing.write());
     }
@@ -252,13 +252,13 @@ impl Inner {
         let size = latest.checkpoint.size;
         let answer = self.exchange(core, witness, latest, known).await;
         let (outcome, contradiction, hindrance) = match answer {
-            Ok(Answer::Cosigned(lines)) => {
+            Ok(WitnessReply::Cosigned(lines)) => {
                 *known = size;
                 let note = core.add_outside_cosignatures(size, lines).await;
                 self.keep_success(core, place, size, note.as_ref());
                 ("cosigned", false, None)
             }
-            Ok(Answer::Knows(other)) if other > size => {
+            Ok(WitnessReply::Knows(other)) if other > size => {
                 // Another node has already submitted a newer checkpoint. That is harmless, and a later one will
                 // succeed.
                 (
@@ -267,10 +267,10 @@ impl Inner {
                     Some(format!("it knows size {other} already, a newer one than this node has published")),
                 )
             }
-            Ok(Answer::Knows(other)) => {
+            Ok(WitnessReply::Knows(other)) => {
                 ("refused", false, Some(format!("it keeps answering that it knows size {other}")))
             }
-            Ok(Answer::Refused(refusal)) => ("refused", refusal.is_contradiction(), Some(refusal.to_string())),
+            Ok(WitnessReply::Refused(refusal)) => ("refused", refusal.is_contradiction(), Some(refusal.to_string())),
             Err(what) => ("unreachable", false, Some(what)),
         };
         metrics::counter!("tamga_witness_answers_total", "witness" => witness.name.clone(), "answer" => outcome)
@@ -319,12 +319,12 @@ impl Inner {
         witness: &Witness,
         latest: &Published,
         known: &mut TreeSize,
-    ) -> Result<Answer, String> {
+    ) -> Result<WitnessReply, String> {
         let size = latest.checkpoint.size;
         let note = SignedNote::from_bytes(latest.note.as_bytes()).map_err(|error| error.to_string())?;
-        let mut answer = Answer::Knows(*known);
+        let mut answer = WitnessReply::Knows(*known);
         for _ in 0..FOLLOWED_MAX {
-            let Answer::Knows(old) = answer else { return Ok(answer) };
+            let WitnessReply::Knows(old) = answer else { return Ok(answer) };
             if old > size {
                 return Ok(answer);
             }

@@ -30,7 +30,7 @@ pub(super) fn request(old: TreeSize, proof: &[[u8; 32]], note: &str) -> Option<S
 
 /// A decoded response from a witness.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum WitnessReply {
     /// 200: the witness cosigned, and the signatures verify under its key.
     Cosigned(Vec<NoteSignature>),
     /// 409 with the size that the witness last cosigned. Retry with a proof from that size.
@@ -81,21 +81,21 @@ pub(super) fn read(
     note: &SignedNote,
     (old, size): (TreeSize, TreeSize),
     keys: &[VerifierKey],
-) -> Answer {
+) -> WitnessReply {
     match status {
         200 => cosigned(body, note, keys),
         409 => conflict(content_type, body, old, size),
-        400 => Answer::Refused(Refusal::BadRequest),
-        403 => Answer::Refused(Refusal::UnknownKey),
-        404 => Answer::Refused(Refusal::UnknownLog),
-        422 => Answer::Refused(Refusal::NotConsistent),
-        other => Answer::Refused(Refusal::Status(other)),
+        400 => WitnessReply::Refused(Refusal::BadRequest),
+        403 => WitnessReply::Refused(Refusal::UnknownKey),
+        404 => WitnessReply::Refused(Refusal::UnknownLog),
+        422 => WitnessReply::Refused(Refusal::NotConsistent),
+        other => WitnessReply::Refused(Refusal::Status(other)),
     }
 }
 
 /// Extracts the witness's cosignatures. Lines from other keys are ignored, as the specification requires.
-fn cosigned(body: &[u8], note: &SignedNote, keys: &[VerifierKey]) -> Answer {
-    let malformed = |what| Answer::Refused(Refusal::Malformed(what));
+fn cosigned(body: &[u8], note: &SignedNote, keys: &[VerifierKey]) -> WitnessReply {
+    let malformed = |what| WitnessReply::Refused(Refusal::Malformed(what));
     let Ok(text) = std::str::from_utf8(body) else { return malformed("it is not text") };
     let mut found: Vec<NoteSignature> = Vec::new();
     for (number, line) in text.lines().enumerate() {
@@ -108,13 +108,13 @@ fn cosigned(body: &[u8], note: &SignedNote, keys: &[VerifierKey]) -> Answer {
             found.push(signature);
         }
     }
-    if found.is_empty() { Answer::Refused(Refusal::NoCosignature) } else { Answer::Cosigned(found) }
+    if found.is_empty() { WitnessReply::Refused(Refusal::NoCosignature) } else { WitnessReply::Cosigned(found) }
 }
 
-fn conflict(content_type: &str, body: &[u8], old: TreeSize, size: TreeSize) -> Answer {
+fn conflict(content_type: &str, body: &[u8], old: TreeSize, size: TreeSize) -> WitnessReply {
     let media_type = content_type.split(';').next().unwrap_or_default().trim();
     if media_type != "text/x.tlog.size" {
-        return Answer::Refused(if old == size {
+        return WitnessReply::Refused(if old == size {
             Refusal::OtherRoot
         } else {
             Refusal::Malformed("a 409 without size")
@@ -124,9 +124,9 @@ fn conflict(content_type: &str, body: &[u8], old: TreeSize, size: TreeSize) -> A
     let number = number.filter(|text| *text == "0" || !text.starts_with('0')).and_then(|text| text.parse().ok());
     match number.and_then(|number| TreeSize::new(number).ok()) {
         // The size was right, so the roots differ.
-        Some(known) if known == old => Answer::Refused(Refusal::OtherRoot),
-        Some(known) => Answer::Knows(known),
-        None => Answer::Refused(Refusal::Malformed("a 409 whose body is not a size")),
+        Some(known) if known == old => WitnessReply::Refused(Refusal::OtherRoot),
+        Some(known) => WitnessReply::Knows(known),
+        None => WitnessReply::Refused(Refusal::Malformed("a 409 whose body is not a size")),
     }
 }
 
@@ -151,7 +151,7 @@ mod tests {
         SignedNote::unsigned(TEXT.to_owned()).unwrap()
     }
 
-    fn answer(status: u16, content_type: &str, body: &str) -> Answer {
+    fn answer(status: u16, content_type: &str, body: &str) -> WitnessReply {
         let keys = [cosigner(1).verifier_key().clone()];
         read(status, content_type, body.as_bytes(), &note(), (size(5), size(20_852_163)), &keys)
     }
@@ -175,16 +175,23 @@ mod tests {
 
     #[test]
     fn every_status_of_the_specification_is_understood() {
-        assert_eq!(answer(400, "", ""), Answer::Refused(Refusal::BadRequest));
-        assert_eq!(answer(403, "", ""), Answer::Refused(Refusal::UnknownKey));
-        assert_eq!(answer(404, "", ""), Answer::Refused(Refusal::UnknownLog));
-        assert_eq!(answer(422, "", ""), Answer::Refused(Refusal::NotConsistent));
-        assert_eq!(answer(503, "", ""), Answer::Refused(Refusal::Status(503)));
-        assert_eq!(answer(409, "text/x.tlog.size", "20852014\n"), Answer::Knows(size(20_852_014)));
-        assert_eq!(answer(409, "text/x.tlog.size; charset=utf-8", "0\n"), Answer::Knows(size(0)));
-        assert_eq!(answer(409, "text/x.tlog.size", "5\n"), Answer::Refused(Refusal::OtherRoot), "the size was right");
+        assert_eq!(answer(400, "", ""), WitnessReply::Refused(Refusal::BadRequest));
+        assert_eq!(answer(403, "", ""), WitnessReply::Refused(Refusal::UnknownKey));
+        assert_eq!(answer(404, "", ""), WitnessReply::Refused(Refusal::UnknownLog));
+        assert_eq!(answer(422, "", ""), WitnessReply::Refused(Refusal::NotConsistent));
+        assert_eq!(answer(503, "", ""), WitnessReply::Refused(Refusal::Status(503)));
+        assert_eq!(answer(409, "text/x.tlog.size", "20852014\n"), WitnessReply::Knows(size(20_852_014)));
+        assert_eq!(answer(409, "text/x.tlog.size; charset=utf-8", "0\n"), WitnessReply::Knows(size(0)));
+        assert_eq!(
+            answer(409, "text/x.tlog.size", "5\n"),
+            WitnessReply::Refused(Refusal::OtherRoot),
+            "the size was right"
+        );
         for (content_type, body) in [("text/plain", "7\n"), ("text/x.tlog.size", "7"), ("text/x.tlog.size", "07\n")] {
-            assert!(matches!(answer(409, content_type, body), Answer::Refused(Refusal::Malformed(_))), "{body:?}");
+            assert!(
+                matches!(answer(409, content_type, body), WitnessReply::Refused(Refusal::Malformed(_))),
+                "{body:?}"
+            );
         }
         assert!(Refusal::OtherRoot.is_contradiction() && !Refusal::UnknownLog.is_contradiction());
     }
@@ -195,12 +202,12 @@ mod tests {
         let other = cosigner(2).cosign(&note(), 7).unwrap();
         let elsewhere = SignedNote::unsigned(TEXT.replace("163", "164")).unwrap();
         let stale = cosigner(1).cosign(&elsewhere, 7).unwrap();
-        assert_eq!(answer(200, "", &format!("{other}\n{own}\n{own}\n")), Answer::Cosigned(vec![own]));
+        assert_eq!(answer(200, "", &format!("{other}\n{own}\n{own}\n")), WitnessReply::Cosigned(vec![own]));
         for body in [format!("{other}\n"), format!("{stale}\n"), String::new()] {
-            assert_eq!(answer(200, "", &body), Answer::Refused(Refusal::NoCosignature), "{body:?}");
+            assert_eq!(answer(200, "", &body), WitnessReply::Refused(Refusal::NoCosignature), "{body:?}");
         }
-        assert!(matches!(answer(200, "", "hello\n"), Answer::Refused(Refusal::Malformed(_))));
+        assert!(matches!(answer(200, "", "hello\n"), WitnessReply::Refused(Refusal::Malformed(_))));
         let many = format!("{other}\n").repeat(17);
-        assert!(matches!(answer(200, "", &many), Answer::Refused(Refusal::Malformed(_))));
+        assert!(matches!(answer(200, "", &many), WitnessReply::Refused(Refusal::Malformed(_))));
     }
 }

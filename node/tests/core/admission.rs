@@ -13,7 +13,7 @@ use tamga_ledger::store::{NewEntry, Options, Store};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_node::core::{Answer, NodeSecrets};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, alone_tuning};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::SeededEntropy;
@@ -41,7 +41,7 @@ async fn start_with(world: &World) -> (Alone, AloneSetup) {
         nodes: 3,
         secrets: secrets.into(),
         folder: Path::new("/data/node").to_owned(),
-        seams: alone_seams(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline)),
+        seams: alone_deps(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline)),
         tuning: alone_tuning(),
     };
     setup.begin().await.unwrap();

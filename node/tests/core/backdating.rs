@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tamga_ledger::kinds::KeyRegistration;
 use tamga_ledger::record::Scope;
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, other_cosigners, record_key};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners, record_key};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::SeededEntropy;
@@ -27,8 +27,8 @@ impl Node {
         let election = TestElection::under_rules(rules, 3, 1, 10, START_MS);
         let clock = Arc::new(ManualClock::at(START_MS));
         let entropy = Arc::new(SeededEntropy::new(1));
-        let seams = alone_seams(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline));
-        let setup = AloneSetup::of(&election, Path::new("/data/node"), seams);
+        let seams = alone_deps(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline));
+        let setup = AloneSetup::new(&election, Path::new("/data/node"), seams);
         setup.begin().await.unwrap();
         let alone = setup.start().await.unwrap();
         Self { election, clock, setup, alone }

@@ -12,7 +12,7 @@ use futures::stream::BoxStream;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::service::TowerToHyperService;
 use tamga_consensus::{Dialer, Stream};
-use tamga_node::core::{Core, CoreSeams, CoreSetup, Index, Member, NodeId, Tuning};
+use tamga_node::core::{Core, CoreDeps, CoreSetup, Index, Member, NodeId, Tuning};
 use tamga_node::proto::peer_server::{Peer, PeerServer};
 use tamga_node::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, CompareBatchesReply, CompareBatchesRequest, EntriesPart,
@@ -125,7 +125,7 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 }
 
 async fn start(election: &TestElection, disk: &SimDisk, others: &Others) -> Arc<Core> {
-    let seams = CoreSeams {
+    let seams = CoreDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(ManualClock::at(START_MS)),
         entropy: Arc::new(SeededEntropy::new(disk.changes() + 77)),

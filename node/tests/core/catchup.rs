@@ -272,12 +272,12 @@ async fn restart_shaped(cluster: &mut Cluster, node: u32, shape: Shape) {
 
 /// Returns a node's peer services, which send entries in small parts.
 pub(crate) fn shaped(core: &Arc<Core>, shape: Shape) -> Router {
-    let peer = PeerServer::new(Shaped { core: Arc::clone(core), shape });
+    let peer = PeerServer::new(ShapingPeer { core: Arc::clone(core), shape });
     Routes::new(core.raft_service()).add_service(peer).into_axum_router()
 }
 
 /// A peer service that sends small parts and passes each through `shape`.
-struct Shaped {
+struct ShapingPeer {
     core: Arc<Core>,
     shape: Shape,
 }
@@ -290,7 +290,7 @@ fn caller<T>(request: &Request<T>) -> u32 {
 }
 
 #[tonic::async_trait]
-impl Peer for Shaped {
+impl Peer for ShapingPeer {
     async fn forward(&self, request: Request<ForwardRequest>) -> Result<Response<ForwardReply>, Status> {
         let from = caller(&request);
         let taken = self.core.forward(from, request.into_inner().submissions).await;

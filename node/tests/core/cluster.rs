@@ -1,8 +1,8 @@
-//! Several cores in one process, over loopback TCP. Each connection says with its first byte which node it comes from,
-//! where a real one has a certificate.
+//! Several cores in one process, over loopback TCP. The first byte of each connection identifies the calling node, in
+//! place of a certificate.
 //!
-//! The simulator's cluster (`simulations/simulate/src/cluster.rs`) runs the same core on simulated time, one step of everything
-//! after the other. Here threads and time are real: for tests that change one thing about one node.
+//! The simulator's cluster (`simulations/simulate/src/cluster.rs`) runs the same core on simulated time, one step at a
+//! time. Here threads and time are real, which suits tests that change one thing about one node.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,7 +19,7 @@ use tamga_consensus::{Dialer, PeerIdentity, Stream};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Promise;
 use tamga_ledger::submission::Submission;
-use tamga_node::core::{Answer, Core, CoreError, CoreSeams, CoreSetup, Member, NodeId, NodeSecrets, Tuning};
+use tamga_node::core::{Answer, Core, CoreDeps, CoreError, CoreSetup, Member, NodeId, NodeSecrets, Tuning};
 use tamga_node::peer;
 use tamga_node::testing::{TestElection, secrets};
 use tamga_platform::blocking::ThreadPool;
@@ -32,7 +32,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
 
-/// Says who it is with the first byte.
+/// A dialer that sends its node's id as the first byte.
 #[derive(Debug)]
 struct SaysWho {
     node: u32,
@@ -53,32 +53,32 @@ impl Dialer for SaysWho {
 }
 
 /// One running node.
-pub(crate) struct Running {
+pub(crate) struct RunningNode {
     pub(crate) core: Arc<Core>,
     serving: JoinHandle<()>,
 }
 
-/// The cluster.
+/// A cluster of cores in this process.
 pub(crate) struct Cluster {
     pub(crate) election: Arc<TestElection>,
     /// A genesis record of `tamga_test_election` and a shared clock. If set, `election` only gives the number of nodes.
     pub(crate) world: Option<(Submission, Arc<ManualClock>)>,
     pub(crate) tuning: Tuning,
-    /// For nodes that join a cluster that was recovered.
+    /// The cluster epoch, for nodes that join a recovered cluster.
     pub(crate) cluster_epoch: Option<u32>,
-    /// By how much each node's clock is wrong, ms.
+    /// The offset of each node's clock, in ms.
     pub(crate) clocks: BTreeMap<u32, Arc<AtomicI64>>,
     folder: PathBuf,
     listeners: BTreeMap<u32, std::net::TcpListener>,
     pub(crate) disks: BTreeMap<u32, TightDisk>,
     /// If set, all nodes use this disk instead of their entries in `disks`.
     pub(crate) shared_disk: Option<Arc<dyn Disk>>,
-    pub(crate) running: BTreeMap<u32, Running>,
-    /// What a node serves to the others; [`peer::router`] where nothing else is said.
+    pub(crate) running: BTreeMap<u32, RunningNode>,
+    /// Replacements for nodes' peer services. The default is [`peer::router`].
     pub(crate) routers: BTreeMap<u32, RouterOf>,
 }
 
-/// Makes what a node serves to the others.
+/// A function that creates a node's peer services.
 pub(crate) type RouterOf = Arc<dyn Fn(&Arc<Core>) -> Router + Send + Sync>;
 
 /// Returns a node's keys in the elections of `tamga_test_election`.
@@ -96,7 +96,7 @@ pub(crate) fn now_ms() -> u64 {
 }
 
 impl Cluster {
-    /// Nodes 1 to n, none of them running.
+    /// Creates nodes 1 to n without starting them.
     pub(crate) fn new(folder: &Path, election: TestElection) -> Self {
         let election_nodes = election.nodes();
         let listen = |node| (node, std::net::TcpListener::bind("127.0.0.1:0").unwrap());
@@ -125,18 +125,18 @@ impl Cluster {
         }
     }
 
-    /// A place for a node that joins later.
+    /// Prepares for a node that joins later.
     pub(crate) fn make_room(&mut self, node: u32) {
         self.listeners.insert(node, std::net::TcpListener::bind("127.0.0.1:0").unwrap());
         self.disks.insert(node, TightDisk::default());
     }
 
-    /// A node's disk is lost while it is down.
+    /// Wipes the disk of a stopped node.
     pub(crate) fn wipe(&self, node: u32) {
         std::fs::remove_dir_all(self.node_folder(node)).unwrap();
     }
 
-    /// A cluster with all nodes running and caught up.
+    /// Starts a cluster and waits until all nodes have caught up.
     pub(crate) async fn start(folder: &Path, election: TestElection) -> Self {
         let mut cluster = Self::new(folder, election);
         for node in 1..=cluster.election.nodes() {
@@ -170,9 +170,9 @@ impl Cluster {
         self.try_start_in(node, self.node_folder(node)).await
     }
 
-    /// A process with this node's id and keys and a folder of its own, at which nobody arrives.
+    /// Starts a second process with this node's id and keys and its own folder. No peer calls it.
     pub(crate) async fn try_start_in(&self, node: u32, data_dir: PathBuf) -> Result<Arc<Core>, CoreError> {
-        let seams = CoreSeams {
+        let seams = CoreDeps {
             disk: self.shared_disk.clone().unwrap_or_else(|| Arc::new(self.disks[&node].clone())),
             clock: match &self.world {
                 Some((_, clock)) => Arc::clone(clock) as _,
@@ -190,7 +190,7 @@ impl Cluster {
         let listener = self.listeners[&node].try_clone().unwrap();
         listener.set_nonblocking(true).unwrap();
         let serving = tokio::spawn(serve(TcpListener::from_std(listener).unwrap(), self.router(node, &core)));
-        self.running.insert(node, Running { core, serving });
+        self.running.insert(node, RunningNode { core, serving });
     }
 
     fn router(&self, node: u32, core: &Arc<Core>) -> Router {
@@ -198,7 +198,7 @@ impl Cluster {
     }
 
     pub(crate) async fn stop_node(&mut self, node: u32) {
-        let Running { core, serving } = self.running.remove(&node).unwrap();
+        let RunningNode { core, serving } = self.running.remove(&node).unwrap();
         serving.abort();
         let _ = serving.await;
         core.shutdown().await;
@@ -225,7 +225,7 @@ impl Cluster {
         self.running.iter().find(|(_, running)| running.core.status().role == "leader").map(|(node, _)| *node)
     }
 
-    /// A node that does not lead.
+    /// Returns a node that is not the leader.
     pub(crate) fn follower(&self) -> u32 {
         let leader = self.leader();
         *self.running.keys().find(|node| Some(**node) != leader).unwrap()
@@ -236,7 +236,7 @@ impl Cluster {
         self.submit_within(node, submission, None).await
     }
 
-    /// As [`submit`](Self::submit); waits so long for the verdict.
+    /// Like [`submit`](Self::submit), with the given timeout for the verdict.
     pub(crate) async fn submit_within(&self, node: u32, submission: Bytes, wait: Option<Duration>) -> Promise {
         match self.core(node).submit(submission, wait).await {
             Answer::Promise(bytes) => self.promise(node, &bytes),
@@ -254,7 +254,7 @@ impl Cluster {
         let leader = self.leader().unwrap();
         let open = |station| self.election.phase(station, tamga_ledger::kinds::Phase::Open);
         for record in self.election.preparation().into_iter().chain((1..=stations).map(open)) {
-            // On a busy machine a verdict takes its time.
+            // On a busy machine a verdict can take a while.
             let promise = self.submit_within(leader, record, Some(Duration::from_secs(30))).await;
             let judged = promise.judged.expect("a verdict");
             assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
@@ -281,12 +281,12 @@ async fn serve(listener: TcpListener, router: Router) {
     }
 }
 
-/// Waits until `holds`, 60 seconds at most.
+/// Waits up to 60 seconds for `holds` to return true.
 pub(crate) async fn eventually(what: &str, holds: impl Fn() -> bool) {
     eventually_or(what, holds, String::new).await;
 }
 
-/// As [`eventually`]; says how things stand if it never comes.
+/// Like [`eventually`], but reports the current state on timeout.
 pub(crate) async fn eventually_or(what: &str, holds: impl Fn() -> bool, standing: impl Fn() -> String) {
     for _ in 0..1_200 {
         if holds() {
@@ -297,7 +297,7 @@ pub(crate) async fn eventually_or(what: &str, holds: impl Fn() -> bool, standing
     panic!("never: {what}\n{}", standing());
 }
 
-/// The system's clock, put wrong by so many milliseconds.
+/// The system clock, shifted by an offset in milliseconds.
 #[derive(Debug)]
 struct WrongClock(Arc<AtomicI64>);
 

@@ -26,8 +26,8 @@ use tamga_ledger::kinds::Phase;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::promise::Promise;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_node::core::{Answer, Core, CoreError, CoreSeams, CoreSetup, Tuning};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, alone_tuning, other_cosigners, secrets};
+use tamga_node::core::{Answer, Core, CoreDeps, CoreError, CoreSetup, Tuning};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners, secrets};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::Disk as _;
@@ -129,9 +129,9 @@ impl Stage {
     fn source_setup(&self) -> AloneSetup {
         let entropy = Arc::new(SeededEntropy::new(self.source.changes() + 77));
         let mut seams =
-            alone_seams(Arc::new(self.source.clone()), Arc::clone(&self.clock) as _, entropy, Arc::new(Inline));
+            alone_deps(Arc::new(self.source.clone()), Arc::clone(&self.clock) as _, entropy, Arc::new(Inline));
         seams.dialer = self.wire(SOURCE);
-        let mut setup = AloneSetup::of(&self.election, &folder_of(SOURCE), seams);
+        let mut setup = AloneSetup::new(&self.election, &folder_of(SOURCE), seams);
         setup.tuning = Self::tuning();
         setup
     }
@@ -152,7 +152,7 @@ impl Stage {
             tuning: Self::tuning(),
             cluster_epoch: None,
         };
-        let seams = CoreSeams {
+        let seams = CoreDeps {
             disk: Arc::new(disk.clone()),
             clock: Arc::clone(&self.clock) as _,
             entropy: Arc::new(SeededEntropy::new(disk.changes() + 99)),
@@ -209,7 +209,7 @@ async fn eventually(what: &str, core: &Core, holds: impl Fn(&Core) -> bool) -> R
 
 /// The late node's promises, publications and cosignatures, each with the disk journal's length at that time.
 #[derive(Default)]
-struct Told {
+struct Acknowledgements {
     promises: Vec<(usize, Promise)>,
     published: Vec<(usize, TreeSize)>,
     cosigned: Vec<(usize, UnverifiedCheckpoint)>,
@@ -218,7 +218,7 @@ struct Told {
 struct Story {
     source: SimDisk,
     late: SimDisk,
-    told: Told,
+    told: Acknowledgements,
 }
 
 impl Story {
@@ -232,12 +232,12 @@ impl Story {
         promise.record
     }
 
-    fn shown(&mut self, late: &Core) {
+    fn record_published(&mut self, late: &Core) {
         let size = TreeSize::new(late.status().published_size).unwrap();
         self.told.published.push((self.late.recorded(), size));
     }
 
-    async fn cosigned(&mut self, late: &Core) {
+    async fn record_cosigned(&mut self, late: &Core) {
         let size = TreeSize::new(late.status().cosigned_size).unwrap();
         let note = late.cosignatures(size).await;
         let note = UnverifiedCheckpoint::from_bytes(note.as_bytes()).unwrap();
@@ -273,15 +273,15 @@ async fn story() -> Story {
     (born.folder, born.seams.disk) = (folder_of(LATE), Arc::new(late.clone()));
     born.begin_as(LATE, &(1..=NODES).collect::<Vec<_>>()).await.unwrap();
     late.record();
-    let mut story = Story { source, late, told: Told::default() };
+    let mut story = Story { source, late, told: Acknowledgements::default() };
     let core = stage.start_late(&story.late).await.unwrap();
     reached(&core, size).await;
-    story.shown(&core);
+    story.record_published(&core);
     story.submit(&stage, &core, 4, VERDICT).await;
     let judged = stage.publish(&alone).await;
     reached(&core, judged).await;
-    story.shown(&core);
-    story.cosigned(&core).await;
+    story.record_published(&core);
+    story.record_cosigned(&core).await;
     stage.stop_late(&core).await;
     drop(core);
 
@@ -290,14 +290,14 @@ async fn story() -> Story {
     stage.identify(&alone, 8..9).await;
     let core = stage.start_late(&story.late).await.unwrap();
     reached(&core, size).await;
-    story.shown(&core);
+    story.record_published(&core);
     // This record is promised before it is judged.
     let promised = story.submit(&stage, &core, 9, Duration::ZERO).await;
     eventually("it is judged", &core, |late| late.lookup(&promised).is_some()).await.unwrap();
     let size = stage.publish(&alone).await;
     reached(&core, size).await;
-    story.shown(&core);
-    story.cosigned(&core).await;
+    story.record_published(&core);
+    story.record_cosigned(&core).await;
     alone.core.shutdown().await;
     story
 }
@@ -308,7 +308,7 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
     let alone = stage.start_source().await;
     let late = stage.start_late(disk).await;
     let late = late.unwrap_or_else(|error| panic!("{crash}: the node does not start: {error}"));
-    let Told { promises, published, cosigned } = &story.told;
+    let Acknowledgements { promises, published, cosigned } = &story.told;
 
     let has_all = |late: &Core| {
         let size = late.store().size();

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::promise::Promise;
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, other_cosigners};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::SeededEntropy;
@@ -35,13 +35,13 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 
 fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> AloneSetup {
     let entropy = Arc::new(SeededEntropy::new(disk.changes() + 77));
-    let seams = alone_seams(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
-    AloneSetup::of(election, Path::new("/data/node"), seams)
+    let seams = alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
+    AloneSetup::new(election, Path::new("/data/node"), seams)
 }
 
 /// The node's promises, cosignatures and publications, each with the disk journal's length at that time.
 #[derive(Default)]
-struct Told {
+struct Acknowledgements {
     promises: Vec<(usize, Bytes, Promise)>,
     /// Notes with this node's cosignature.
     cosigned: Vec<(usize, UnverifiedCheckpoint)>,
@@ -54,7 +54,7 @@ struct Story {
     disk: SimDisk,
     clock: Arc<ManualClock>,
     election: TestElection,
-    told: Told,
+    told: Acknowledgements,
 }
 
 impl Story {
@@ -87,7 +87,7 @@ async fn story() -> Story {
     let election = TestElection::new(NODES, 1, VOTERS, START_MS);
     setup(&election, &disk, &clock).begin().await.unwrap();
     disk.record();
-    let mut story = Story { disk, clock, election, told: Told::default() };
+    let mut story = Story { disk, clock, election, told: Acknowledgements::default() };
     let start = |story: &Story| setup(&story.election, &story.disk, &story.clock);
 
     let alone = start(&story).start().await.unwrap();
@@ -116,7 +116,7 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) {
     let clock = Arc::new(ManualClock::at(START_MS + 60_000));
     let started = setup(&story.election, disk, &clock).start().await;
     let alone = started.unwrap_or_else(|error| panic!("{crash}: the node does not start: {error}"));
-    let Told { promises, cosigned, published, polls_open } = &story.told;
+    let Acknowledgements { promises, cosigned, published, polls_open } = &story.told;
 
     for (_, submission, promise) in promises.iter().filter(|(at, ..)| *at <= crash.operations) {
         let found = |alone: &Alone| alone.core.lookup(&promise.record).is_some();

@@ -10,7 +10,7 @@ use tamga_ledger::kinds::Phase;
 use tamga_ledger::saved::{self, HEAD_BYTES_MAX};
 use tamga_ledger::shelf::Folder;
 use tamga_node::core::Tuning;
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, alone_tuning, other_cosigners};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners};
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::Disk as _;
@@ -36,9 +36,9 @@ fn state_folder() -> PathBuf {
 
 fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> AloneSetup {
     let entropy = Arc::new(SeededEntropy::new(31));
-    let seams = alone_seams(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
+    let seams = alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
     let tuning = Tuning { save_entries: SAVE_ENTRIES, ..alone_tuning() };
-    AloneSetup { tuning, ..AloneSetup::of(election, Path::new("/data/node"), seams) }
+    AloneSetup { tuning, ..AloneSetup::new(election, Path::new("/data/node"), seams) }
 }
 
 /// Returns the size of the saved state, according to its head.
@@ -127,7 +127,7 @@ async fn story() -> Story {
 }
 
 /// The result of a restart.
-struct Restarted {
+struct RestartOutcome {
     /// The state after the restart.
     state: (Vec<u8>, String),
     /// The number of entries that were judged again.
@@ -137,7 +137,7 @@ struct Restarted {
 }
 
 /// Starts the node and shuts it down cleanly.
-async fn restarted(story: &Story, disk: &SimDisk) -> Result<Restarted, String> {
+async fn restart_and_stop(story: &Story, disk: &SimDisk) -> Result<RestartOutcome, String> {
     let clock = Arc::new(ManualClock::at(START_MS + 60_000));
     let alone = setup(&story.election, disk, &clock).start().await.map_err(|error| error.to_string())?;
     let status = alone.core.status();
@@ -146,7 +146,7 @@ async fn restarted(story: &Story, disk: &SimDisk) -> Result<Restarted, String> {
     }
     alone.core.shutdown().await;
     let state = dump(story, disk);
-    Ok(Restarted { state, replayed: status.replayed_entries, published: status.published_size })
+    Ok(RestartOutcome { state, replayed: status.replayed_entries, published: status.published_size })
 }
 
 /// Checks the recovery from one crash, and returns whether the saved state was used.
@@ -159,8 +159,8 @@ async fn recover(crash: &Crash<'_>, disk: &SimDisk, story: &Story) -> bool {
     let told = story.saved.iter().rfind(|(at, _)| *at <= crash.operations).map_or(0, |(_, size)| *size);
     let saved = saved_size(&story.election, disk);
     assert!(saved >= told, "{crash}: {told} entries were saved, and the head names {saved}");
-    let judged = restarted(story, &without).await.unwrap_or_else(|why| panic!("{crash}: {why}"));
-    let loaded = restarted(story, disk).await.unwrap_or_else(|why| panic!("{crash}: {why}"));
+    let judged = restart_and_stop(story, &without).await.unwrap_or_else(|why| panic!("{crash}: {why}"));
+    let loaded = restart_and_stop(story, disk).await.unwrap_or_else(|why| panic!("{crash}: {why}"));
     assert!(loaded.state == judged.state, "{crash}: the saved state is not what judging gives");
     let all = judged.replayed;
     assert!(saved <= all, "{crash}: {saved} entries are saved, and the ledger has {all}");

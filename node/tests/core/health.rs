@@ -14,7 +14,7 @@ use tamga_ledger::note::SignedNote;
 use tamga_ledger::tree::TreeSize;
 use tamga_node::admin::Admin;
 use tamga_node::core::{Answer, Core, Index, Stall};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams, other_cosigners};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, other_cosigners};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, DiskFile, LockGuard, Open, OsDisk};
@@ -137,8 +137,8 @@ impl DiskFile for FaultyFile {
 
 /// Sets up a single-node cluster on `disk`.
 async fn setup(election: &TestElection, folder: &Path, disk: &FaultyDisk) -> AloneSetup {
-    let seams = alone_seams(Arc::new(disk.clone()), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-    let mut setup = AloneSetup::of(election, folder, seams);
+    let seams = alone_deps(Arc::new(disk.clone()), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    let mut setup = AloneSetup::new(election, folder, seams);
     setup.tuning.ledger_reserve_bytes = 0;
     setup.begin().await.unwrap();
     setup

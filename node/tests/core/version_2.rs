@@ -14,7 +14,7 @@ use tamga_node::admin::Admin;
 use tamga_node::config::Limits;
 use tamga_node::listeners::Stopper;
 use tamga_node::public::{self, Site};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
@@ -27,8 +27,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Sets up a single-node cluster.
 async fn setup(election: &TestElection, folder: &Path) -> AloneSetup {
-    let seams = alone_seams(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-    let mut setup = AloneSetup::of(election, folder, seams);
+    let seams = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    let mut setup = AloneSetup::new(election, folder, seams);
     setup.tuning.ledger_reserve_bytes = 0;
     setup.begin().await.unwrap();
     setup

@@ -10,7 +10,7 @@ use tamga_node::api::{Site, router};
 use tamga_node::config::Limits;
 use tamga_node::listeners::{Caller, Stopper};
 use tamga_node::proto::{GetCheckpointRequest, GetDocumentRequest};
-use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_seams};
+use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps};
 use tamga_platform::clock::Clock as _;
 use tonic::Code;
 use tower::ServiceExt as _;
@@ -29,8 +29,8 @@ struct TestSite {
 impl TestSite {
     async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
         let election = TestElection::new(1, 20, 1_000, SystemClock.now_ms());
-        let seams = alone_seams(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-        let mut setup = AloneSetup::of(&election, folder, seams);
+        let seams = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+        let mut setup = AloneSetup::new(&election, folder, seams);
         setup.tuning.ledger_reserve_bytes = 0;
         setup.begin().await.unwrap();
         let alone = setup.start().await.unwrap();
@@ -224,7 +224,7 @@ async fn refused_submissions_are_charged_without_blocking_other_connections() {
     let cluster = Cluster::new(1);
     let mut config = cluster.config(1);
     (config.limits.cost_per_second, config.limits.cost_burst) = (1, 100);
-    let node = Running::start(config).await;
+    let node = RunningNode::start(config).await;
     node.published(1).await;
     let submit = async |client: &mut SubmissionClient<_>| {
         let request = SubmitRequest { correlation: 1, submission: Bytes::from_static(b"no record"), wait_ms: 0 };

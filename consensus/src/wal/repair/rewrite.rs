@@ -10,21 +10,21 @@ use tamga_platform::entropy::random_bytes;
 use super::super::error::WalError;
 use super::super::frame::{self, FRAME_HEADER_BYTES};
 use super::super::log::STEP_BYTES_MAX;
-use super::super::record::{Entry, Record};
-use super::super::segment::{Label, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES, io, path_of};
-use super::scan::{Fix, Reading, Slot, sequences};
+use super::super::record::{WalEntry, WalRecord};
+use super::super::segment::{SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES, SegmentHeader, io, path_of};
+use super::scan::{EntrySlot, Fix, LogScan, sequences};
 use super::{LogPlace, LogRepair};
 use crate::types::LogPosition;
 
 /// Zero bytes added after the last frame, so that the segment can be appended to.
-const ROOM_BYTES: usize = 256 << 10;
+const PADDING_BYTES: usize = 256 << 10;
 
 /// Replaces each damaged segment with a copy that has all fixes applied, and quarantines the original.
-pub(super) fn in_place(disk: &dyn Disk, reading: &Reading, repair: &LogRepair<'_>) -> Result<(), WalError> {
+pub(super) fn in_place(disk: &dyn Disk, scan: &LogScan, repair: &LogRepair<'_>) -> Result<(), WalError> {
     let mut by_segment: BTreeMap<u64, Vec<&Fix>> = BTreeMap::new();
-    reading.fixes.iter().for_each(|fix| by_segment.entry(fix.segment).or_default().push(fix));
+    scan.fixes.iter().for_each(|fix| by_segment.entry(fix.segment).or_default().push(fix));
     for (sequence, fixes) in by_segment {
-        let Some((path, _)) = reading.segments.get(&sequence) else { continue };
+        let Some((path, _)) = scan.segments.get(&sequence) else { continue };
         let old = disk.read(path, SEGMENT_BYTES_MAX).map_err(io("reading", path))?;
         let mut new = old.clone();
         for Fix { offset, bytes, .. } in fixes {
@@ -54,23 +54,23 @@ fn aside(disk: &dyn Disk, quarantine: &Path, path: &Path) -> Result<std::path::P
 pub(super) fn begin_behind(
     disk: &dyn Disk,
     place: &LogPlace,
-    reading: &Reading,
+    scan: &LogScan,
     purge: LogPosition,
     repair: &LogRepair<'_>,
 ) -> Result<(), WalError> {
     let folder = place.wal();
     let old = sequences(disk, &folder)?;
     let sequence = old.last().map_or(1, |newest| newest.saturating_add(1));
-    let label = Label {
+    let label = SegmentHeader {
         cluster: place.cluster,
         node: place.node,
         sequence,
-        first_frame: reading.frame,
+        first_frame: scan.frame,
         salt: random_bytes(repair.entropy),
         created_ms: repair.now_ms,
     };
     let staged = folder.join("repaired");
-    write(disk, &staged, label, reading, purge)?;
+    write(disk, &staged, label, scan, purge)?;
     // A crash before the rename leaves a staging file that is never read.
     let path = path_of(&folder, sequence);
     disk.rename(&staged, &path).map_err(io("naming", &path))?;
@@ -89,7 +89,12 @@ pub(super) fn begin_behind(
 }
 
 /// Writes the first segment of a new log, with a single frame that contains `head`.
-pub(in super::super) fn write_first(disk: &dyn Disk, path: &Path, label: Label, head: &Record) -> Result<(), WalError> {
+pub(in super::super) fn write_first(
+    disk: &dyn Disk,
+    path: &Path,
+    label: SegmentHeader,
+    head: &WalRecord,
+) -> Result<(), WalError> {
     let file = disk.open(path, Open::ReadWrite).map_err(io("creating", path))?;
     file.set_len(0).map_err(io("emptying", path))?;
     file.write_all_at(&label.encode(), 0).map_err(io("writing", path))?;
@@ -97,27 +102,33 @@ pub(in super::super) fn write_first(disk: &dyn Disk, path: &Path, label: Label, 
         Frames { file: file.as_ref(), path, label, offset: SEGMENT_HEADER_BYTES, number: label.first_frame };
     frames.write(std::slice::from_ref(head))?;
     let end = frames.offset;
-    file.write_all_at(&vec![0; ROOM_BYTES], end as u64).map_err(io("filling", path))?;
+    file.write_all_at(&vec![0; PADDING_BYTES], end as u64).map_err(io("filling", path))?;
     file.sync_data().map_err(io("syncing", path))
 }
 
 /// Returns the intact entries after `after`, in order.
-pub(super) fn entries_behind(disk: &dyn Disk, reading: &Reading, after: Option<u64>) -> Result<Vec<Entry>, WalError> {
+pub(super) fn entries_behind(disk: &dyn Disk, scan: &LogScan, after: Option<u64>) -> Result<Vec<WalEntry>, WalError> {
     let mut files = BTreeMap::new();
     let first = after.map_or(0, |after| after.saturating_add(1));
-    let sound = reading.slots.range(first..).map(|(_, slot)| slot).filter(|slot| !matches!(slot, Slot::Lost));
-    sound.map(|slot| load(disk, reading, &mut files, slot)).collect()
+    let sound = scan.slots.range(first..).map(|(_, slot)| slot).filter(|slot| !matches!(slot, EntrySlot::Lost));
+    sound.map(|slot| load(disk, scan, &mut files, slot)).collect()
 }
 
-fn write(disk: &dyn Disk, path: &Path, label: Label, reading: &Reading, purge: LogPosition) -> Result<(), WalError> {
+fn write(
+    disk: &dyn Disk,
+    path: &Path,
+    label: SegmentHeader,
+    scan: &LogScan,
+    purge: LogPosition,
+) -> Result<(), WalError> {
     let file = disk.open(path, Open::ReadWrite).map_err(io("creating", path))?;
     file.set_len(0).map_err(io("emptying", path))?;
     file.write_all_at(&label.encode(), 0).map_err(io("writing", path))?;
-    let committed = reading.committed.filter(|committed| committed.index > purge.index).unwrap_or(purge);
+    let committed = scan.committed.filter(|committed| committed.index > purge.index).unwrap_or(purge);
     let head = [
-        Record::Head { vote: reading.vote, committed: Some(committed), purged: Some(purge) },
+        WalRecord::Head { vote: scan.vote, committed: Some(committed), purged: Some(purge) },
         // If old segments are left over, this discards their entries after the purge point.
-        Record::Truncate(Some(purge.index)),
+        WalRecord::Truncate(Some(purge.index)),
     ];
     let mut frames =
         Frames { file: file.as_ref(), path, label, offset: SEGMENT_HEADER_BYTES, number: label.first_frame };
@@ -125,10 +136,10 @@ fn write(disk: &dyn Disk, path: &Path, label: Label, reading: &Reading, purge: L
     let mut files = BTreeMap::new();
     let mut records = Vec::new();
     let mut bytes = 0;
-    for slot in reading.slots.range(purge.index.saturating_add(1)..).map(|(_, slot)| slot) {
-        let entry = load(disk, reading, &mut files, slot)?;
+    for slot in scan.slots.range(purge.index.saturating_add(1)..).map(|(_, slot)| slot) {
+        let entry = load(disk, scan, &mut files, slot)?;
         bytes += entry.payload.len();
-        records.push(Record::Entry(entry));
+        records.push(WalRecord::Entry(entry));
         if bytes >= STEP_BYTES_MAX {
             frames.write(&records)?;
             (records, bytes) = (Vec::new(), 0);
@@ -138,20 +149,20 @@ fn write(disk: &dyn Disk, path: &Path, label: Label, reading: &Reading, purge: L
         frames.write(&records)?;
     }
     let end = frames.offset;
-    file.write_all_at(&vec![0; ROOM_BYTES], end as u64).map_err(io("filling", path))?;
+    file.write_all_at(&vec![0; PADDING_BYTES], end as u64).map_err(io("filling", path))?;
     file.sync_data().map_err(io("syncing", path))
 }
 
 struct Frames<'a> {
     file: &'a dyn DiskFile,
     path: &'a Path,
-    label: Label,
+    label: SegmentHeader,
     offset: usize,
     number: u64,
 }
 
 impl Frames<'_> {
-    fn write(&mut self, records: &[Record]) -> Result<(), WalError> {
+    fn write(&mut self, records: &[WalRecord]) -> Result<(), WalError> {
         let mut bytes = vec![0; FRAME_HEADER_BYTES];
         records.iter().for_each(|record| record.encode(self.label.seed(), &mut bytes));
         frame::seal(self.label.seed(), self.offset as u64, self.number, &mut bytes);
@@ -165,25 +176,25 @@ impl Frames<'_> {
 type Opened = BTreeMap<u64, Box<dyn DiskFile>>;
 
 /// Loads an entry and verifies its checksum again.
-fn load(disk: &dyn Disk, reading: &Reading, files: &mut Opened, slot: &Slot) -> Result<Entry, WalError> {
+fn load(disk: &dyn Disk, scan: &LogScan, files: &mut Opened, slot: &EntrySlot) -> Result<WalEntry, WalError> {
     let (position, segment, offset, length) = match slot {
-        Slot::Held(entry) => return Ok(entry.clone()),
-        Slot::Placed { position, segment, offset, length } => (*position, *segment, *offset, *length),
-        Slot::Lost => return Err(gone("an entry that is lost cannot be kept".to_owned())),
+        EntrySlot::Held(entry) => return Ok(entry.clone()),
+        EntrySlot::Placed { position, segment, offset, length } => (*position, *segment, *offset, *length),
+        EntrySlot::Lost => return Err(gone("an entry that is lost cannot be kept".to_owned())),
     };
-    let Some((path, seed)) = reading.segments.get(&segment) else {
+    let Some((path, seed)) = scan.segments.get(&segment) else {
         return Err(gone(format!("segment {segment} of entry {position} is gone")));
     };
     let file = match files.entry(segment) {
-        std::collections::btree_map::Entry::Occupied(opened) => opened.into_mut(),
-        std::collections::btree_map::Entry::Vacant(absent) => {
+        std::collections::btree_map::WalEntry::Occupied(opened) => opened.into_mut(),
+        std::collections::btree_map::WalEntry::Vacant(absent) => {
             absent.insert(disk.open(path, Open::Read).map_err(io("opening", path))?)
         }
     };
     let mut bytes = vec![0; length];
     file.read_exact_at(&mut bytes, offset as u64).map_err(io("reading", path))?;
-    match Record::decode(*seed, &bytes) {
-        Ok((Record::Entry(entry), _)) if entry.position == position => Ok(entry),
+    match WalRecord::decode(*seed, &bytes) {
+        Ok((WalRecord::Entry(entry), _)) if entry.position == position => Ok(entry),
         _ => Err(gone(format!("entry {position} was whole a moment ago and is not now"))),
     }
 }

@@ -1,7 +1,7 @@
 //! Salvages records from a corrupt frame.
 
 use super::super::frame::{FRAME_HEADER_BYTES, frame_bytes};
-use super::super::record::{RECORD_HEADER_BYTES, Record};
+use super::super::record::{RECORD_HEADER_BYTES, WalRecord};
 
 /// The longest body of a non-entry record: a `Head` with a vote, a commit mark and a purge mark.
 const OTHERS_BYTES_MAX: usize = 68;
@@ -12,10 +12,10 @@ const ENTRY_BYTES_MIN: usize = 25;
 
 /// One record of a corrupt frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Bit {
+pub(super) enum SalvagedRecord {
     /// A record with a valid checksum, and its location in the body. `put_right` is set if a flipped bit in its header
     /// had to be corrected.
-    Sound { record: Record, at: usize, length: usize, put_right: bool },
+    Sound { record: WalRecord, at: usize, length: usize, put_right: bool },
     /// A corrupt record that is certainly an entry, with the unverified index it contains.
     Entry { stated: u64 },
     /// A corrupt commit mark, purge mark or entry without a payload.
@@ -24,8 +24,8 @@ pub(super) enum Bit {
 
 /// The records of a corrupt frame, and its body if that could be reconstructed exactly.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Salvaged {
-    pub(super) bits: Vec<Bit>,
+pub(super) struct SalvagedFrame {
+    pub(super) bits: Vec<SalvagedRecord>,
     pub(super) body: Option<Vec<u8>>,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct Salvaged {
 /// - `region` runs from the start of the frame to the next valid frame, or to the last used byte.
 /// - `header` is the body length, if the frame's header is valid.
 /// - `closed` says whether `region` ends at a valid frame.
-pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: bool) -> Option<Salvaged> {
+pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: bool) -> Option<SalvagedFrame> {
     let fits = |body: usize| if closed { frame_bytes(body) == region.len() } else { true };
     let end = match header.filter(|body| fits(*body)) {
         Some(body) => Some(FRAME_HEADER_BYTES.checked_add(body)?),
@@ -56,7 +56,7 @@ pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: b
                 if let Some(header) = header {
                     body[at..at + RECORD_HEADER_BYTES].copy_from_slice(&header);
                 }
-                (Bit::Sound { record, at, length, put_right }, length)
+                (SalvagedRecord::Sound { record, at, length, put_right }, length)
             }
             None => {
                 whole = false;
@@ -67,7 +67,7 @@ pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: b
         at += length;
     }
     body.truncate(at);
-    Some(Salvaged { bits, body: whole.then_some(body) })
+    Some(SalvagedFrame { bits, body: whole.then_some(body) })
 }
 
 /// Returns whether `rest` has exactly the length of the frame's padding and end mark.
@@ -79,15 +79,15 @@ type Header = [u8; RECORD_HEADER_BYTES];
 
 /// Decodes the record at the start of `bytes`. If that takes flipping one header bit, also returns the corrected
 /// header.
-fn sound(seed: u32, bytes: &[u8]) -> Option<(Record, usize, Option<Header>)> {
-    if let Ok((record, length)) = Record::decode(seed, bytes) {
+fn sound(seed: u32, bytes: &[u8]) -> Option<(WalRecord, usize, Option<Header>)> {
+    if let Ok((record, length)) = WalRecord::decode(seed, bytes) {
         return Some((record, length, None));
     }
     let mut copy = bytes.to_vec();
     for bit in 0..8 * RECORD_HEADER_BYTES {
         let byte = copy.get_mut(bit / 8)?;
         *byte ^= 1 << (bit % 8);
-        if let Ok((record, length)) = Record::decode(seed, &copy) {
+        if let Ok((record, length)) = WalRecord::decode(seed, &copy) {
             return Some((record, length, copy.first_chunk().copied()));
         }
         copy[bit / 8] ^= 1 << (bit % 8);
@@ -97,7 +97,7 @@ fn sound(seed: u32, bytes: &[u8]) -> Option<(Record, usize, Option<Header>)> {
 
 /// Classifies a corrupt record. Its length must be confirmed by a valid record after it or by the known end of the
 /// body.
-fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(Bit, usize)> {
+fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(SalvagedRecord, usize)> {
     let header: &Header = rest.first_chunk()?;
     let stated = u32::from_le_bytes(*header.get(4..8)?.first_chunk()?) as usize;
     let length = RECORD_HEADER_BYTES.checked_add(stated)?;
@@ -109,10 +109,12 @@ fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(Bit, usize)> {
     let body = rest.get(RECORD_HEADER_BYTES..length)?;
     let index = body.get(INDEX_AT..).and_then(|word| word.first_chunk::<8>()).map(|word| u64::from_le_bytes(*word));
     match index {
-        Some(stated) if body.len() > OTHERS_BYTES_MAX => Some((Bit::Entry { stated }, length)),
-        Some(stated) if body.len() > ENTRY_BYTES_MIN && header[0] == 1 => Some((Bit::Entry { stated }, length)),
+        Some(stated) if body.len() > OTHERS_BYTES_MAX => Some((SalvagedRecord::Entry { stated }, length)),
+        Some(stated) if body.len() > ENTRY_BYTES_MIN && header[0] == 1 => {
+            Some((SalvagedRecord::Entry { stated }, length))
+        }
         // No vote has this length.
-        Some(_) if body.len() == ENTRY_BYTES_MIN => Some((Bit::Small, length)),
+        Some(_) if body.len() == ENTRY_BYTES_MIN => Some((SalvagedRecord::Small, length)),
         _ => None,
     }
 }

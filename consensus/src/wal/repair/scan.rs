@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use tamga_platform::disk::{Disk, Open};
 
 use super::super::error::WalError;
-use super::super::frame::{self, FRAME_HEADER_BYTES, Found};
-use super::super::record::{Entry, RaftVote, Record};
-use super::super::segment::{self, Label, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES};
-use super::salvage::{Bit, Salvaged, salvage};
+use super::super::frame::{self, FRAME_HEADER_BYTES, FrameStatus};
+use super::super::record::{RaftVote, WalEntry, WalRecord};
+use super::super::segment::{self, SEGMENT_BYTES_MAX, SEGMENT_HEADER_BYTES, SegmentHeader};
+use super::salvage::{SalvagedFrame, SalvagedRecord, salvage};
 use super::{LogDamage, LogPlace, LogRemedy, NewIdentity};
 use crate::types::LogPosition;
 
@@ -19,16 +19,16 @@ const GAP_MAX: u64 = 1 << 24;
 
 /// Where an entry can be read from.
 #[derive(Debug, Clone)]
-pub(super) enum Slot {
+pub(super) enum EntrySlot {
     /// On disk: segment, offset and length of its record.
     Placed { position: LogPosition, segment: u64, offset: usize, length: usize },
     /// In memory, because its record on disk needed a correction.
-    Held(Entry),
+    Held(WalEntry),
     /// The entry is lost.
     Lost,
 }
 
-impl Slot {
+impl EntrySlot {
     pub(super) const fn position(&self) -> Option<LogPosition> {
         match self {
             Self::Placed { position, .. } => Some(*position),
@@ -48,7 +48,7 @@ pub(super) struct Fix {
 
 /// Everything that could be read from the log.
 #[derive(Debug, Default)]
-pub(super) struct Reading {
+pub(super) struct LogScan {
     pub(super) damages: Vec<LogDamage>,
     pub(super) fixes: Vec<Fix>,
     /// The number of damaged ranges that have no fix.
@@ -58,7 +58,7 @@ pub(super) struct Reading {
     vote_doubtful: bool,
     pub(super) committed: Option<LogPosition>,
     pub(super) purged: Option<LogPosition>,
-    pub(super) slots: BTreeMap<u64, Slot>,
+    pub(super) slots: BTreeMap<u64, EntrySlot>,
     lost: BTreeSet<u64>,
     /// Entries up to this one may have been truncated and replaced.
     doubtful: Option<u64>,
@@ -86,25 +86,25 @@ pub(super) fn sequences(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalE
     Ok(found)
 }
 
-pub(super) fn read_log(disk: &dyn Disk, place: &LogPlace) -> Result<Reading, WalError> {
+pub(super) fn read_log(disk: &dyn Disk, place: &LogPlace) -> Result<LogScan, WalError> {
     let folder = place.wal();
-    let mut reading = Reading::default();
+    let mut scan = LogScan::default();
     let found = sequences(disk, &folder)?;
-    let (Some(oldest), Some(newest)) = (found.first().copied(), found.last().copied()) else { return Ok(reading) };
+    let (Some(oldest), Some(newest)) = (found.first().copied(), found.last().copied()) else { return Ok(scan) };
     let mut expected = oldest;
     for sequence in found {
         if sequence != expected {
             let path = segment::path_of(&folder, expected);
-            reading.unknown(path, 0, "the segment is missing between its neighbours");
+            scan.unknown(path, 0, "the segment is missing between its neighbours");
         }
         expected = sequence.saturating_add(1);
-        reading.segment(disk, place, sequence, sequence == oldest, sequence == newest)?;
+        scan.segment(disk, place, sequence, sequence == oldest, sequence == newest)?;
     }
-    reading.check_start(segment::path_of(&folder, oldest), oldest);
-    Ok(reading)
+    scan.check_start(segment::path_of(&folder, oldest), oldest);
+    Ok(scan)
 }
 
-impl Reading {
+impl LogScan {
     fn damage(&mut self, path: &Path, offset: usize, what: String) {
         self.damages.push(LogDamage { path: path.to_owned(), offset: offset as u64, what });
     }
@@ -131,7 +131,7 @@ impl Reading {
         let length = file.len().map_err(segment::io("measuring", &path))?.min(SEGMENT_BYTES_MAX);
         let mut bytes = vec![0; usize::try_from(length).unwrap_or_default()];
         file.read_exact_at(&mut bytes, 0).map_err(segment::io("reading", &path))?;
-        let label = match Label::decode(&path, &bytes, (place.cluster, place.node, sequence)) {
+        let label = match SegmentHeader::decode(&path, &bytes, (place.cluster, place.node, sequence)) {
             Ok(label) => label,
             Err(error @ (WalError::Foreign { .. } | WalError::Gone { .. } | WalError::Io { .. })) => return Err(error),
             Err(WalError::Damaged { what, .. }) => match self.label(place, sequence, &bytes, newest) {
@@ -162,13 +162,13 @@ impl Reading {
 
     /// Reconstructs a damaged segment header from the known fields. The salt, allowing for one flipped bit, must be
     /// confirmed by the first frame's checksum.
-    fn label(&self, place: &LogPlace, sequence: u64, bytes: &[u8], newest: bool) -> Option<Label> {
+    fn label(&self, place: &LogPlace, sequence: u64, bytes: &[u8], newest: bool) -> Option<SegmentHeader> {
         const SALT_AT: usize = 72;
         let word = |at: usize| bytes.get(at..).and_then(|rest| rest.first_chunk::<8>()).copied();
         let salt = u64::from_le_bytes(word(SALT_AT)?);
         let created = u64::from_le_bytes(word(SALT_AT + 8)?);
         let used = frame::used_bytes(bytes);
-        let label = |salt: u64, first_frame| Label {
+        let label = |salt: u64, first_frame| SegmentHeader {
             cluster: place.cluster,
             node: place.node,
             sequence,
@@ -179,13 +179,13 @@ impl Reading {
         let mut salts = std::iter::once(salt).chain((0..64).map(|bit| salt ^ 1 << bit));
         let label = salts.find_map(|salt| {
             let found = frame::find(label(salt, 0).seed(), bytes, SEGMENT_HEADER_BYTES, used, newest);
-            let Found::Frame { number, .. } = found else { return None };
+            let FrameStatus::Frame { number, .. } = found else { return None };
             Some(label(salt, number))
         })?;
         // The timestamp is only informational. Correct one flipped bit in it if that makes the header's checksum match.
         let sum = bytes.get(88..92)?;
         let times = std::iter::once(created).chain((0..64).map(|bit| created ^ 1 << bit));
-        let mut labels = times.map(|created_ms| Label { created_ms, ..label });
+        let mut labels = times.map(|created_ms| SegmentHeader { created_ms, ..label });
         Some(labels.find(|label| label.encode().get(88..92) == Some(sum)).unwrap_or(label))
     }
 
@@ -196,14 +196,14 @@ impl Reading {
         self.frame = self.frame.max(next);
     }
 
-    fn frames(&mut self, path: &Path, label: Label, bytes: &[u8], newest: bool) {
+    fn frames(&mut self, path: &Path, label: SegmentHeader, bytes: &[u8], newest: bool) {
         let seed = label.seed();
         let used = frame::used_bytes(bytes);
         let mut offset = SEGMENT_HEADER_BYTES;
         loop {
             match frame::find(seed, bytes, offset, used, newest) {
-                Found::End | Found::Torn => return,
-                Found::Frame { number, body, end } => {
+                FrameStatus::End | FrameStatus::Torn => return,
+                FrameStatus::Frame { number, body, end } => {
                     if number != self.frame {
                         self.missing_frames(path, offset, number);
                     }
@@ -219,7 +219,7 @@ impl Reading {
                     self.frame = self.frame.max(number).saturating_add(1);
                     offset = end;
                 }
-                Found::Damaged(what) => {
+                FrameStatus::Damaged(what) => {
                     let next = frame::next_good(seed, bytes, offset + 1, used);
                     let end = next.unwrap_or(used);
                     let region = bytes.get(offset..end).unwrap_or_default();
@@ -234,11 +234,18 @@ impl Reading {
     }
 
     /// Adds whatever can be salvaged from a corrupt frame.
-    fn bad_frame(&mut self, path: &Path, (label, offset): (Label, usize), region: &[u8], closed: bool, what: &str) {
+    fn bad_frame(
+        &mut self,
+        path: &Path,
+        (label, offset): (SegmentHeader, usize),
+        region: &[u8],
+        closed: bool,
+        what: &str,
+    ) {
         let seed = label.seed();
         let header = frame::header_at(seed, region, offset).filter(|(number, _)| *number == self.frame);
         let salvaged = salvage(seed, region, header.map(|(_, body)| body), closed);
-        let Some(Salvaged { bits, body }) = salvaged else {
+        let Some(SalvagedFrame { bits, body }) = salvaged else {
             self.unknown(path.to_owned(), offset, what);
             self.frame = self.frame.saturating_add(1);
             return;
@@ -246,18 +253,18 @@ impl Reading {
         let mut lost = Vec::new();
         for bit in bits {
             match bit {
-                Bit::Sound { record, at, length, put_right } => {
+                SalvagedRecord::Sound { record, at, length, put_right } => {
                     let place = (label.sequence, offset + FRAME_HEADER_BYTES + at, length);
                     self.record(record, Some(place).filter(|_| !put_right));
                 }
-                Bit::Entry { stated } => {
+                SalvagedRecord::Entry { stated } => {
                     let index = self.next_index().unwrap_or(stated);
                     lost.push(index);
-                    self.slots.insert(index, Slot::Lost);
+                    self.slots.insert(index, EntrySlot::Lost);
                     self.lost.insert(index);
                     self.end_doubtful = false;
                 }
-                Bit::Small => self.end_doubtful = true,
+                SalvagedRecord::Small => self.end_doubtful = true,
             }
         }
         let what = match (&body, lost.first(), lost.last()) {
@@ -283,14 +290,14 @@ impl Reading {
         last.or(self.purged.map(|purged| purged.index)).map(|last| last.saturating_add(1))
     }
 
-    fn record(&mut self, record: Record, place: Option<(u64, usize, usize)>) {
+    fn record(&mut self, record: WalRecord, place: Option<(u64, usize, usize)>) {
         match record {
-            Record::Entry(entry) => self.entry(entry, place),
-            Record::Vote(vote) => (self.vote, self.vote_doubtful) = (Some(vote), false),
-            Record::Committed(committed) => self.committed = committed,
-            Record::Truncate(after) => self.truncate(after),
-            Record::Purge(upto) => self.purge(upto),
-            Record::Head { vote, committed, purged } => {
+            WalRecord::Entry(entry) => self.entry(entry, place),
+            WalRecord::Vote(vote) => (self.vote, self.vote_doubtful) = (Some(vote), false),
+            WalRecord::Committed(committed) => self.committed = committed,
+            WalRecord::Truncate(after) => self.truncate(after),
+            WalRecord::Purge(upto) => self.purge(upto),
+            WalRecord::Head { vote, committed, purged } => {
                 (self.vote, self.vote_doubtful, self.committed) = (vote, false, committed);
                 if let Some(purged) = purged {
                     self.purge(purged);
@@ -299,7 +306,7 @@ impl Reading {
         }
     }
 
-    fn entry(&mut self, entry: Entry, place: Option<(u64, usize, usize)>) {
+    fn entry(&mut self, entry: WalEntry, place: Option<(u64, usize, usize)>) {
         let position = entry.position;
         if let Some(next) = self.next_index() {
             // Indexes are consecutive unless a truncation record or some entries were lost.
@@ -309,14 +316,14 @@ impl Reading {
                 self.doubtful = Some(position.index);
             } else {
                 gap.for_each(|index| {
-                    self.slots.insert(index, Slot::Lost);
+                    self.slots.insert(index, EntrySlot::Lost);
                     self.lost.insert(index);
                 });
             }
         }
         let slot = match place {
-            Some((segment, offset, length)) => Slot::Placed { position, segment, offset, length },
-            None => Slot::Held(entry),
+            Some((segment, offset, length)) => EntrySlot::Placed { position, segment, offset, length },
+            None => EntrySlot::Held(entry),
         };
         self.slots.insert(position.index, slot);
         self.end_doubtful = false;
@@ -380,7 +387,7 @@ impl Reading {
         if let Some(purged) = purged {
             return Err(format!("the log has been purged up to {}", purged.index));
         }
-        let known = index.and_then(|index| self.slots.get(&index)).and_then(Slot::position);
+        let known = index.and_then(|index| self.slots.get(&index)).and_then(EntrySlot::position);
         match (known, position) {
             (Some(known), Some(position)) if known != position => {
                 Err(format!("the log has another entry ({known}) there"))
@@ -406,8 +413,11 @@ impl Reading {
         let Some(applied) = applied else {
             return refuse("nothing of it has been applied yet".to_owned());
         };
-        let here =
-            self.slots.get(&applied.index).and_then(Slot::position).filter(|_| self.doubtful < Some(applied.index));
+        let here = self
+            .slots
+            .get(&applied.index)
+            .and_then(EntrySlot::position)
+            .filter(|_| self.doubtful < Some(applied.index));
         if here.is_some_and(|here| here != applied) {
             return refuse(format!("it has another entry at {} than the one that was applied", applied.index));
         }

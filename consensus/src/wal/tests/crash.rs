@@ -54,7 +54,7 @@ async fn a_tail_of_which_any_sectors_are_missing_is_cut() {
     let wal = open(&disk).await.unwrap();
     append(&wal, 1, 0..3).await;
     let start = used(&read(&disk, &segment(1)));
-    let long = Entry { payload: (0..2_500_u32).map(|i| (i % 250 + 1) as u8).collect(), ..entry(1, 3) };
+    let long = WalEntry { payload: (0..2_500_u32).map(|i| (i % 250 + 1) as u8).collect(), ..entry(1, 3) };
     queue(&wal, vec![long]).await.unwrap().await.unwrap().unwrap();
     let whole = read(&disk, &segment(1));
     let end = used(&whole);

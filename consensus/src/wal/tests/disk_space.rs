@@ -122,13 +122,13 @@ impl DiskFile for SmallFile {
 const SEGMENT: u64 = 4_096;
 
 async fn open_small(disk: &Small, reserve_segments: u64) -> Result<Wal, WalError> {
-    let outside = Outside {
+    let deps = WalDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(ManualClock::at(1_000)),
         entropy: Arc::new(SeededEntropy::new(disk.names().len() as u64)),
         blocking: Arc::new(Inline),
     };
-    Wal::open(outside, Settings { disk_reserve_bytes: reserve_segments * SEGMENT, ..settings(SEGMENT) }).await
+    Wal::open(deps, Settings { disk_reserve_bytes: reserve_segments * SEGMENT, ..settings(SEGMENT) }).await
 }
 
 fn count(disk: &Small, prefix: &str) -> usize {
@@ -166,7 +166,7 @@ async fn entries_longer_than_a_segment_leave_no_files_behind() {
         let first = round * 41;
         append(&wal, 1, first..first + 40).await;
         let payload = Bytes::from(vec![7; 3 * SEGMENT as usize]);
-        let long = Entry { position: at(1, first + 40), kind: EntryKind::Normal, payload };
+        let long = WalEntry { position: at(1, first + 40), kind: EntryKind::Normal, payload };
         queue(&wal, vec![long]).await.unwrap().await.unwrap().unwrap();
         wal.purge(at(1, first + 39)).await.unwrap();
         wal.pool_is_idle().await;

@@ -10,33 +10,33 @@ const SEGMENT_BYTES: u64 = 2_048;
 
 /// The log's expected contents after a step.
 #[derive(Debug, Clone, PartialEq, Eq)]
-struct Held {
-    entries: Vec<Entry>,
+struct LogContents {
+    entries: Vec<WalEntry>,
     vote: Option<RaftVote>,
     purged: Option<LogPosition>,
 }
 
 /// A step of the scenario, with the disk journal's length when it was requested and when it was acknowledged.
 #[derive(Debug)]
-struct Told {
+struct ExpectedState {
     asked: usize,
     answered: usize,
-    held: Held,
+    held: LogContents,
 }
 
 struct Story {
     disk: SimDisk,
     wal: Wal,
-    told: Vec<Told>,
+    told: Vec<ExpectedState>,
 }
 
 impl Story {
-    fn held(&self) -> Held {
+    fn held(&self) -> LogContents {
         self.told.last().unwrap().held.clone()
     }
 
-    fn tell(&mut self, asked: usize, held: Held) {
-        self.told.push(Told { asked, answered: self.disk.recorded(), held });
+    fn acknowledge(&mut self, asked: usize, held: LogContents) {
+        self.told.push(ExpectedState { asked, answered: self.disk.recorded(), held });
     }
 
     async fn append(&mut self, term: u64, indexes: std::ops::Range<u64>) {
@@ -44,7 +44,7 @@ impl Story {
         let mut held = self.held();
         held.entries.extend(entries(term, indexes.clone()));
         queue(&self.wal, entries(term, indexes)).await.unwrap().await.unwrap().unwrap();
-        self.tell(asked, held);
+        self.acknowledge(asked, held);
     }
 
     async fn vote(&mut self, term: u64) {
@@ -52,7 +52,7 @@ impl Story {
         let mut held = self.held();
         held.vote = Some(vote(term));
         self.wal.save_vote(vote(term)).await.unwrap();
-        self.tell(asked, held);
+        self.acknowledge(asked, held);
     }
 
     /// Truncates the log. This has no acknowledgement of its own, and is written in the next step's frame.
@@ -61,7 +61,7 @@ impl Story {
         let mut held = self.held();
         held.entries.retain(|entry| entry.position.index <= after);
         self.wal.truncate(Some(after)).unwrap();
-        self.told.push(Told { asked, answered: usize::MAX, held });
+        self.told.push(ExpectedState { asked, answered: usize::MAX, held });
     }
 
     async fn purge(&mut self, upto: LogPosition) {
@@ -70,26 +70,26 @@ impl Story {
         held.entries.retain(|entry| entry.position.index > upto.index);
         held.purged = Some(upto);
         self.wal.purge(upto).await.unwrap();
-        self.tell(asked, held);
+        self.acknowledge(asked, held);
     }
 }
 
 async fn open_strict(disk: &SimDisk) -> Result<Wal, WalError> {
-    let outside = Outside {
+    let deps = WalDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(ManualClock::at(1_000)),
         entropy: Arc::new(SeededEntropy::new(disk.changes() + 9)),
         blocking: Arc::new(Inline),
     };
-    Wal::open(outside, settings(SEGMENT_BYTES)).await
+    Wal::open(deps, settings(SEGMENT_BYTES)).await
 }
 
-async fn story() -> (SimDisk, Vec<Told>) {
+async fn story() -> (SimDisk, Vec<ExpectedState>) {
     let disk = SimDisk::new(1);
     disk.record();
     let wal = open_strict(&disk).await.unwrap();
-    let nothing = Held { entries: vec![], vote: None, purged: None };
-    let mut story = Story { disk, wal, told: vec![Told { asked: 0, answered: 0, held: nothing }] };
+    let nothing = LogContents { entries: vec![], vote: None, purged: None };
+    let mut story = Story { disk, wal, told: vec![ExpectedState { asked: 0, answered: 0, held: nothing }] };
     story.vote(1).await;
     for index in 0..8 {
         story.append(1, index..index + 1).await;
@@ -118,13 +118,13 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 
 /// Opens the log after a crash. Checks that it is at the last acknowledged step or a later requested one, and that it
 /// still works.
-fn recover(crash: &Crash<'_>, disk: &SimDisk, told: &[Told]) {
+fn recover(crash: &Crash<'_>, disk: &SimDisk, told: &[ExpectedState]) {
     let answered = told.iter().rposition(|step| step.answered <= crash.operations).unwrap();
     let asked = told.iter().rposition(|step| step.asked <= crash.operations).unwrap();
     let found = block_on(async {
         let wal = open_strict(disk).await.unwrap_or_else(|error| panic!("{crash}: {error}"));
         let (vote, purged) = wal.with_view(|view| (view.vote, view.purged));
-        Held { entries: all(&wal).await, vote, purged }
+        LogContents { entries: all(&wal).await, vote, purged }
     });
     let possible = told[answered..=asked.max(answered)].iter().any(|step| step.held == found);
     assert!(possible, "{crash}: {found:?} is no state between steps {answered} and {asked}");

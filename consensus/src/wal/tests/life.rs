@@ -63,7 +63,7 @@ async fn segments_roll_over_and_old_entries_are_read_from_them() {
 async fn an_entry_larger_than_a_segment_gets_a_segment_of_its_own_size() {
     let disk = MemDisk::default();
     let wal = open_with(&disk, settings(4_096)).await.unwrap();
-    let large = Entry { payload: vec![5; crate::PAYLOAD_BYTES_MAX].into(), ..entry(1, 0) };
+    let large = WalEntry { payload: vec![5; crate::PAYLOAD_BYTES_MAX].into(), ..entry(1, 0) };
     queue(&wal, vec![large.clone(), entry(1, 1)]).await.unwrap().await.unwrap().unwrap();
     append(&wal, 1, 2..4).await;
     drop(wal);

@@ -16,21 +16,21 @@ use tamga_ledger::tree::{TreeHead, TwinFrontier};
 use tamga_platform::blocking::BlockingExt as _;
 
 use super::{CatchUp, CatchUpError, marker};
-use crate::apply::rejudge::{Read, Verified};
+use crate::apply::rejudge::{ParsedEntry, VerifiedEntry};
 
 /// The number of entries between syncs, which bounds how many must be fetched again after a power cut.
 const SYNC_ENTRIES: u64 = 65_536;
 
 /// A part that is proven to belong to the target, with the results of verifying its signatures.
-pub(super) struct Checked {
-    pub(super) round: Vec<Verified>,
+pub(super) struct CheckedPart {
+    pub(super) round: Vec<VerifiedEntry>,
     pub(super) checkpoints: Vec<VerifiedCheckpoint>,
     pub(super) frontier: TwinFrontier,
 }
 
-impl Checked {
+impl CheckedPart {
     /// Returns whether every record in the part was authenticated with no key missing.
-    pub(super) fn is_whole(&self) -> bool {
+    pub(super) fn is_authenticated(&self) -> bool {
         self.round.iter().all(|(_, result)| match result {
             Some(Ok(authentic)) => !authentic.wants_key(),
             Some(Err(_)) => false,
@@ -40,13 +40,17 @@ impl Checked {
 }
 
 /// A received entry and the leaf that judging it produced. A stub has no such leaf.
-type Taken = (Read, Option<NewLeaf>);
+type JudgedEntry = (ParsedEntry, Option<NewLeaf>);
 
 impl CatchUp {
     /// Judges a part and stores it in a frame with `position`.
-    pub(super) async fn take_in(self: &Arc<Self>, checked: Checked, position: LogPosition) -> Result<(), CatchUpError> {
+    pub(super) async fn integrate(
+        self: &Arc<Self>,
+        checked: CheckedPart,
+        position: LogPosition,
+    ) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
-        self.write_part(move || this.take_in_now(checked, position)).await
+        self.write_part(move || this.integrate_blocking(checked, position)).await
     }
 
     /// Appends an empty frame that sets the position after which the log will be applied.
@@ -56,7 +60,7 @@ impl CatchUp {
     }
 
     /// Finishes a transfer that has reached its target: publishes the target checkpoint and removes the marker.
-    pub(super) async fn arrived(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
+    pub(super) async fn finish_transfer(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         let checkpoint = target.clone();
         self.write_part(move || {
@@ -69,29 +73,29 @@ impl CatchUp {
         // start repeats this function.
         let this = Arc::clone(self);
         self.write_part(move || {
-            marker::remove(this.context.seams.disk.as_ref(), &this.context.data_dir).map_err(CatchUpError::Mark)
+            marker::remove(this.context.deps.disk.as_ref(), &this.context.data_dir).map_err(CatchUpError::Mark)
         })
         .await?;
         self.ledger.catch_up_unfinished.store(false, Ordering::SeqCst);
-        self.show(target).await;
+        self.publish_target(target).await;
         self.transfers.ended.notify_one();
         Ok(())
     }
 
-    async fn show(self: &Arc<Self>, target: VerifiedCheckpoint) {
+    async fn publish_target(self: &Arc<Self>, target: VerifiedCheckpoint) {
         let head = target.checkpoint().head();
         let this = Arc::clone(self);
-        let view = self.context.seams.blocking.run(move || {
+        let view = self.context.deps.blocking.run(move || {
             let state = this.ledger.state.read();
             this.ledger.last_batch_ms.fetch_max(state.time_ms(), Ordering::Relaxed);
             (state.head() == head).then(|| this.ledger.views.compute(&state))
         });
         // If the ledger has already passed the target, a later checkpoint is published instead.
         if let Some(view) = view.await {
-            self.ledger.last_candidate.fetch_max(head.size.get(), Ordering::Relaxed);
+            self.ledger.last_pending_size.fetch_max(head.size.get(), Ordering::Relaxed);
             if let Some(position) = self.ledger.store.position() {
-                self.compaction.candidate(head.size, position);
-                self.compaction.published(head.size, &target.note().to_string());
+                self.compaction.record_pending(head.size, position);
+                self.compaction.record_published(head.size, &target.note().to_string());
             }
             self.publisher.adopt(target, view).await;
         }
@@ -107,14 +111,14 @@ impl CatchUp {
             let _writing = this.transfers.writing.lock();
             if this.context.is_stopping() { Err(CatchUpError::Stopping) } else { work() }
         };
-        self.context.seams.blocking.run(write).await
+        self.context.deps.blocking.run(write).await
     }
 
-    fn take_in_now(&self, checked: Checked, position: LogPosition) -> Result<(), CatchUpError> {
-        let Checked { round, checkpoints, frontier } = checked;
+    fn integrate_blocking(&self, checked: CheckedPart, position: LogPosition) -> Result<(), CatchUpError> {
+        let CheckedPart { round, checkpoints, frontier } = checked;
         let taken = self.judge_part(round, &checkpoints);
         // Check this first, so that a failure of this node's own disk is not blamed on an entry.
-        self.ledger.check_shelf().map_err(CatchUpError::Shelf)?;
+        self.ledger.check_disk_index().map_err(CatchUpError::DiskIndex)?;
         let taken = taken?;
         // After a crash here or during the append, the part is fetched again.
         self.store_part(position, &taken, frontier.head())?;
@@ -126,11 +130,15 @@ impl CatchUp {
         if before / SYNC_ENTRIES != after / SYNC_ENTRIES {
             self.ledger.store.sync()?;
         }
-        self.tell_taken(&taken);
+        self.deliver_verdicts(&taken);
         Ok(())
     }
 
-    fn judge_part(&self, round: Vec<Verified>, checkpoints: &[VerifiedCheckpoint]) -> Result<Vec<Taken>, CatchUpError> {
+    fn judge_part(
+        &self,
+        round: Vec<VerifiedEntry>,
+        checkpoints: &[VerifiedCheckpoint],
+    ) -> Result<Vec<JudgedEntry>, CatchUpError> {
         let rejudge = self.rejudge();
         let mut due = checkpoints.iter().map(|verified| verified.checkpoint().size).peekable();
         let mut taken = Vec::with_capacity(round.len());
@@ -147,7 +155,7 @@ impl CatchUp {
         Ok(taken)
     }
 
-    fn store_part(&self, position: LogPosition, taken: &[Taken], proven: TreeHead) -> Result<(), CatchUpError> {
+    fn store_part(&self, position: LogPosition, taken: &[JudgedEntry], proven: TreeHead) -> Result<(), CatchUpError> {
         let entries: Vec<NewEntry<'_>> = taken
             .iter()
             .map(|(read, leaf)| NewEntry {
@@ -179,13 +187,13 @@ impl CatchUp {
     }
 
     /// Sends these records' verdicts to waiting callers, and removes the records from the outbox.
-    fn tell_taken(&self, taken: &[Taken]) {
+    fn deliver_verdicts(&self, taken: &[JudgedEntry]) {
         metrics::counter!("tamga_entries_caught_up_total").increment(taken.len() as u64);
         let ids: Vec<_> = taken.iter().map(|(read, _)| read.id()).collect();
         for ((read, _), id) in taken.iter().zip(&ids) {
             let time_ms = read.entry.time_ms;
             let verdict = read.entry.verdict.clone();
-            self.waiters.tell(id, &Judged { leaf: read.leaf, time_ms, verdict });
+            self.waiters.deliver_verdict(id, &Judged { leaf: read.leaf, time_ms, verdict });
         }
         self.outbox.remove(ids.iter(), self.context.now_ms());
     }

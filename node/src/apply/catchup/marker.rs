@@ -21,14 +21,14 @@ const HEADER_BYTES: usize = 8 + 3 * 8 + 4;
 
 /// The target of a transfer.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Marked {
+pub(super) struct CatchUpTarget {
     /// The target's position in the Raft log.
     pub(super) position: LogPosition,
     /// The target's published checkpoint. It is verified again whenever it is read.
     pub(super) note: String,
 }
 
-impl Marked {
+impl CatchUpTarget {
     fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
         for field in [self.position.term, self.position.leader, self.position.index] {
@@ -59,14 +59,14 @@ fn path(data_dir: &Path) -> PathBuf {
 }
 
 /// Reads the marker, which only exists while a transfer is unfinished.
-pub(super) fn read(disk: &dyn Disk, data_dir: &Path) -> Result<Option<Marked>, CoreError> {
+pub(super) fn read(disk: &dyn Disk, data_dir: &Path) -> Result<Option<CatchUpTarget>, CoreError> {
     let path = path(data_dir);
     let bytes = match disk.read(&path, (HEADER_BYTES + NOTE_BYTES_MAX + 4) as u64) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(source) => return Err(CoreError::Io { action: "read", path, source }),
     };
-    let marked = Marked::from_bytes(&bytes).ok_or_else(|| CoreError::Irreparable {
+    let marked = CatchUpTarget::from_bytes(&bytes).ok_or_else(|| CoreError::Irreparable {
         path,
         what: "it says how to finish an interrupted catch-up, without which the ledger's place in the log is unknown: \
                give this node a new id and an empty folder"
@@ -81,7 +81,7 @@ pub(crate) fn is_unfinished(disk: &dyn Disk, data_dir: &Path) -> Result<bool, Co
 }
 
 /// Durably writes the marker.
-pub(super) fn write(disk: &dyn Disk, data_dir: &Path, marked: &Marked) -> io::Result<()> {
+pub(super) fn write(disk: &dyn Disk, data_dir: &Path, marked: &CatchUpTarget) -> io::Result<()> {
     disk.replace(&path(data_dir), &marked.to_bytes())
 }
 
@@ -104,17 +104,18 @@ mod tests {
         let disk = MemDisk::default();
         let folder = Path::new("/d");
         assert_eq!(read(&disk, folder).unwrap(), None);
-        let marked = Marked { position: LogPosition { term: 3, leader: 2, index: 90 }, note: "a note\n".to_owned() };
+        let marked =
+            CatchUpTarget { position: LogPosition { term: 3, leader: 2, index: 90 }, note: "a note\n".to_owned() };
         write(&disk, folder, &marked).unwrap();
         disk.power_loss();
         assert_eq!(read(&disk, folder).unwrap(), Some(marked.clone()));
 
         let whole = marked.to_bytes();
         for cut in 0..whole.len() {
-            assert_eq!(Marked::from_bytes(&whole[..cut]), None);
+            assert_eq!(CatchUpTarget::from_bytes(&whole[..cut]), None);
             let mut flipped = whole.clone();
             flipped[cut] ^= 1;
-            assert_eq!(Marked::from_bytes(&flipped), None);
+            assert_eq!(CatchUpTarget::from_bytes(&flipped), None);
         }
         disk.open(&path(folder), Open::ReadWrite).unwrap().write_all_at(b"x", 40).unwrap();
         assert!(matches!(read(&disk, folder), Err(CoreError::Irreparable { .. })));

@@ -48,15 +48,15 @@ use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
-use self::integrate::Checked;
-use self::marker::Marked;
+use self::integrate::CheckedPart;
+use self::marker::CatchUpTarget;
 pub(crate) use self::marker::is_unfinished;
-use self::part::{Contradiction, Poison, Proven, prove};
+use self::part::{Contradiction, InvalidPart, ProvenPart, prove};
 pub use self::serve::ServeError;
-use self::sources::{Arrived, NobodyLeft, Sources};
+use self::sources::{NoPeersLeft, ReceivedPart, Sources};
 use super::compaction::Compaction;
-use super::rejudge::{Differs, Rejudge};
-use crate::evidence::Evidence;
+use super::rejudge::{EntryMismatch, Rejudge};
+use crate::evidence::EvidenceCollector;
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::publish::Publisher;
 use crate::roster::members::Members;
@@ -73,7 +73,7 @@ const PROGRESS: Duration = Duration::from_secs(5);
 /// The state of incoming and outgoing transfers.
 #[derive(Debug)]
 pub(crate) struct Transfers {
-    /// Limits the transfers served at once. `serving_each` limits them for each peer.
+    /// Limits the number of transfers that are served at once. `serving_each` sets the same kind of limit per peer.
     serving: Arc<Semaphore>,
     serving_each: Mutex<BTreeMap<u32, Arc<Semaphore>>>,
     /// Held while a part is written. The core takes it when it stops, and so waits for the write.
@@ -105,9 +105,9 @@ pub(crate) enum CatchUpError {
     )]
     Shorter { target: u64, size: u64 },
     #[error("no node gives entries that the published checkpoint proves: {0}; compare the nodes' ledgers")]
-    NobodyLeft(#[from] NobodyLeft),
+    NobodyLeft(#[from] NoPeersLeft),
     #[error("{0}; the published ledger is not what the rules give: memory or software is at fault, or a quorum lies")]
-    Differs(#[from] Differs),
+    Differs(#[from] EntryMismatch),
     #[error("the ledger's files have roots {:?} and judging has {:?}: memory or software is at fault", .0.0, .0.1)]
     Roots(Box<(TreeHead, TreeHead)>),
     #[error("two published checkpoints contradict each other at size {0}; the evidence is kept")]
@@ -115,7 +115,7 @@ pub(crate) enum CatchUpError {
     #[error("{0}")]
     Store(#[from] StoreError),
     #[error("{0}")]
-    Shelf(String),
+    DiskIndex(String),
     #[error("the mark of a catch-up cannot be written: {0}; check the disk and restart")]
     Mark(std::io::Error),
 }
@@ -128,8 +128,8 @@ impl CatchUpError {
 }
 
 /// Why a part was rejected.
-enum Refused {
-    Poison(Poison),
+enum PartError {
+    Poison(InvalidPart),
     Error(CatchUpError),
 }
 
@@ -139,7 +139,7 @@ pub(crate) struct CatchUp {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
-    pub(crate) evidence: Arc<Evidence>,
+    pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) publisher: Arc<Publisher>,
     pub(crate) compaction: Arc<Compaction>,
     pub(crate) waiters: Arc<Waiters>,
@@ -162,7 +162,7 @@ impl CatchUp {
             it takes the entries from its peers");
         self.ledger.catch_up_unfinished.store(true, Ordering::SeqCst);
         self.context.catching_up.store(true, Ordering::SeqCst);
-        self.mark(Marked { position, note: target.note().to_string() }).await?;
+        self.mark(CatchUpTarget { position, note: target.note().to_string() }).await?;
         // After a crash from here on, the next start finds the marker and finishes the transfer before starting
         // consensus.
         self.transfer(position, target).await
@@ -174,17 +174,17 @@ impl CatchUp {
         let failed = |error: CatchUpError| CoreError::CatchUp(error.to_string());
         let read = self
             .context
-            .seams
+            .deps
             .blocking
-            .run(move || marker::read(this.context.seams.disk.as_ref(), &this.context.data_dir))
+            .run(move || marker::read(this.context.deps.disk.as_ref(), &this.context.data_dir))
             .await?;
-        let Some(Marked { position, note }) = read else { return Ok(()) };
+        let Some(CatchUpTarget { position, note }) = read else { return Ok(()) };
         let verified = self.members.verify_ahead(note.as_bytes()).await;
         let target = verified.map_err(|error| failed(CatchUpError::Target(error.to_string())))?;
         self.ledger.catch_up_unfinished.store(true, Ordering::SeqCst);
         if self.ledger.store.position().is_some_and(|here| here.index >= position.index) {
             // The node crashed between writing the last frame and removing the marker.
-            return self.arrived(target).await.map_err(failed);
+            return self.finish_transfer(target).await.map_err(failed);
         }
         tracing::info!(size = %self.ledger.store.size(), target = %target.checkpoint().size, "finishing an interrupted catch-up");
         self.transfer(position, target).await.map_err(failed)
@@ -193,16 +193,16 @@ impl CatchUp {
     /// Waits for any write in progress. If the core is already stopping, no further parts are written afterwards.
     pub(crate) async fn catch_up_has_stopped(self: &Arc<Self>) {
         let this = Arc::clone(self);
-        self.context.seams.blocking.run(move || drop(this.transfers.writing.lock())).await;
+        self.context.deps.blocking.run(move || drop(this.transfers.writing.lock())).await;
     }
 
-    async fn mark(self: &Arc<Self>, marked: Marked) -> Result<(), CatchUpError> {
+    async fn mark(self: &Arc<Self>, marked: CatchUpTarget) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         let written = self
             .context
-            .seams
+            .deps
             .blocking
-            .run(move || marker::write(this.context.seams.disk.as_ref(), &this.context.data_dir, &marked));
+            .run(move || marker::write(this.context.deps.disk.as_ref(), &this.context.data_dir, &marked));
         written.await.map_err(CatchUpError::Mark)
     }
 
@@ -213,15 +213,15 @@ impl CatchUp {
         let before = self.ledger.store.position().unwrap_or_default();
         let mut frontier = self.ledger.state.read().frontier().clone();
         let mut sources = Sources::new(&self.members, frontier.size().get(), wanted.get());
-        let mut progress = Progress::new(frontier.size().get(), wanted.get());
+        let mut progress = TransferProgress::new(frontier.size().get(), wanted.get());
         // One part is judged and written while the next one is checked, which is most of the work.
-        let mut checked: Option<Checked> = None;
+        let mut checked: Option<CheckedPart> = None;
         loop {
             let is_ahead = checked.is_some();
             let write = async {
                 let Some(part) = checked.take() else { return Ok(()) };
                 let last = part.frontier.size() == wanted;
-                self.take_in(part, if last { position } else { before }).await
+                self.integrate(part, if last { position } else { before }).await
             };
             // A failed write ends the transfer immediately, even while no peer is sending.
             let next = async { Ok(self.next_part(&mut sources, &frontier, &target).await) };
@@ -230,7 +230,9 @@ impl CatchUp {
             let Some((arrived, mut result)) = next? else { break };
             let peer = arrived.peer;
             let at = frontier.size().get();
-            if is_ahead && !matches!(&result, Ok(part) if part.is_whole()) && !matches!(result, Err(Refused::Error(_)))
+            if is_ahead
+                && !matches!(&result, Ok(part) if part.is_authenticated())
+                && !matches!(result, Err(PartError::Error(_)))
             {
                 // The first check lacked the keys and decisions from the previous part, which is now in the ledger.
                 result = self.check_part(&arrived, &frontier, &target).await;
@@ -238,14 +240,14 @@ impl CatchUp {
             match result {
                 Ok(part) => {
                     frontier.clone_from(&part.frontier);
-                    sources.taken(frontier.size().get());
+                    sources.advance_to(frontier.size().get());
                     checked = Some(part);
                 }
-                Err(Refused::Poison(poison)) => {
-                    self.put_aside(peer, at, &poison);
-                    sources.lied(peer);
+                Err(PartError::Poison(poison)) => {
+                    self.report_invalid_part(peer, at, &poison);
+                    sources.exclude(peer);
                 }
-                Err(Refused::Error(error)) => return Err(error),
+                Err(PartError::Error(error)) => return Err(error),
             }
         }
         if self.ledger.store.position().is_none_or(|here| here.index < position.index) {
@@ -253,7 +255,7 @@ impl CatchUp {
             self.move_to(position).await?;
         }
         progress.end();
-        self.arrived(target).await
+        self.finish_transfer(target).await
     }
 
     /// Fetches and checks the part that continues from `frontier`. Returns `None` once the target is reached.
@@ -262,7 +264,7 @@ impl CatchUp {
         sources: &mut Sources,
         frontier: &TwinFrontier,
         target: &VerifiedCheckpoint,
-    ) -> Result<Option<(Arrived, Result<Checked, Refused>)>, CatchUpError> {
+    ) -> Result<Option<(ReceivedPart, Result<CheckedPart, PartError>)>, CatchUpError> {
         if frontier.size() >= target.checkpoint().size {
             return Ok(None);
         }
@@ -277,46 +279,46 @@ impl CatchUp {
     /// Proves a part and verifies the signatures in it. Changes nothing.
     async fn check_part(
         self: &Arc<Self>,
-        arrived: &Arrived,
+        arrived: &ReceivedPart,
         frontier: &TwinFrontier,
         checkpoint: &VerifiedCheckpoint,
-    ) -> Result<Checked, Refused> {
+    ) -> Result<CheckedPart, PartError> {
         let peer = arrived.peer;
         let from = arrived.part.first_leaf;
         let mut proven = self.prove_part(arrived, frontier, checkpoint).await;
-        if matches!(proven, Err(Poison::Checkpoint(_))) && self.members.learn_history(peer).await.is_some() {
+        if matches!(proven, Err(InvalidPart::Checkpoint(_))) && self.members.learn_history(peer).await.is_some() {
             // The target may satisfy an old policy as well as its own, but the checkpoints before it may not.
             proven = self.prove_part(arrived, frontier, checkpoint).await;
         }
-        let proven = proven.map_err(Refused::Poison)?;
+        let proven = proven.map_err(PartError::Poison)?;
         if let Some(contradiction) = proven.contradiction {
             let size = contradiction.size;
             self.keep_contradiction(contradiction, checkpoint, peer, from).await;
-            return Err(Refused::Error(CatchUpError::Contradiction(size)));
+            return Err(PartError::Error(CatchUpError::Contradiction(size)));
         }
-        let round = self.rejudge().verify(proven.round, &self.ledger.keys_known()).await;
+        let round = self.rejudge().verify(proven.round, &self.ledger.key_cache()).await;
         for (read, result) in &round {
             // The tree proves everything except the body, which is checked against its digest in the proven record.
             let is_altered = matches!(result, Some(Err(Rejection::ConfidentialDigest)));
             let is_missing_or_extra = stored_body(&read.entry).is_some() == read.body.is_empty();
             if is_altered || is_missing_or_extra {
-                return Err(Refused::Poison(Poison::Body(read.leaf)));
+                return Err(PartError::Poison(InvalidPart::Body(read.leaf)));
             }
         }
-        Ok(Checked { round, checkpoints: proven.checkpoints, frontier: proven.frontier })
+        Ok(CheckedPart { round, checkpoints: proven.checkpoints, frontier: proven.frontier })
     }
 
     /// Proves a part using the trust policies known so far.
     async fn prove_part(
         &self,
-        arrived: &Arrived,
+        arrived: &ReceivedPart,
         frontier: &TwinFrontier,
         checkpoint: &VerifiedCheckpoint,
-    ) -> Result<Proven, Poison> {
-        let (Arrived { part, upto, .. }, frontier) = (arrived.clone(), frontier.clone());
+    ) -> Result<ProvenPart, InvalidPart> {
+        let (ReceivedPart { part, upto, .. }, frontier) = (arrived.clone(), frontier.clone());
         let target = checkpoint.checkpoint().head();
         let trust = self.members.trust_now();
-        self.context.seams.blocking.run(move || prove(part, frontier, upto, &target, &trust)).await
+        self.context.deps.blocking.run(move || prove(part, frontier, upto, &target, &trust)).await
     }
 
     /// Saves two contradictory published checkpoints as evidence, along with the sending peer's proof from the smaller
@@ -340,15 +342,15 @@ impl CatchUp {
             Some(claim) => this.evidence.keep_evidence(claim, raw.as_bytes()),
             None => this.evidence.files.keep_raw("contradiction", this.context.now_ms(), raw.as_bytes()),
         };
-        let _kept = self.context.seams.blocking.run(keep).await;
+        let _kept = self.context.deps.blocking.run(keep).await;
     }
 
     fn rejudge(&self) -> Rejudge<'_> {
-        Rejudge { election: *self.context.trust.election_id(), blocking: &self.context.seams.blocking }
+        Rejudge { election: *self.context.trust.election_id(), blocking: &self.context.deps.blocking }
     }
 
     /// Reports a peer that sent entries that are not in the published ledger.
-    fn put_aside(&self, peer: u32, at: u64, poison: &Poison) {
+    fn report_invalid_part(&self, peer: u32, at: u64, poison: &InvalidPart) {
         // Include nodes that have been added or removed since.
         let roster = self.members.roster.now();
         let node = roster.get(peer).or_else(|| roster.ledger().get(peer));
@@ -362,18 +364,18 @@ impl CatchUp {
 }
 
 /// Tracks a transfer's progress and logs it periodically.
-struct Progress {
+struct TransferProgress {
     begun: u64,
     at: u64,
     of: u64,
     started: Instant,
-    told: Instant,
+    logged: Instant,
 }
 
-impl Progress {
+impl TransferProgress {
     fn new(begun: u64, of: u64) -> Self {
         let now = Instant::now();
-        Self { begun, at: begun, of, started: now, told: now }
+        Self { begun, at: begun, of, started: now, logged: now }
     }
 
     fn rate(&self) -> u64 {
@@ -382,8 +384,8 @@ impl Progress {
 
     fn at(&mut self, at: u64) {
         self.at = at;
-        if self.told.elapsed() >= PROGRESS {
-            self.told = Instant::now();
+        if self.logged.elapsed() >= PROGRESS {
+            self.logged = Instant::now();
             tracing::info!(at, of = self.of, a_second = self.rate(), "catching up");
         }
     }

@@ -14,7 +14,7 @@ use tamga_ledger::tree::{
 };
 use tamga_ledger::trust::Trust;
 
-use crate::apply::rejudge::Read;
+use crate::apply::rejudge::ParsedEntry;
 use crate::proto::EntriesPart;
 
 /// Maximum number of entries in a part.
@@ -23,12 +23,12 @@ pub(super) const PART_ENTRIES_MAX: usize = 2_048;
 pub(super) const PART_BYTES: usize = 1 << 20;
 /// Maximum number of published checkpoints in a part.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
-/// The length prefix that announces a longer one.
+/// A 16-bit length prefix with this value means that the real length follows as a u32.
 const LONG_BODY: u16 = u16::MAX;
 
 /// A defect in a part that an honest peer would never send.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(super) enum Poison {
+pub(super) enum InvalidPart {
     #[error("a part begins at leaf {found} where leaf {expected} was due")]
     WrongPlace { expected: u64, found: u64 },
     #[error("a part without entries, or with more than was asked for")]
@@ -81,8 +81,8 @@ impl Contradiction {
 
 /// A part whose entries are proven to belong to the published ledger. Only [`prove`] creates one.
 #[derive(Debug)]
-pub(super) struct Proven {
-    pub(super) round: Vec<Read>,
+pub(super) struct ProvenPart {
+    pub(super) round: Vec<ParsedEntry>,
     pub(super) checkpoints: Vec<VerifiedCheckpoint>,
     /// The ledger's frontier after this part is appended.
     pub(super) frontier: TwinFrontier,
@@ -96,18 +96,18 @@ pub(super) fn prove(
     upto: u64,
     target: &TreeHead,
     trust: &Trust,
-) -> Result<Proven, Poison> {
+) -> Result<ProvenPart, InvalidPart> {
     let first = frontier.size().get();
     if part.first_leaf != first {
-        return Err(Poison::WrongPlace { expected: first, found: part.first_leaf });
+        return Err(InvalidPart::WrongPlace { expected: first, found: part.first_leaf });
     }
-    let entries = split(&part.entries, take_length).ok_or(Poison::Malformed("entries"))?;
-    let bodies = split(&part.bodies, take_body_length).ok_or(Poison::Malformed("confidential bodies"))?;
+    let entries = split(&part.entries, take_length).ok_or(InvalidPart::Malformed("entries"))?;
+    let bodies = split(&part.bodies, take_body_length).ok_or(InvalidPart::Malformed("confidential bodies"))?;
     if entries.is_empty() || entries.len() != bodies.len() || first + entries.len() as u64 > upto {
-        return Err(Poison::WrongLength);
+        return Err(InvalidPart::WrongLength);
     }
     if part.checkpoints.len() > PART_CHECKPOINTS_MAX {
-        return Err(Poison::Malformed("too many checkpoints"));
+        return Err(InvalidPart::Malformed("too many checkpoints"));
     }
     let checkpoints = verify_checkpoints(&part.checkpoints, first, first + entries.len() as u64, trust)?;
     let (frontier, contradiction) = grow(frontier, &entries, &checkpoints)?;
@@ -115,9 +115,9 @@ pub(super) fn prove(
     let mut round = Vec::with_capacity(entries.len());
     for ((entry, body), leaf) in entries.iter().zip(&bodies).zip(first..) {
         let leaf = LeafIndex::new(leaf).unwrap_or_default();
-        round.push(Read::new(leaf, entry.to_vec(), body.to_vec()).map_err(|_| Poison::Entry(leaf))?);
+        round.push(ParsedEntry::new(leaf, entry.to_vec(), body.to_vec()).map_err(|_| InvalidPart::Entry(leaf))?);
     }
-    Ok(Proven { round, checkpoints, frontier, contradiction })
+    Ok(ProvenPart { round, checkpoints, frontier, contradiction })
 }
 
 /// Verifies the notes against the trust policy. Their sizes must ascend, and be greater than `first` and at most `end`.
@@ -126,15 +126,15 @@ fn verify_checkpoints(
     first: u64,
     end: u64,
     trust: &Trust,
-) -> Result<Vec<VerifiedCheckpoint>, Poison> {
+) -> Result<Vec<VerifiedCheckpoint>, InvalidPart> {
     let mut before = first;
     let mut checkpoints = Vec::with_capacity(notes.len());
     for note in notes {
         let verified = trust.verify_checkpoint(note.as_bytes());
-        let verified = verified.map_err(|error| Poison::Checkpoint(error.to_string()))?;
+        let verified = verified.map_err(|error| InvalidPart::Checkpoint(error.to_string()))?;
         let size = verified.checkpoint().size.get();
         if size <= before || size > end {
-            return Err(Poison::Checkpoint(format!("size {size} does not belong to this part")));
+            return Err(InvalidPart::Checkpoint(format!("size {size} does not belong to this part")));
         }
         before = size;
         checkpoints.push(verified);
@@ -148,11 +148,11 @@ fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],
     checkpoints: &[VerifiedCheckpoint],
-) -> Result<(TwinFrontier, Option<Contradiction>), Poison> {
+) -> Result<(TwinFrontier, Option<Contradiction>), InvalidPart> {
     let mut due = checkpoints.iter().peekable();
     let mut contradiction = None;
     for entry in entries {
-        frontier.push_entry(entry).map_err(|_| Poison::WrongLength)?;
+        frontier.push_entry(entry).map_err(|_| InvalidPart::WrongLength)?;
         if let Some(verified) = due.next_if(|verified| verified.checkpoint().size == frontier.size())
             && verified.checkpoint().roots != frontier.roots()
         {
@@ -166,20 +166,20 @@ fn grow(
     Ok((frontier, contradiction))
 }
 
-fn lead_to(head: &TreeHead, target: &TreeHead, sha256: Vec<Bytes>, blake3: Vec<Bytes>) -> Result<(), Poison> {
+fn lead_to(head: &TreeHead, target: &TreeHead, sha256: Vec<Bytes>, blake3: Vec<Bytes>) -> Result<(), InvalidPart> {
     if head.size == target.size {
-        return if head.roots == target.roots { Ok(()) } else { Err(Poison::OtherRoots) };
+        return if head.roots == target.roots { Ok(()) } else { Err(InvalidPart::OtherRoots) };
     }
     let proof = TwinConsistencyProof {
         sha256: ConsistencyProof::new(path(sha256)?)?,
         blake3: ConsistencyProof::new(path(blake3)?)?,
     };
-    proof.verify(head, target).map_err(|source| Poison::Unproven { size: head.size.get(), source })
+    proof.verify(head, target).map_err(|source| InvalidPart::Unproven { size: head.size.get(), source })
 }
 
-fn path(hashes: Vec<Bytes>) -> Result<Vec<Hash>, Poison> {
+fn path(hashes: Vec<Bytes>) -> Result<Vec<Hash>, InvalidPart> {
     let hash = |bytes: &Bytes| <[u8; 32]>::try_from(bytes.as_ref()).map(Hash::new);
-    hashes.iter().map(hash).collect::<Result<_, _>>().map_err(|_| Poison::Malformed("a hash of a proof"))
+    hashes.iter().map(hash).collect::<Result<_, _>>().map_err(|_| InvalidPart::Malformed("a hash of a proof"))
 }
 
 /// Appends an entry with a length prefix.

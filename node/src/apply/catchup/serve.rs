@@ -55,7 +55,7 @@ pub enum ServeError {
 }
 
 /// A transfer being served.
-struct Serving {
+struct OutgoingTransfer {
     ledger: Arc<Ledger>,
     next: u64,
     upto: u64,
@@ -88,8 +88,13 @@ impl CatchUp {
         };
         let permit = |of: Arc<Semaphore>| of.try_acquire_owned().map_err(|_| ServeError::Busy);
         let permits = [permit(each)?, permit(Arc::clone(&self.transfers.serving))?];
-        let serving =
-            Serving { ledger: Arc::clone(&self.ledger), next: from, upto, target: target_size, _permits: permits };
+        let serving = OutgoingTransfer {
+            ledger: Arc::clone(&self.ledger),
+            next: from,
+            upto,
+            target: target_size,
+            _permits: permits,
+        };
         Ok(futures::stream::unfold(Some(serving), |serving| async {
             let mut serving = serving.filter(|serving| serving.next < serving.upto)?;
             match serving.part().await {
@@ -100,7 +105,7 @@ impl CatchUp {
     }
 }
 
-impl Serving {
+impl OutgoingTransfer {
     async fn part(&mut self) -> Result<EntriesPart, ServeError> {
         if self.ledger.context.is_stopping() {
             return Err(ServeError::Unavailable);
@@ -109,7 +114,7 @@ impl Serving {
         let from = self.next;
         let upto = self.upto;
         let target = self.target;
-        let part = self.ledger.context.seams.blocking.run(move || read_part(&store, from, upto, target)).await;
+        let part = self.ledger.context.deps.blocking.run(move || read_part(&store, from, upto, target)).await;
         let (part, end) = part.map_err(|error| {
             tracing::error!(%error, "entries for another node cannot be read");
             ServeError::Unavailable

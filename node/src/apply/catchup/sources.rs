@@ -25,7 +25,7 @@ const REST: Duration = Duration::from_secs(1);
 
 /// An unverified part and the peer that sent it.
 #[derive(Debug, Clone)]
-pub(super) struct Arrived {
+pub(super) struct ReceivedPart {
     pub(super) peer: u32,
     pub(super) part: EntriesPart,
     /// The end of the range that the part belongs to.
@@ -35,7 +35,7 @@ pub(super) struct Arrived {
 /// No peer is left to ask.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("no node that could be asked is left; put aside: {0:?}")]
-pub(crate) struct NobodyLeft(Vec<u32>);
+pub(crate) struct NoPeersLeft(Vec<u32>);
 
 /// A range in flight. Dropping it aborts its task, which closes the stream.
 #[derive(Debug)]
@@ -81,37 +81,37 @@ impl Sources {
     }
 
     /// Returns the next part, which should start at leaf `at`. Keeps trying as long as any peer is left to ask.
-    pub(super) async fn next(&mut self, at: u64) -> Result<Arrived, NobodyLeft> {
+    pub(super) async fn next(&mut self, at: u64) -> Result<ReceivedPart, NoPeersLeft> {
         loop {
             self.ask_ahead(at).await?;
-            let patience = self.members.context.tuning.peer_timeout * 4;
+            let limit = self.members.context.tuning.peer_timeout * 4;
             let Some(range) = self.ranges.front_mut() else { continue };
-            match timeout(patience, range.parts.recv()).await {
-                Ok(Some(Ok(part))) => return Ok(Arrived { peer: range.peer, part, upto: range.upto }),
-                Ok(Some(Err(why))) => self.failed(at, &why),
+            match timeout(limit, range.parts.recv()).await {
+                Ok(Some(Ok(part))) => return Ok(ReceivedPart { peer: range.peer, part, upto: range.upto }),
+                Ok(Some(Err(why))) => self.skip_failed_peer(at, &why),
                 // The stream ended before the range did.
-                Ok(None) => self.failed(at, "it ended a transfer early"),
-                Err(_) => self.failed(at, "it went silent during a transfer"),
+                Ok(None) => self.skip_failed_peer(at, "it ended a transfer early"),
+                Err(_) => self.skip_failed_peer(at, "it went silent during a transfer"),
             }
         }
     }
 
     /// Records that the last part was valid and the ledger now ends at `at`.
-    pub(super) fn taken(&mut self, at: u64) {
+    pub(super) fn advance_to(&mut self, at: u64) {
         if self.ranges.front().is_some_and(|range| range.upto <= at) {
             self.ranges.pop_front();
         }
     }
 
     /// Excludes a peer that sent an invalid part. Its ranges will be requested from other peers.
-    pub(super) fn lied(&mut self, peer: u32) {
+    pub(super) fn exclude(&mut self, peer: u32) {
         self.aside.insert(peer);
         if let Some(first) = self.ranges.iter().position(|range| range.peer == peer) {
             self.give_back(first);
         }
     }
 
-    fn failed(&mut self, at: u64, why: &str) {
+    fn skip_failed_peer(&mut self, at: u64, why: &str) {
         let Some(range) = self.ranges.front() else { return };
         tracing::info!(peer = range.peer, at, why, "a node does not go on sending entries; another one is asked");
         self.resting.insert(range.peer, Instant::now() + REST);
@@ -126,7 +126,7 @@ impl Sources {
     }
 
     /// Requests ranges until the in-flight limit is reached.
-    async fn ask_ahead(&mut self, at: u64) -> Result<(), NobodyLeft> {
+    async fn ask_ahead(&mut self, at: u64) -> Result<(), NoPeersLeft> {
         self.next = self.next.max(at);
         while self.ranges.len() < RANGES_MAX && self.next < self.target {
             match self.choose() {
@@ -158,9 +158,9 @@ impl Sources {
         awake.into_iter().min_by_key(busy).filter(|peer| busy(peer) < RANGES_OF_ONE_PEER_MAX)
     }
 
-    async fn wait_for_a_peer(&self) -> Result<(), NobodyLeft> {
+    async fn wait_for_a_peer(&self) -> Result<(), NoPeersLeft> {
         if self.candidates().is_empty() {
-            return Err(NobodyLeft(self.aside.iter().copied().collect()));
+            return Err(NoPeersLeft(self.aside.iter().copied().collect()));
         }
         let soonest = self.resting.values().min().copied();
         sleep_until(soonest.unwrap_or_else(|| Instant::now() + REST)).await;

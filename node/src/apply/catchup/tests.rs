@@ -16,14 +16,14 @@ use tamga_ledger::tree::{TreeHead, TreeSize, TwinFrontier};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::MemDisk;
 
-use super::part::{Poison, Proven, prove};
+use super::part::{InvalidPart, ProvenPart, prove};
 use super::serve::read_part;
 use crate::proto::EntriesPart;
 use crate::testing::{TestElection, secrets};
 
 const NOW_MS: u64 = 1_760_000_000_000;
 
-struct Source {
+struct TestSource {
     trust: Trust,
     /// The nodes and trust policies as of the end of the ledger.
     nodes: Arc<Nodes>,
@@ -45,7 +45,7 @@ fn note(trust: &Trust, head: TreeHead) -> String {
 }
 
 /// Builds a ledger of 24 records with checkpoints at sizes 9, 10 and 24.
-fn source() -> Source {
+fn source() -> TestSource {
     let election = TestElection::new(3, 2, 20, NOW_MS);
     let mut records = vec![Bytes::from(election.genesis().to_bytes())];
     records.extend(election.preparation());
@@ -56,7 +56,7 @@ fn source() -> Source {
 }
 
 /// Builds a ledger from `records` (genesis first) with checkpoints at the `published` sizes.
-fn ledger_of(election: &TestElection, records: &[Bytes], published: &[u64]) -> Source {
+fn ledger_of(election: &TestElection, records: &[Bytes], published: &[u64]) -> TestSource {
     let trust = Trust::from_submission(election.genesis().clone(), None).unwrap();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
     let mut state = State::empty();
@@ -74,15 +74,15 @@ fn ledger_of(election: &TestElection, records: &[Bytes], published: &[u64]) -> S
             store.archive_checkpoint(head.size, NOW_MS, &note(&trust, head)).unwrap();
         }
     }
-    Source { trust, nodes: Arc::clone(state.nodes()), target: state.head(), store, frontiers }
+    TestSource { trust, nodes: Arc::clone(state.nodes()), target: state.head(), store, frontiers }
 }
 
-impl Source {
+impl TestSource {
     fn part(&self, from: u64, upto: u64) -> EntriesPart {
         read_part(&self.store, from, upto, self.target.size).unwrap().0
     }
 
-    fn prove(&self, part: EntriesPart, from: u64, upto: u64) -> Result<Proven, Poison> {
+    fn prove(&self, part: EntriesPart, from: u64, upto: u64) -> Result<ProvenPart, InvalidPart> {
         prove(part, self.frontiers[from as usize].clone(), upto, &self.target, &self.trust)
     }
 }
@@ -124,20 +124,20 @@ fn a_part_of_another_place_length_or_proof_is_refused() {
     let honest = source.part(4, 8);
     let refused = |part: EntriesPart| source.prove(part, 4, 8).unwrap_err();
 
-    assert_eq!(refused(source.part(5, 8)), Poison::WrongPlace { expected: 4, found: 5 });
-    assert_eq!(refused(source.part(4, 9)), Poison::WrongLength);
+    assert_eq!(refused(source.part(5, 8)), InvalidPart::WrongPlace { expected: 4, found: 5 });
+    assert_eq!(refused(source.part(4, 9)), InvalidPart::WrongLength);
     assert_eq!(
         refused(EntriesPart { entries: Bytes::new(), bodies: Bytes::new(), ..honest.clone() }),
-        Poison::WrongLength
+        InvalidPart::WrongLength
     );
-    assert_eq!(refused(EntriesPart { bodies: Bytes::new(), ..honest.clone() }), Poison::WrongLength);
+    assert_eq!(refused(EntriesPart { bodies: Bytes::new(), ..honest.clone() }), InvalidPart::WrongLength);
     let cut = honest.entries.slice(..honest.entries.len() - 1);
-    assert_eq!(refused(EntriesPart { entries: cut, ..honest.clone() }), Poison::Malformed("entries"));
+    assert_eq!(refused(EntriesPart { entries: cut, ..honest.clone() }), InvalidPart::Malformed("entries"));
     let elsewhere = source.part(4, 7);
     let sha256_proof = elsewhere.sha256_proof;
     let blake3_proof = elsewhere.blake3_proof;
     let other = EntriesPart { sha256_proof, blake3_proof, ..honest.clone() };
-    assert!(matches!(refused(other), Poison::Unproven { .. } | Poison::ProofForm(_)));
+    assert!(matches!(refused(other), InvalidPart::Unproven { .. } | InvalidPart::ProofForm(_)));
     for proofs in [(true, false), (false, true), (true, true)] {
         let mut part = honest.clone();
         if proofs.0 {
@@ -146,12 +146,12 @@ fn a_part_of_another_place_length_or_proof_is_refused() {
         if proofs.1 {
             part.blake3_proof.clear();
         }
-        assert!(matches!(refused(part), Poison::Unproven { .. }));
+        assert!(matches!(refused(part), InvalidPart::Unproven { .. }));
     }
     let long = EntriesPart { sha256_proof: vec![Bytes::from_static(&[0; 32]); 65], ..honest.clone() };
-    assert!(matches!(refused(long), Poison::ProofForm(_)));
+    assert!(matches!(refused(long), InvalidPart::ProofForm(_)));
     let odd = EntriesPart { blake3_proof: vec![Bytes::from_static(&[0; 31])], ..honest };
-    assert_eq!(refused(odd), Poison::Malformed("a hash of a proof"));
+    assert_eq!(refused(odd), InvalidPart::Malformed("a hash of a proof"));
 }
 
 #[test]
@@ -163,11 +163,11 @@ fn entries_that_nobody_published_do_not_reach_the_target() {
     let first = (0..24).find(|at| other.frontiers[*at as usize] != source.frontiers[*at as usize]).unwrap();
     let part = other.part(first, 23);
     assert!(source.prove(part, first, 23).is_err());
-    assert_eq!(source.prove(other.part(first, 24), first, 24).unwrap_err(), Poison::OtherRoots);
+    assert_eq!(source.prove(other.part(first, 24), first, 24).unwrap_err(), InvalidPart::OtherRoots);
 }
 
 /// Builds a ledger with the same records but different timestamps.
-fn source_of_another_history() -> Source {
+fn source_of_another_history() -> TestSource {
     let mut other = source();
     let (store, _) = Store::open(Arc::new(MemDisk::default()), Path::new("/l"), Options::default()).unwrap();
     let mut frontier = TwinFrontier::new();
@@ -196,7 +196,7 @@ fn checkpoints_on_the_way_are_verified_and_compared() {
     let later = source.store.checkpoint_latest().unwrap().unwrap().note;
     let cases = [vec!["nonsense".to_owned()], vec![unsigned], vec![honest.checkpoints[0].clone(); 2], vec![later]];
     for checkpoints in cases {
-        assert!(matches!(with(checkpoints).unwrap_err(), Poison::Checkpoint(_)));
+        assert!(matches!(with(checkpoints).unwrap_err(), InvalidPart::Checkpoint(_)));
     }
     // A quorum signed a different ledger. That is evidence against the signers, not a fault in this transfer.
     let mut head = TreeHead { size: TreeSize::new(9).unwrap(), roots: source.target.roots };
@@ -222,7 +222,7 @@ fn a_checkpoint_that_satisfies_a_later_policy_alone_is_proven_once_that_policy_i
 
     // `check_part` treats this error as a signal to fetch newer policies.
     let part = source.part(0, 6);
-    assert!(matches!(source.prove(part.clone(), 0, 6).unwrap_err(), Poison::Checkpoint(_)));
+    assert!(matches!(source.prove(part.clone(), 0, 6).unwrap_err(), InvalidPart::Checkpoint(_)));
     let later = source.trust.with_nodes(&source.nodes).unwrap();
     let proven = prove(part, source.frontiers[0].clone(), 6, &source.target, &later).unwrap();
     assert_eq!(proven.checkpoints.len(), 1);

@@ -3,13 +3,13 @@
 
 /// Prints a line in the selected language. JSON is printed unchanged.
 macro_rules! println {
-    ($($text:tt)*) => { std::println!("{}", $crate::spoken(&std::format!($($text)*))) };
+    ($($text:tt)*) => { std::println!("{}", $crate::translate(&std::format!($($text)*))) };
 }
 
 /// Like `println!`, to standard error. Write errors, such as a full disk, are ignored so that the exit code stays
 /// correct.
 macro_rules! eprintln {
-    ($($text:tt)*) => { $crate::tell(&std::format!($($text)*)) };
+    ($($text:tt)*) => { $crate::print_error(&std::format!($($text)*)) };
 }
 
 mod arguments;
@@ -21,7 +21,7 @@ use std::process::ExitCode;
 use std::sync::{Arc, OnceLock};
 
 use arguments::{Arguments, Command, ProtectionArguments};
-use commands::join::Joining;
+use commands::join::JoinArguments;
 use commands::protection::{KeyProtection, protect_keys};
 use ed25519_dalek::SigningKey;
 use indicatif::{ProgressBar, ProgressStyle};
@@ -42,7 +42,7 @@ use tamga_node::listeners::TcpNetwork;
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation, read_genesis};
 use tamga_node::recovery::{StoppedNode, recover, standing};
 use tamga_node::repair::{Outcome, RepairOptions, repair};
-use tamga_node::run::{RunError, Seams, run_with_address};
+use tamga_node::run::{NodeDeps, RunError, run_with_address};
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, Open, OsDisk};
@@ -67,7 +67,7 @@ fn language() -> Language {
 }
 
 /// Translates formatted English text, line by line, into the selected language.
-fn spoken(text: &str) -> String {
+fn translate(text: &str) -> String {
     if language() == Language::En || text.starts_with(['{', '[']) {
         return text.to_owned();
     }
@@ -79,8 +79,8 @@ fn spoken(text: &str) -> String {
 }
 
 /// Prints a translated line to standard error, ignoring write errors.
-fn tell(text: &str) {
-    let _ = writeln!(std::io::stderr(), "{}", spoken(text));
+fn print_error(text: &str) {
+    let _ = writeln!(std::io::stderr(), "{}", translate(text));
 }
 
 /// Parses the command line. Exits if it is invalid or asks for help.
@@ -97,8 +97,8 @@ fn main() -> ExitCode {
         Command::Init(arguments) if arguments.rehearsal => commands::init::rehearse(&arguments),
         Command::Init(arguments) => commands::init::run(&arguments),
         Command::Join { genesis, config, id, cards, peers, passphrase } => {
-            let joining = Joining { genesis: &genesis, config: &config, id: &id, cards: &cards, peers: &peers };
-            commands::join::run(&joining, &passphrase.source())
+            let arguments = JoinArguments { genesis: &genesis, config: &config, id: &id, cards: &cards, peers: &peers };
+            commands::join::run(&arguments, &passphrase.source())
         }
         Command::Doctor { config, json, bundle, log, passphrase } => {
             // Do not prompt at the terminal, because inspecting a node needs no secret.
@@ -183,7 +183,7 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
     let ended = runtime.block_on(async {
         let metrics = install_metrics().map_err(|error| failure(FAILED)(&error))?;
         metrics::gauge!("tamga_open_files_max").set(open_files as f64);
-        let seams = Seams { readers: Some(readers.handle().clone()), ..seams(passphrases, Some(metrics)) };
+        let deps = NodeDeps { readers: Some(readers.handle().clone()), ..deps(passphrases, Some(metrics)) };
         let signal = shutdown_signal().map_err(|error| failure(FAILED)(&error))?;
         let shutdown = async {
             tokio::select! {
@@ -191,7 +191,7 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
                 () = input_ended(), if until_input_ends => {}
             }
         };
-        run_with_address(config, address, seams, shutdown).await.map_err(|error| failure(code_of(&error))(&error))
+        run_with_address(config, address, deps, shutdown).await.map_err(|error| failure(code_of(&error))(&error))
     });
     // Threads that are still waiting for a disk must not delay the exit.
     readers.shutdown_timeout(std::time::Duration::from_secs(1));
@@ -228,8 +228,8 @@ const fn code_of(error: &RunError) -> u8 {
 }
 
 /// Returns the real dependencies, backed by the operating system.
-fn seams(passphrases: Passphrases, metrics: Option<PrometheusHandle>) -> Seams {
-    Seams {
+fn deps(passphrases: Passphrases, metrics: Option<PrometheusHandle>) -> NodeDeps {
+    NodeDeps {
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
@@ -250,7 +250,7 @@ fn repair_node(path: &Path, dry_run: bool, json: bool, passphrases: Passphrases)
     let progress = repair_progress(json);
     let bar = progress.clone();
     let shown = Box::new(move |step| show_step(&bar, step));
-    let report = runtime.block_on(repair(config, seams(passphrases, None), RepairOptions { dry_run }, shown));
+    let report = runtime.block_on(repair(config, deps(passphrases, None), RepairOptions { dry_run }, shown));
     progress.finish_and_clear();
     let report = report.map_err(|error| failure(FAILED)(&error))?;
     if json {
@@ -276,8 +276,7 @@ fn offline(path: &Path) -> Result<(Config, tokio::runtime::Runtime), Failure> {
 
 fn show_standing(path: &Path, json: bool, passphrases: Passphrases) -> Result<(), Failure> {
     let (config, runtime) = offline(path)?;
-    let found =
-        runtime.block_on(standing(config, seams(passphrases, None))).map_err(|error| failure(FAILED)(&error))?;
+    let found = runtime.block_on(standing(config, deps(passphrases, None))).map_err(|error| failure(FAILED)(&error))?;
     if json {
         println!("{}", serde_json::to_string_pretty(&found).unwrap_or_default());
         return Ok(());
@@ -303,7 +302,7 @@ fn recover_node(path: &Path, decision: &Path, json: bool, passphrases: Passphras
     let decision = OsDisk
         .read(decision, SUBMISSION_BYTES_MAX as u64)
         .map_err(|error| (MISUSED, format!("cannot read {}: {error}", decision.display())))?;
-    let done = runtime.block_on(recover(config, seams(passphrases, None), decision));
+    let done = runtime.block_on(recover(config, deps(passphrases, None), decision));
     let done = done.map_err(|error| failure(FAILED)(&error))?;
     if json {
         println!("{}", serde_json::to_string_pretty(&done).unwrap_or_default());
@@ -372,13 +371,13 @@ fn shutdown_signal() -> std::io::Result<impl Future<Output = ()> + Send> {
 
 /// Waits until standard input is closed.
 async fn input_ended() {
-    let (ended, told) = tokio::sync::oneshot::channel::<()>();
+    let (ended, input_closed) = tokio::sync::oneshot::channel::<()>();
     // Use a plain thread, which may stay blocked in its read. A runtime would wait for it at shutdown.
     std::thread::spawn(move || {
         let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
         drop(ended);
     });
-    let _ = told.await;
+    let _ = input_closed.await;
 }
 
 fn start_logging(log: &Log) -> Result<(), Failure> {

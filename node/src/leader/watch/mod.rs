@@ -29,11 +29,11 @@ use tamga_consensus::{Consensus, NodeId, Role, Status};
 use tamga_ledger::ids::RecordId;
 use tokio::time::{Instant, sleep};
 
-use self::suspicion::{Growth, Limits, LogGrowth, Step, Waiting};
+use self::suspicion::{Growth, Limits, LogGrowth, WaitingRecord, WatchAction};
 use crate::roster::members::Members;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
-use crate::shared::disk_space::Room;
+use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::Ledger;
 use crate::shared::outbox::Outbox;
 use crate::shared::stall::Stall;
@@ -78,15 +78,15 @@ impl Starvation {
 
 /// Leaders that were shunned, and for which records.
 #[derive(Debug, Default)]
-struct Accused {
+struct Accusations {
     by_record: BTreeMap<RecordId, Vec<u64>>,
     /// The most recently shunned leader, its term, and when the shunning ends.
     last: Option<(u64, u64, Instant)>,
 }
 
-impl Accused {
+impl Accusations {
     /// Records that this record accuses this leader. Returns false if it has already accused too many others.
-    fn add(&mut self, one: &Waiting) -> bool {
+    fn add(&mut self, one: &WaitingRecord) -> bool {
         if self.by_record.len() >= ACCUSERS_MAX {
             self.by_record.pop_first();
         }
@@ -107,7 +107,7 @@ pub(crate) struct LeaderWatch {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
-    pub(crate) room: Arc<Room>,
+    pub(crate) disk_space: Arc<DiskSpaceMonitor>,
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) outbox: Arc<Outbox>,
     pub(crate) starvation: Starvation,
@@ -116,8 +116,8 @@ pub(crate) struct LeaderWatch {
 impl LeaderWatch {
     /// Monitors this node's outbox and the clocks until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
-        let mut waiting: Option<Waiting> = None;
-        let mut accused = Accused::default();
+        let mut waiting: Option<WaitingRecord> = None;
+        let mut accused = Accusations::default();
         loop {
             tokio::select! {
                 () = sleep(TICK) => {}
@@ -135,15 +135,15 @@ impl LeaderWatch {
             let limits = self.limits(&accused, waiting.as_ref());
             self.starvation.starves(waiting.as_ref().map_or(Duration::ZERO, |one| one.unusual(limits)));
             let Some(one) = &mut waiting else { continue };
-            let unsettled = status.last_log_index > status.applied.map(|applied| applied.index);
-            match one.step(self.growth(), unsettled, limits) {
-                Step::Wait => {}
-                Step::LookCloser => {
+            let has_unapplied = status.last_log_index > status.applied.map(|applied| applied.index);
+            match one.step(self.growth(), has_unapplied, limits) {
+                WatchAction::Wait => {}
+                WatchAction::StartCloseWatch => {
                     if self.has_applied_all(&consensus, one, limits).await {
-                        one.look_closer(self.growth());
+                        one.start_close_watch(self.growth());
                     }
                 }
-                Step::Suspect(why) => {
+                WatchAction::Suspect(why) => {
                     // The record may already be in the log, with this node merely slow to apply it.
                     if self.has_applied_all(&consensus, one, limits).await && self.outbox.oldest() == Some(one.record) {
                         self.shun(&consensus, one, why, &mut accused);
@@ -159,40 +159,41 @@ impl LeaderWatch {
     }
 
     /// Returns the outbox's oldest record, provided that another node is the leader and could sequence it.
-    fn oldest_waiting(&self, status: &Status, before: Option<Waiting>) -> Option<Waiting> {
+    fn oldest_waiting(&self, status: &Status, before: Option<WaitingRecord>) -> Option<WaitingRecord> {
         let leader = status.leader.as_ref()?.id;
         let hangs = self.context.stall().is_some_and(Stall::is_storage);
-        let takes_entries = !status.disk_full && !self.room.space.is_full() && !hangs;
-        let others_could = takes_entries && self.members.hears_most(status, |one| !one.disk_low && !one.stopping);
+        let takes_entries = !status.disk_full && !self.disk_space.gauge.is_full() && !hangs;
+        let others_could =
+            takes_entries && self.members.is_majority_reporting(status, |one| !one.disk_low && !one.stopping);
         let follows = leader != status.id && status.role != Role::Leader;
         let record = self.outbox.oldest().filter(|_| others_could && follows)?;
-        let same = |one: &Waiting| (one.leader, one.term, one.record) == (leader.0, status.term, record);
-        before.filter(same).or_else(|| Some(Waiting::new(leader.0, status.term, record, self.growth())))
+        let same = |one: &WaitingRecord| (one.leader, one.term, one.record) == (leader.0, status.term, record);
+        before.filter(same).or_else(|| Some(WaitingRecord::new(leader.0, status.term, record, self.growth())))
     }
 
-    fn limits(&self, accused: &Accused, one: Option<&Waiting>) -> Limits {
+    fn limits(&self, accused: &Accusations, one: Option<&WaitingRecord>) -> Limits {
         let last = accused.last.map(|(leader, term, _)| (leader, term));
-        let goes_on = last.is_some() && one.map(|one| (one.leader, one.term)) == last;
-        let patience = self.context.tuning.starve_after / if goes_on { SOONER } else { 1 };
+        let is_same_leader = last.is_some() && one.map(|one| (one.leader, one.term)) == last;
+        let wait = self.context.tuning.starve_after / if is_same_leader { SOONER } else { 1 };
         Limits {
-            patience,
-            patience_max: patience * OUT_OF_SIGHT,
+            wait,
+            wait_max: wait * OUT_OF_SIGHT,
             queue_bytes: QUEUES * self.context.tuning.pending_bytes_max as u64,
         }
     }
 
     /// Returns whether everything committed so far is applied here. If the leader does not report its commit position,
     /// then after a long wait this node's own commit position is used instead.
-    async fn has_applied_all(&self, consensus: &Consensus, one: &Waiting, limits: Limits) -> bool {
+    async fn has_applied_all(&self, consensus: &Consensus, one: &WaitingRecord, limits: Limits) -> bool {
         let read = tokio::select! {
             read = consensus.read_barrier() => read,
             () = self.context.stopped() => return false,
         };
         let status = consensus.status();
-        read.is_ok() || (one.since.elapsed() >= limits.patience_max && status.applied >= status.committed)
+        read.is_ok() || (one.since.elapsed() >= limits.wait_max && status.applied >= status.committed)
     }
 
-    fn shun(&self, consensus: &Consensus, one: &Waiting, why: &str, accused: &mut Accused) {
+    fn shun(&self, consensus: &Consensus, one: &WaitingRecord, why: &str, accused: &mut Accusations) {
         self.alarm(one, why);
         if accused.add(one) {
             let until = Instant::now() + self.context.tuning.shun_for;
@@ -202,7 +203,7 @@ impl LeaderWatch {
         }
     }
 
-    fn alarm(&self, one: &Waiting, why: &str) {
+    fn alarm(&self, one: &WaitingRecord, why: &str) {
         let organisation = u32::try_from(one.leader)
             .ok()
             .and_then(|id| self.ledger.with_nodes(|nodes| nodes.get(id).map(|node| node.organisation.clone())));

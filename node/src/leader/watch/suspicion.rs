@@ -16,7 +16,7 @@ use tokio::time::Instant;
 /// a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
 /// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
-const ROOMY_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
+const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
 /// Records rarely wait longer than the timeout divided by this, so closer monitoring starts at that point.
 const CLOSER_AFTER: u32 = 2;
 
@@ -32,13 +32,13 @@ pub(super) struct Growth {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct LogGrowth {
     /// The number of batches with spare capacity.
-    roomy: u64,
+    underfull: u64,
     bytes: u64,
 }
 
 impl LogGrowth {
     pub(super) const fn add(&mut self, batch_bytes: usize) {
-        self.roomy += (batch_bytes <= ROOMY_BYTES_MAX) as u64;
+        self.underfull += (batch_bytes <= UNDERFULL_BYTES_MAX) as u64;
         self.bytes += batch_bytes as u64;
     }
 }
@@ -47,16 +47,16 @@ impl LogGrowth {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     /// How long a record may wait although the leader could have sequenced it.
-    pub(super) patience: Duration,
+    pub(super) wait: Duration,
     /// How long it may wait if there may be a cause that this node cannot see, such as a slow disk or a silent leader.
-    pub(super) patience_max: Duration,
+    pub(super) wait_max: Duration,
     /// The number of bytes that may be sequenced ahead of a waiting record.
     pub(super) queue_bytes: u64,
 }
 
 /// Tracks the wait of this node's oldest record under one leader.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Waiting {
+pub(super) struct WaitingRecord {
     pub(super) leader: u64,
     pub(super) term: u64,
     pub(super) record: RecordId,
@@ -69,51 +69,55 @@ pub(super) struct Waiting {
 
 /// The next action for a waiting record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Step {
+pub(super) enum WatchAction {
     /// There is no reason to suspect the leader.
     Wait,
-    /// Find out whether this node has applied everything, then call [`Waiting::look_closer`].
-    LookCloser,
+    /// Find out whether this node has applied everything, then call [`WaitingRecord::start_close_watch`].
+    StartCloseWatch,
     /// The leader leaves the record out, or sequences nothing at all.
     Suspect(&'static str),
 }
 
-impl Waiting {
+impl WaitingRecord {
     pub(super) fn new(leader: u64, term: u64, record: RecordId, now: Growth) -> Self {
         Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
     /// Starts closer monitoring. This node has applied everything, so any further batch counts as omitting the record.
-    pub(super) const fn look_closer(&mut self, now: Growth) {
+    pub(super) const fn start_close_watch(&mut self, now: Growth) {
         self.closer = Some(now);
     }
 
     /// Returns how long the record has waited, or zero if the wait is still normal.
     pub(super) fn unusual(&self, limits: Limits) -> Duration {
         let waited = self.since.elapsed();
-        if waited < limits.patience / CLOSER_AFTER { Duration::ZERO } else { waited }
+        if waited < limits.wait / CLOSER_AFTER { Duration::ZERO } else { waited }
     }
 
     /// Decides the next action. `unsettled` means that the end of this node's log is not applied yet, because it is
     /// waiting for disks or a quorum.
-    pub(super) fn step(&mut self, now: Growth, unsettled: bool, limits: Limits) -> Step {
+    pub(super) fn step(&mut self, now: Growth, has_unapplied: bool, limits: Limits) -> WatchAction {
         if now.leaves != self.leaves.0 {
             self.leaves = (now.leaves, Instant::now());
         }
         if self.unusual(limits).is_zero() {
-            return Step::Wait;
+            return WatchAction::Wait;
         }
-        let Some(closer) = self.closer else { return Step::LookCloser };
-        if self.since.elapsed() < limits.patience {
-            return Step::Wait;
+        let Some(closer) = self.closer else { return WatchAction::StartCloseWatch };
+        if self.since.elapsed() < limits.wait {
+            return WatchAction::Wait;
         }
         let quiet = self.leaves.1.elapsed();
-        if quiet >= if unsettled { limits.patience_max } else { limits.patience } {
-            return Step::Suspect("it sequences nothing although a quorum answers");
+        if quiet >= if has_unapplied { limits.wait_max } else { limits.wait } {
+            return WatchAction::Suspect("it sequences nothing although a quorum answers");
         }
-        let left_out =
-            now.log.roomy - closer.log.roomy >= LEFT_OUT_MIN || now.log.bytes - closer.log.bytes > limits.queue_bytes;
-        if left_out { Step::Suspect("it sequences other records and leaves this one out") } else { Step::Wait }
+        let left_out = now.log.underfull - closer.log.underfull >= LEFT_OUT_MIN
+            || now.log.bytes - closer.log.bytes > limits.queue_bytes;
+        if left_out {
+            WatchAction::Suspect("it sequences other records and leaves this one out")
+        } else {
+            WatchAction::Wait
+        }
     }
 }
 
@@ -127,7 +131,7 @@ mod tests {
 
     const SECOND: Duration = Duration::from_secs(1);
     const LIMITS: Limits =
-        Limits { patience: Duration::from_secs(20), patience_max: Duration::from_secs(60), queue_bytes: 64 << 20 };
+        Limits { wait: Duration::from_secs(20), wait_max: Duration::from_secs(60), queue_bytes: 64 << 20 };
     const FULL: usize = BATCH_ITEM_BYTES_MAX;
     /// A batch size that means that the leader sends no batches.
     const NONE: usize = 0;
@@ -148,7 +152,7 @@ mod tests {
         leaves: u64,
     ) -> Option<(u64, &'static str)> {
         let mut growth = Growth::default();
-        let mut waiting = Waiting::new(1, 1, RecordId([1; 32]), growth);
+        let mut waiting = WaitingRecord::new(1, 1, RecordId([1; 32]), growth);
         let began = Instant::now();
         let mut last = Instant::now();
         while began.elapsed() < 120 * SECOND {
@@ -159,9 +163,9 @@ mod tests {
                 last = Instant::now();
             }
             match waiting.step(growth, last.elapsed() < held_up, LIMITS) {
-                Step::Wait => {}
-                Step::LookCloser => waiting.look_closer(growth),
-                Step::Suspect(why) => return Some((began.elapsed().as_secs(), why)),
+                WatchAction::Wait => {}
+                WatchAction::StartCloseWatch => waiting.start_close_watch(growth),
+                WatchAction::Suspect(why) => return Some((began.elapsed().as_secs(), why)),
             }
         }
         None
@@ -169,7 +173,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_leader_is_suspected_that_leaves_a_record_out_or_sequences_nothing() {
-        for (what, every, bytes) in [("few records", SECOND, 600), ("many", SECOND / 4, ROOMY_BYTES_MAX)] {
+        for (what, every, bytes) in [("few records", SECOND, 600), ("many", SECOND / 4, UNDERFULL_BYTES_MAX)] {
             let (after_s, why) = suspected(every, SECOND / 8, bytes).await.unwrap();
             assert!((20..=21).contains(&after_s) && why.contains("leaves this one out"), "{what}: {after_s} {why}");
         }
@@ -186,17 +190,17 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_sequences_one_other_record_and_then_nothing_is_suspected() {
         let mut growth = Growth::default();
-        let mut waiting = Waiting::new(1, 1, RecordId([1; 32]), growth);
+        let mut waiting = WaitingRecord::new(1, 1, RecordId([1; 32]), growth);
         tokio::time::advance(15 * SECOND).await;
-        assert_eq!(waiting.step(growth, false, LIMITS), Step::LookCloser);
-        waiting.look_closer(growth);
+        assert_eq!(waiting.step(growth, false, LIMITS), WatchAction::StartCloseWatch);
+        waiting.start_close_watch(growth);
         growth.log.add(600);
         growth.leaves += 1;
-        assert_eq!(waiting.step(growth, false, LIMITS), Step::Wait);
+        assert_eq!(waiting.step(growth, false, LIMITS), WatchAction::Wait);
         tokio::time::advance(19 * SECOND).await;
-        assert_eq!(waiting.step(growth, false, LIMITS), Step::Wait);
+        assert_eq!(waiting.step(growth, false, LIMITS), WatchAction::Wait);
         tokio::time::advance(SECOND).await;
-        assert!(matches!(waiting.step(growth, false, LIMITS), Step::Suspect(_)));
+        assert!(matches!(waiting.step(growth, false, LIMITS), WatchAction::Suspect(_)));
     }
 
     /// A leader of an earlier version does this while its disk hangs.
@@ -241,6 +245,9 @@ mod tests {
         let records = election.preparation();
         let shortest = records.iter().min_by_key(|record| record.len()).unwrap();
         assert!(length(vec![Item(shortest.to_vec())]) > EMPTY_BYTES_MAX, "{}", shortest.len());
-        assert!(BATCH_ITEMS_MAX * shortest.len() > ROOMY_BYTES_MAX, "a batch with all items it may have is not roomy");
+        assert!(
+            BATCH_ITEMS_MAX * shortest.len() > UNDERFULL_BYTES_MAX,
+            "a batch with all items it may have is not roomy"
+        );
     }
 }

@@ -9,7 +9,7 @@ use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::disk::Disk;
 
-use super::swap::Places;
+use super::swap::RecoveryFolders;
 use super::{ROUND_BYTES, ROUND_ENTRIES, RecoverError, Recovery, beginning, io};
 use crate::roster::epoch::cluster_id;
 
@@ -18,19 +18,19 @@ const SYNC_ENTRIES: u64 = 1 << 18;
 /// The placeholder log position for copied entries, which are not in the new log.
 const NOWHERE: LogPosition = LogPosition { term: 0, leader: 0, index: 0 };
 
-pub(super) fn build(recovery: &Recovery, old: &Store, places: &Places) -> Result<(), RecoverError> {
-    let disk = &recovery.seams.disk;
-    let building = places.building();
+pub(super) fn build(recovery: &Recovery, old: &Store, folders: &RecoveryFolders) -> Result<(), RecoverError> {
+    let disk = &recovery.deps.disk;
+    let building = folders.building();
     // Discard the leftovers of an earlier build that was interrupted.
     remove_all(disk.as_ref(), &building)?;
     disk.create_dir_all(&building).map_err(io("create", &building))?;
-    copy_ledger(recovery, old, places)?;
-    begin_log(recovery, old, places)?;
+    copy_ledger(recovery, old, folders)?;
+    begin_log(recovery, old, folders)?;
     for folder in [&building, &recovery.config.data_dir] {
         disk.sync_dir(folder).map_err(io("sync", folder))?;
     }
     // The commit point. A crash before it leaves the node unrecovered; after it, the recovery can only be completed.
-    places.mark(disk.as_ref(), &recovery.epoch)
+    folders.mark(disk.as_ref(), &recovery.epoch)
 }
 
 fn remove_all(disk: &dyn Disk, folder: &std::path::Path) -> Result<(), RecoverError> {
@@ -43,10 +43,10 @@ fn remove_all(disk: &dyn Disk, folder: &std::path::Path) -> Result<(), RecoverEr
     names.iter().try_for_each(|name| remove_all(disk, &folder.join(name)))
 }
 
-fn copy_ledger(recovery: &Recovery, old: &Store, places: &Places) -> Result<(), RecoverError> {
+fn copy_ledger(recovery: &Recovery, old: &Store, folders: &RecoveryFolders) -> Result<(), RecoverError> {
     let size = recovery.size()?;
-    let folder = places.building().join("ledger");
-    let (new, _) = Store::open(Arc::clone(&recovery.seams.disk), &folder, Options::default())?;
+    let folder = folders.building().join("ledger");
+    let (new, _) = Store::open(Arc::clone(&recovery.deps.disk), &folder, Options::default())?;
     let mut next = 0;
     while next < size.get() {
         let end = (next + ROUND_ENTRIES).min(size.get());
@@ -95,8 +95,8 @@ fn with_body<'a>(entry: &'a [u8], body: &'a Confidential) -> NewEntry<'a> {
     }
 }
 
-fn begin_log(recovery: &Recovery, old: &Store, places: &Places) -> Result<(), RecoverError> {
-    let disk = &recovery.seams.disk;
+fn begin_log(recovery: &Recovery, old: &Store, folders: &RecoveryFolders) -> Result<(), RecoverError> {
+    let disk = &recovery.deps.disk;
     let epoch = &recovery.epoch;
     let config = &recovery.config;
     let size = recovery.size()?;
@@ -129,7 +129,7 @@ fn begin_log(recovery: &Recovery, old: &Store, places: &Places) -> Result<(), Re
         voters: epoch.voters.iter().map(|id| NodeId(u64::from(*id))).collect(),
         snapshot: Bytes::from(note),
     };
-    let place = place(places.building().join("raft"), epoch.number);
-    begin_anew(disk.as_ref(), &place, &beginning, recovery.seams.entropy.as_ref(), recovery.seams.clock.now_ms())
+    let place = place(folders.building().join("raft"), epoch.number);
+    begin_anew(disk.as_ref(), &place, &beginning, recovery.deps.entropy.as_ref(), recovery.deps.clock.now_ms())
         .map_err(|error| RecoverError::Log(error.to_string()))
 }

@@ -44,7 +44,7 @@ use crate::keys::LoadedIdentity;
 use crate::provision::read_genesis;
 use crate::publish::cosigned_sizes;
 use crate::roster::epoch::{NewEpoch, NotAnEpoch, begins_behind};
-use crate::run::{RunError, Seams};
+use crate::run::{NodeDeps, RunError};
 
 #[doc(hidden)]
 pub use standing::StoppedNode as Standing;
@@ -124,15 +124,15 @@ pub struct RecoveryReport {
 /// # Errors
 /// Returns a [`RecoverError`] if the node is running, the decision does not apply to it, or its files cannot be read or
 /// written.
-pub async fn recover(config: Config, seams: Seams, decision: Vec<u8>) -> Result<RecoveryReport, RecoverError> {
-    let blocking = Arc::clone(&seams.blocking);
-    blocking.run(move || Recovery::begin(config, seams, &decision)?.run()).await
+pub async fn recover(config: Config, deps: NodeDeps, decision: Vec<u8>) -> Result<RecoveryReport, RecoverError> {
+    let blocking = Arc::clone(&deps.blocking);
+    blocking.run(move || Recovery::begin(config, deps, &decision)?.run()).await
 }
 
 /// The inputs of a recovery, and the lock on the data folder.
 struct Recovery {
     config: Config,
-    seams: Seams,
+    deps: NodeDeps,
     genesis: Trust,
     identity: LoadedIdentity,
     epoch: NewEpoch,
@@ -156,10 +156,10 @@ fn genesis_trust(config: &Config, disk: &dyn Disk) -> Result<Trust, RecoverError
 }
 
 impl Recovery {
-    fn begin(config: Config, seams: Seams, decision: &[u8]) -> Result<Self, RecoverError> {
-        let disk = seams.disk.as_ref();
+    fn begin(config: Config, deps: NodeDeps, decision: &[u8]) -> Result<Self, RecoverError> {
+        let disk = deps.disk.as_ref();
         let genesis = genesis_trust(&config, disk)?;
-        let identity = LoadedIdentity::load(disk, &config.keys_dir, &seams.passphrases).map_err(RunError::from)?;
+        let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases).map_err(RunError::from)?;
         let lock = lock(disk, &config.data_dir)?;
         let epoch = NewEpoch::from_bytes(decision, &genesis)?;
         if !epoch.voters.contains(&config.node) && !epoch.learners.contains(&config.node) {
@@ -170,35 +170,35 @@ impl Recovery {
             );
             return Err(RecoverError::Refused(what));
         }
-        Ok(Self { config, seams, genesis, identity, epoch, _lock: lock })
+        Ok(Self { config, deps, genesis, identity, epoch, _lock: lock })
     }
 
     fn run(&self) -> Result<RecoveryReport, RecoverError> {
-        let disk = self.seams.disk.as_ref();
-        let places = swap::Places::new(&self.config.data_dir, self.epoch.number);
-        if let Some(done) = places.finish(disk, &self.epoch)? {
+        let disk = self.deps.disk.as_ref();
+        let folders = swap::RecoveryFolders::new(&self.config.data_dir, self.epoch.number);
+        if let Some(done) = folders.finish(disk, &self.epoch)? {
             tracing::info!(?done, "a recovery that was interrupted is finished");
-            return self.report(&places, 0, resubmit::Behind::default());
+            return self.report(&folders, 0, resubmit::Resubmission::default());
         }
         let data = &self.config.data_dir;
         if let Some(kept) = NewEpoch::read(disk, data, &self.genesis)?.filter(|kept| kept.number >= self.epoch.number) {
             if kept.bytes == self.epoch.bytes {
-                return self.report(&places, 0, resubmit::Behind::default());
+                return self.report(&folders, 0, resubmit::Resubmission::default());
             }
             let what = format!("this node has begun cluster epoch {} by another decision already", kept.number);
             return Err(RecoverError::Refused(what));
         }
-        let (old, _) = Store::open(Arc::clone(&self.seams.disk), &data.join("ledger"), Options::default())?;
+        let (old, _) = Store::open(Arc::clone(&self.deps.disk), &data.join("ledger"), Options::default())?;
         self.check(&old)?;
         let size = self.size()?;
         // A crash before the swap leaves the old node intact, except that its outbox repeats some records in its
         // ledger.
-        let behind = resubmit::resubmit(self, &old)?;
-        build::build(self, &old, &places)?;
+        let resubmission = resubmit::resubmit(self, &old)?;
+        build::build(self, &old, &folders)?;
         let given_up = old.size().get() - size.get();
         drop(old);
-        places.change(disk)?;
-        self.report(&places, given_up, behind)
+        folders.change(disk)?;
+        self.report(&folders, given_up, resubmission)
     }
 
     fn size(&self) -> Result<TreeSize, RecoverError> {
@@ -251,22 +251,22 @@ impl Recovery {
 
     fn report(
         &self,
-        places: &swap::Places,
+        folders: &swap::RecoveryFolders,
         given_up: u64,
-        behind: resubmit::Behind,
+        resubmission: resubmit::Resubmission,
     ) -> Result<RecoveryReport, RecoverError> {
         let keys: Vec<PublicKey> = self.identity.signers.cosigners().map(|signer| signer.public_key()).collect();
-        let cosigned = cosigned_sizes(self.seams.disk.as_ref(), &self.config.data_dir, &keys)?;
+        let cosigned = cosigned_sizes(self.deps.disk.as_ref(), &self.config.data_dir, &keys)?;
         let silenced = cosigned.into_iter().filter(|(_, size)| *size > self.epoch.size);
         Ok(RecoveryReport {
             node: self.config.node,
             cluster_epoch: self.epoch.number,
             size: self.epoch.size,
             entries_given_up: given_up,
-            resubmitted: behind.resubmitted,
-            not_resubmitted: behind.passed_over,
+            resubmitted: resubmission.resubmitted,
+            not_resubmitted: resubmission.passed_over,
             silenced: silenced.map(|(key, size)| CosignedSize { key, size }).collect(),
-            kept_in: places.before(),
+            kept_in: folders.before(),
         })
     }
 }

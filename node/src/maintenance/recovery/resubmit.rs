@@ -16,31 +16,31 @@ use crate::roster::epoch::cluster_id;
 use crate::shared::outbox;
 
 #[derive(Debug, Default, Clone, Copy)]
-pub(super) struct Behind {
+pub(super) struct Resubmission {
     pub(super) resubmitted: u64,
     pub(super) passed_over: u64,
 }
 
-pub(super) fn resubmit(recovery: &Recovery, old: &Store) -> Result<Behind, RecoverError> {
-    let mut behind = Behind::default();
+pub(super) fn resubmit(recovery: &Recovery, old: &Store) -> Result<Resubmission, RecoverError> {
+    let mut resubmission = Resubmission::default();
     let mut records = Vec::new();
     for index in recovery.epoch.size..old.size().get() {
         let leaf = LeafIndex::new(index).map_err(|error| RecoverError::Refused(error.to_string()))?;
         match submission(old, leaf)? {
             Some(submission) => records.push(submission.to_bytes()),
-            None => behind.passed_over += 1,
+            None => resubmission.passed_over += 1,
         }
     }
     records.extend(from_log(recovery, old)?);
     let config = &recovery.config;
-    let seams = &recovery.seams;
+    let deps = &recovery.deps;
     let folder = config.data_dir.join("outbox");
-    let disk = seams.disk.as_ref();
-    let entropy = seams.entropy.as_ref();
-    let added = outbox::add(disk, &folder, entropy, &records, seams.clock.now_ms());
+    let disk = deps.disk.as_ref();
+    let entropy = deps.entropy.as_ref();
+    let added = outbox::add(disk, &folder, entropy, &records, deps.clock.now_ms());
     let added = added.map_err(io("write", &folder))?;
-    behind.resubmitted = added;
-    Ok(behind)
+    resubmission.resubmitted = added;
+    Ok(resubmission)
 }
 
 /// Reconstructs an entry's original submission. Returns `None` for a stub, or if the confidential body was erased or
@@ -71,7 +71,7 @@ fn from_log(recovery: &Recovery, old: &Store) -> Result<Vec<Vec<u8>>, RecoverErr
         leader: NodeId(position.leader),
         index: position.index,
     });
-    let payloads = payloads_behind(recovery.seams.disk.as_ref(), &place, applied);
+    let payloads = payloads_behind(recovery.deps.disk.as_ref(), &place, applied);
     let payloads = payloads.map_err(|error| RecoverError::Log(error.to_string()))?;
     let nodes = registry_at(old, old.size(), &recovery.genesis)?;
     let election = recovery.genesis.election_id();

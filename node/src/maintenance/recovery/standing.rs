@@ -13,7 +13,7 @@ use super::{RecoverError, genesis_trust, io, is_unfinished, lock, registry_at};
 use crate::config::Config;
 use crate::keys::LoadedIdentity;
 use crate::publish::cosigned_sizes;
-use crate::run::{RunError, Seams};
+use crate::run::{NodeDeps, RunError};
 use crate::shared::outbox;
 
 /// The highest size that one of this node's keys has cosigned.
@@ -54,18 +54,18 @@ pub struct StoppedNode {
 ///
 /// # Errors
 /// Returns a [`RecoverError`] if the node is running or its files cannot be read.
-pub async fn standing(config: Config, seams: Seams) -> Result<StoppedNode, RecoverError> {
-    let blocking = Arc::clone(&seams.blocking);
-    blocking.run(move || read(&config, &seams)).await
+pub async fn standing(config: Config, deps: NodeDeps) -> Result<StoppedNode, RecoverError> {
+    let blocking = Arc::clone(&deps.blocking);
+    blocking.run(move || read(&config, &deps)).await
 }
 
-fn read(config: &Config, seams: &Seams) -> Result<StoppedNode, RecoverError> {
-    let disk = seams.disk.as_ref();
+fn read(config: &Config, deps: &NodeDeps) -> Result<StoppedNode, RecoverError> {
+    let disk = deps.disk.as_ref();
     let data = &config.data_dir;
     let genesis = genesis_trust(config, disk)?;
-    let identity = LoadedIdentity::load(disk, &config.keys_dir, &seams.passphrases).map_err(RunError::from)?;
+    let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases).map_err(RunError::from)?;
     let _lock = lock(disk, data)?;
-    let (store, _) = Store::open(Arc::clone(&seams.disk), &data.join("ledger"), Options::default())?;
+    let (store, _) = Store::open(Arc::clone(&deps.disk), &data.join("ledger"), Options::default())?;
     let nodes = registry_at(&store, store.size(), &genesis)?;
     let latest = store.checkpoint_latest()?;
     let published = latest.as_ref().map(|latest| store.roots_at(latest.size)).transpose()?;

@@ -20,7 +20,7 @@ const RENEWED: [&str; 2] = ["ledger", "raft"];
 
 /// The folders of one recovery.
 #[derive(Debug)]
-pub(super) struct Places {
+pub(super) struct RecoveryFolders {
     data: PathBuf,
     number: u32,
 }
@@ -38,7 +38,7 @@ fn exists(disk: &dyn Disk, file: &Path) -> io::Result<bool> {
     }
 }
 
-impl Places {
+impl RecoveryFolders {
     pub(super) fn new(data: &Path, number: u32) -> Self {
         Self { data: data.to_owned(), number }
     }
@@ -74,8 +74,8 @@ impl Places {
         Ok(Some(self.before()))
     }
 
-    /// Moves the old folders aside and the new ones in. After a crash here the marker remains, and [`Places::finish`]
-    /// resumes.
+    /// Moves the old folders aside and the new ones in. After a crash here the marker remains, and
+    /// [`RecoveryFolders::finish`] resumes.
     pub(super) fn change(&self, disk: &dyn Disk) -> Result<(), RecoverError> {
         let building = self.building();
         let before = self.before();
@@ -112,9 +112,9 @@ mod tests {
 
     /// A disk that simulates a crash at the nth modification.
     #[derive(Debug)]
-    struct Dying(AtomicU32);
+    struct FailingDisk(AtomicU32);
 
-    impl Dying {
+    impl FailingDisk {
         fn step(&self) -> io::Result<()> {
             let left = self.0.load(Ordering::SeqCst);
             self.0.store(left.saturating_sub(1), Ordering::SeqCst);
@@ -122,7 +122,7 @@ mod tests {
         }
     }
 
-    impl Disk for Dying {
+    impl Disk for FailingDisk {
         fn open(&self, path: &Path, how: Open) -> io::Result<Box<dyn DiskFile>> {
             OsDisk.open(path, how)
         }
@@ -158,16 +158,16 @@ mod tests {
     }
 
     /// Creates old and new ledger and log folders, with the new ones committed.
-    fn laid_out(data: &Path, epoch: &NewEpoch) -> Places {
-        let places = Places::new(data, epoch.number);
-        for (folder, what) in [(data.to_owned(), "old"), (places.building(), "new")] {
+    fn laid_out(data: &Path, epoch: &NewEpoch) -> RecoveryFolders {
+        let folders = RecoveryFolders::new(data, epoch.number);
+        for (folder, what) in [(data.to_owned(), "old"), (folders.building(), "new")] {
             for name in RENEWED {
                 std::fs::create_dir_all(folder.join(name)).unwrap();
                 std::fs::write(folder.join(name).join("what"), what).unwrap();
             }
         }
-        places.mark(&OsDisk, epoch).unwrap();
-        places
+        folders.mark(&OsDisk, epoch).unwrap();
+        folders
     }
 
     #[test]
@@ -176,20 +176,20 @@ mod tests {
         let mut died = 0;
         for steps in 0.. {
             let folder = tempfile::tempdir().unwrap();
-            let places = laid_out(folder.path(), &epoch);
+            let folders = laid_out(folder.path(), &epoch);
             assert!(is_unfinished(&OsDisk, folder.path()).unwrap());
-            let first = places.change(&Dying(AtomicU32::new(steps)));
+            let first = folders.change(&FailingDisk(AtomicU32::new(steps)));
             died += u32::from(first.is_err());
             // These files must not be used to complete a different decision.
             if is_unfinished(&OsDisk, folder.path()).unwrap() {
-                assert!(places.finish(&OsDisk, &decision(2)).is_err());
+                assert!(folders.finish(&OsDisk, &decision(2)).is_err());
             }
             let left = is_unfinished(&OsDisk, folder.path()).unwrap();
-            assert_eq!(places.finish(&OsDisk, &epoch).unwrap().is_some(), left, "{steps}");
+            assert_eq!(folders.finish(&OsDisk, &epoch).unwrap().is_some(), left, "{steps}");
             let read = |path: PathBuf| std::fs::read_to_string(path).unwrap();
             for name in RENEWED {
                 assert_eq!(read(folder.path().join(name).join("what")), "new", "{steps}");
-                assert_eq!(read(places.before().join(name).join("what")), "old", "{steps}");
+                assert_eq!(read(folders.before().join(name).join("what")), "old", "{steps}");
             }
             assert_eq!(std::fs::read(folder.path().join(EPOCH_FILE)).unwrap(), epoch.bytes, "{steps}");
             assert!(!is_unfinished(&OsDisk, folder.path()).unwrap());

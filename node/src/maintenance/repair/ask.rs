@@ -8,16 +8,16 @@ use tamga_consensus::{Dialer, NodeId};
 use tamga_ledger::trust::Trust;
 use tokio::time::timeout;
 
-use super::discovery::Known;
-use super::source::{TIMEOUT, channel, in_words};
+use super::discovery::KnownNodes;
+use super::source::{TIMEOUT, channel, describe_status};
 use crate::config::Config;
 use crate::keys::LoadedIdentity;
 use crate::proto::AnnounceRequest;
 use crate::proto::peer_client::PeerClient;
 use crate::provision::read_genesis;
 use crate::roster::peers::ANNOUNCE_BYTES_MAX;
-use crate::run::{RunError, Seams};
-use crate::server::tls::{LivePins, Shown, TlsDialer};
+use crate::run::{NodeDeps, RunError};
+use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 
 /// The status that a peer reports.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,18 +35,18 @@ pub type AskedPeer = (u32, String, Result<PeerAnswer, String>);
 ///
 /// # Errors
 /// Returns a [`RunError`] if the genesis record or the keys cannot be read.
-pub async fn ask_peers(config: &Config, seams: &Seams) -> Result<Vec<AskedPeer>, RunError> {
-    let disk = seams.disk.as_ref();
+pub async fn ask_peers(config: &Config, deps: &NodeDeps) -> Result<Vec<AskedPeer>, RunError> {
+    let disk = deps.disk.as_ref();
     let trust = Trust::from_submission(read_genesis(disk, &config.genesis)?, None)
         .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
-    let identity = LoadedIdentity::load(disk, &config.keys_dir, &seams.passphrases)?;
-    let known = Known::here(config, &trust, disk);
+    let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases)?;
+    let known = KnownNodes::load_local(config, &trust, disk);
     let pins = LivePins::new(known.roster.pins().collect());
-    let dialer = TlsDialer::new(&Shown::new(&identity.tls)?, &pins, Arc::clone(&seams.dialer), TIMEOUT)?;
+    let dialer = TlsDialer::new(&ReloadableCertificate::new(&identity.tls)?, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
     let asked = known.addresses.into_iter().map(|(node, address)| {
         let dialer = Arc::clone(&dialer);
-        let clock = Arc::clone(&seams.clock);
+        let clock = Arc::clone(&deps.clock);
         async move {
             let channel = channel(NodeId(u64::from(node)), address.clone(), dialer);
             let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
@@ -58,7 +58,7 @@ pub async fn ask_peers(config: &Config, seams: &Seams) -> Result<Vec<AskedPeer>,
                     let ahead_ms = (standing.clock_ms != 0).then(|| i64::try_from(ahead).unwrap_or(i64::MAX));
                     Ok(PeerAnswer { software: standing.software, ahead_ms })
                 }
-                Ok(Err(status)) => Err(in_words(&status)),
+                Ok(Err(status)) => Err(describe_status(&status)),
                 Err(_) => Err(format!("no answer in {TIMEOUT:?}")),
             };
             (node, address, answer)

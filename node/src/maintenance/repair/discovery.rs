@@ -21,7 +21,7 @@ use crate::apply::state_cache;
 use crate::config::Config;
 use crate::keys::LoadedIdentity;
 use crate::proto::AnnounceReply;
-use crate::roster::{Governed, Roster};
+use crate::roster::{Roster, SignedDecision};
 use crate::run::RunError;
 
 /// Maximum number of addresses taken from a peer's reply.
@@ -29,16 +29,16 @@ const ADDRESSES_MAX: usize = 128;
 
 /// The nodes and addresses that are known without the damaged ledger.
 #[derive(Debug)]
-pub(super) struct Known {
+pub(super) struct KnownNodes {
     pub(super) roster: Roster,
     /// The addresses of the other nodes.
     pub(super) addresses: BTreeMap<u32, String>,
     own: u32,
 }
 
-impl Known {
+impl KnownNodes {
     /// Loads what this node's own files contain. Blocks.
-    pub(super) fn here(config: &Config, trust: &Trust, disk: &dyn Disk) -> Self {
+    pub(super) fn load_local(config: &Config, trust: &Trust, disk: &dyn Disk) -> Self {
         let mut roster = Roster::of_genesis(trust);
         let (folder, election): (&Path, &ElectionId) = (&config.data_dir.join("state"), trust.election_id());
         if let Some(nodes) = state_cache::nodes(disk, folder, election) {
@@ -60,9 +60,9 @@ impl Known {
 
     /// Merges a peer's reply, keeping only properly signed decisions and the addresses of active nodes. Returns whether
     /// anything was new.
-    pub(super) fn hear(&mut self, reply: &AnnounceReply, trust: &Trust) -> bool {
+    pub(super) fn merge_reply(&mut self, reply: &AnnounceReply, trust: &Trust) -> bool {
         let before = (self.roster.clone(), self.addresses.len());
-        Governed::walk(&reply.decisions, trust).iter().for_each(|decision| self.roster.foresee(decision));
+        SignedDecision::walk(&reply.decisions, trust).iter().for_each(|decision| self.roster.adopt_decisions(decision));
         for told in reply.addresses.iter().take(ADDRESSES_MAX) {
             if told.node != self.own && self.roster.get(told.node).is_some() {
                 self.addresses.entry(told.node).or_insert_with(|| told.address.clone());

@@ -48,7 +48,7 @@ use crate::maintenance::startable::{OwnFiles, check_own_files};
 use crate::publish::cosigned_sizes;
 use crate::roster::epoch::{NewEpoch, cluster_id};
 use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
-use crate::run::{RunError, Seams};
+use crate::run::{NodeDeps, RunError};
 use crate::shared::{damage, outbox};
 
 pub use ask::{AskedPeer, PeerAnswer, ask_peers};
@@ -108,14 +108,14 @@ struct Repair {
 /// Returns a [`RepairCommandError`] if the repair cannot start. Later failures are in the report.
 pub async fn repair(
     config: Config,
-    seams: Seams,
+    deps: NodeDeps,
     options: RepairOptions,
     progress: Box<dyn Fn(Step) + Send>,
 ) -> Result<Report, RepairCommandError> {
-    let (trust, peers) = source::connect(&config, &seams, Handle::current()).await?;
-    let lock = lock(seams.disk.as_ref(), &config.data_dir)?;
-    let now_ms = seams.clock.now_ms();
-    let kept = NewEpoch::read(seams.disk.as_ref(), &config.data_dir, &trust).map_err(RunError::from)?;
+    let (trust, peers) = source::connect(&config, &deps, Handle::current()).await?;
+    let lock = lock(deps.disk.as_ref(), &config.data_dir)?;
+    let now_ms = deps.clock.now_ms();
+    let kept = NewEpoch::read(deps.disk.as_ref(), &config.data_dir, &trust).map_err(RunError::from)?;
     let epoch = kept.map_or(0, |kept| kept.number).max(config.cluster_epoch.unwrap_or(0));
     let repair = Repair {
         options,
@@ -126,13 +126,13 @@ pub async fn repair(
         epoch: epoch.max(trust.registry().cluster_epoch()),
         trust,
         peers,
-        disk: seams.disk,
-        entropy: seams.entropy,
+        disk: deps.disk,
+        entropy: deps.entropy,
         now_ms,
         progress,
         _lock: lock,
     };
-    Ok(seams.blocking.run(move || repair.run()).await)
+    Ok(deps.blocking.run(move || repair.run()).await)
 }
 
 fn lock(disk: &dyn Disk, folder: &Path) -> Result<LockGuard, RepairCommandError> {
@@ -143,7 +143,7 @@ fn lock(disk: &dyn Disk, folder: &Path) -> Result<LockGuard, RepairCommandError>
 }
 
 /// Converts the ledger's log position type to the one that consensus uses.
-const fn of_ledger(position: LogPosition) -> tamga_consensus::LogPosition {
+const fn to_consensus_position(position: LogPosition) -> tamga_consensus::LogPosition {
     let LogPosition { term, leader, index } = position;
     tamga_consensus::LogPosition { term, leader: NodeId(leader), index }
 }
@@ -163,12 +163,12 @@ impl Repair {
         self.data.join("outbox")
     }
 
-    fn examine_log(&self) -> Result<LogReport, Failed> {
+    fn examine_log(&self) -> Result<LogReport, RepairFailure> {
         Ok(examine_log(self.disk.as_ref(), &self.log_place())?)
     }
 
     /// Checks the files that cannot be repaired, and reads the log.
-    fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), Failed> {
+    fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), RepairFailure> {
         let own = check_own_files(self.disk.as_ref(), &self.data, self.node)?;
         let log = self.examine_log()?;
         own.check_log_exists(self.node, &log, &self.log_place().folder)?;
@@ -180,7 +180,7 @@ impl Repair {
     }
 
     /// Fails if a peer's newest checkpoint proves that this folder is an older copy.
-    fn refuse_backup(&self, ledger_size: TreeSize) -> Result<(), Failed> {
+    fn refuse_backup(&self, ledger_size: TreeSize) -> Result<(), RepairFailure> {
         let Some(key) = self.trust.registry().get(self.node).map(|own| own.keys.cosigner_key) else { return Ok(()) };
         let last_signed = cosigned_sizes(self.disk.as_ref(), &self.data, &[key])?.first().map_or(0, |(_, size)| *size);
         let folder = FolderProgress { ledger_size: ledger_size.get(), last_signed };
@@ -209,7 +209,7 @@ impl Repair {
 
     fn run(&self) -> Report {
         let mut report = Report::new(self.node, self.options.dry_run, self.peers.names());
-        let done = if self.options.dry_run { self.look(&mut report) } else { self.mend(&mut report) };
+        let done = if self.options.dry_run { self.dry_run(&mut report) } else { self.repair_all(&mut report) };
         if let Err(failed) = done {
             report.fail(&failed);
         }
@@ -218,12 +218,12 @@ impl Repair {
     }
 
     /// Performs a dry run: reports the damage and the planned repair.
-    fn look(&self, report: &mut Report) -> Result<(), Failed> {
+    fn dry_run(&self, report: &mut Report) -> Result<(), RepairFailure> {
         (self.progress)(Step::Checking);
         let (own, log) = self.examine_own_files()?;
-        report.log.found(&log);
+        report.log.record_faults(&log);
         let found = fsck(&self.disk, &self.ledger)?;
-        report.ledger.found(&found);
+        report.ledger.record_faults(&found);
         // A damaged ledger may show less than it held, so these checks wait for its repair.
         if found.is_clean() {
             own.check_no_gap(self.node, &log, found.position)?;
@@ -231,41 +231,46 @@ impl Repair {
         }
         let (proof, refusals) = ledger_repair::newest_proof(&self.job(&|_| Ok(())))?;
         report.ledger.proof(proof.map(|proof| proof.head), &refusals);
-        report.log.remedy(&foreseen(log.remedy(found.position.map(of_ledger)), found.is_clean())?);
-        report.outbox.found(&outbox::examine(self.disk.as_ref(), &self.outbox())?);
-        report.looked();
+        report.log.remedy(&predict_remedy(log.remedy(found.position.map(to_consensus_position)), found.is_clean())?);
+        report.outbox.record_faults(&outbox::examine(self.disk.as_ref(), &self.outbox())?);
+        report.finish_dry_run();
         Ok(())
     }
 
-    fn mend(&self, report: &mut Report) -> Result<(), Failed> {
+    fn repair_all(&self, report: &mut Report) -> Result<(), RepairFailure> {
         let (own, log) = self.examine_own_files()?;
-        report.log.found(&log);
-        let can_apply_again = |position: Option<LogPosition>| log.holds_behind(position.map(of_ledger));
+        report.log.record_faults(&log);
+        let can_apply_again = |position: Option<LogPosition>| log.holds_behind(position.map(to_consensus_position));
         let job = self.job(&can_apply_again);
         let found = ledger_repair::examine(&job)?;
-        report.ledger.found(&found);
-        let done = ledger_repair::mend(&job, &found)?;
-        report.ledger.repaired(&done);
+        report.ledger.record_faults(&found);
+        let done = ledger_repair::repair_segments(&job, &found)?;
+        report.ledger.record_repair(&done);
         own.check_no_gap(self.node, &log, done.report.position)?;
         self.refuse_backup(done.report.head.size)?;
         if !log.damages().is_empty() {
-            report.log.remedy(&self.mend_log()?);
+            report.log.remedy(&self.repair_raft_log()?);
             if let Some(left) = self.examine_log()?.damages().first() {
-                return Err(Failed::LogStill(left.to_string()));
+                return Err(RepairFailure::LogStill(left.to_string()));
             }
         }
         let outbox = self.outbox();
-        report.outbox.found(&outbox::examine(self.disk.as_ref(), &outbox)?);
-        report.outbox.mended(&outbox::mend(self.disk.as_ref(), &outbox, &self.quarantine, self.entropy.as_ref())?);
+        report.outbox.record_faults(&outbox::examine(self.disk.as_ref(), &outbox)?);
+        report.outbox.record_repairs(&outbox::repair_segments(
+            self.disk.as_ref(),
+            &outbox,
+            &self.quarantine,
+            self.entropy.as_ref(),
+        )?);
         self.take_over_newest()?;
         damage::forget(self.disk.as_ref(), &self.data)?;
-        report.mended();
+        report.finish_repair();
         Ok(())
     }
 
     /// Archives the peers' newest published checkpoint if this node lacks it, because a new cluster epoch starts from
     /// the newest one.
-    fn take_over_newest(&self) -> Result<(), Failed> {
+    fn take_over_newest(&self) -> Result<(), RepairFailure> {
         let (store, _) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         for peer in 0..self.peers.names().len() {
             if let Ok(note) = self.peers.newest(peer) {
@@ -276,10 +281,10 @@ impl Repair {
     }
 
     /// Repairs the log. Opening the ledger first makes it durable, so the log may drop entries up to its position.
-    fn mend_log(&self) -> Result<LogRemedy, Failed> {
+    fn repair_raft_log(&self) -> Result<LogRemedy, RepairFailure> {
         let (_store, recovery) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         let repair = LogRepair {
-            applied: recovery.position.map(of_ledger),
+            applied: recovery.position.map(to_consensus_position),
             quarantine: &self.quarantine,
             entropy: self.entropy.as_ref(),
             now_ms: self.now_ms,
@@ -316,7 +321,7 @@ fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), S
 
 /// Predicts the log's remedy for a dry run. A damaged ledger may show less than was applied, so whether this node needs
 /// a new id is only certain after the ledger is repaired.
-fn foreseen(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
+fn predict_remedy(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
     match remedy {
         Err(_) if !ledger_is_clean => Ok(LogRemedy::Nothing),
         certain => certain,
@@ -325,7 +330,7 @@ fn foreseen(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Re
 
 /// Why a repair did not finish.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Failed {
+pub(crate) enum RepairFailure {
     #[error(transparent)]
     Ledger(#[from] RepairError),
     #[error(transparent)]
@@ -344,7 +349,7 @@ pub(crate) enum Failed {
     Outbox(#[from] std::io::Error),
 }
 
-impl Failed {
+impl RepairFailure {
     /// Returns whether this node must rejoin under a new id.
     const fn needs_new_id(&self) -> bool {
         matches!(
@@ -368,9 +373,9 @@ mod tests {
     use tamga_platform::disk::MemDisk;
 
     /// Accepts any note as the published checkpoint with this head and cosigning time.
-    struct Cosigned(TreeHead, u64);
+    struct FakeProofs(TreeHead, u64);
 
-    impl Proofs for Cosigned {
+    impl Proofs for FakeProofs {
         fn checkpoint(&self, _note: &str) -> Result<ProvenHead, String> {
             Ok(ProvenHead { head: self.0, time_ms: self.1 })
         }
@@ -385,8 +390,8 @@ mod tests {
         let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
         let (store, _) = Store::open(disk, Path::new("/data/ledger"), Options::default()).unwrap();
         let head = store.append(LogPosition::default(), &[NewEntry::public(b"an entry")]).unwrap();
-        archive_newer(&store, &Cosigned(head, 5_000), "a note").unwrap();
-        archive_newer(&store, &Cosigned(head, 9_000), "another note of the same size").unwrap();
+        archive_newer(&store, &FakeProofs(head, 5_000), "a note").unwrap();
+        archive_newer(&store, &FakeProofs(head, 9_000), "another note of the same size").unwrap();
         let archived = store.checkpoint_latest().unwrap().unwrap();
         assert_eq!((archived.size, archived.time_ms, archived.note.as_str()), (head.size, 5_000, "a note"));
     }
@@ -394,8 +399,8 @@ mod tests {
     #[test]
     fn a_look_at_a_damaged_ledger_condemns_no_node() {
         let refused = || Err(NewIdentity { why: "entry 9 is damaged and not applied".to_owned() });
-        assert_eq!(foreseen(refused(), false), Ok(LogRemedy::Nothing));
-        assert_eq!(foreseen(refused(), true), refused());
-        assert_eq!(foreseen(Ok(LogRemedy::InPlace(2)), false), Ok(LogRemedy::InPlace(2)));
+        assert_eq!(predict_remedy(refused(), false), Ok(LogRemedy::Nothing));
+        assert_eq!(predict_remedy(refused(), true), refused());
+        assert_eq!(predict_remedy(Ok(LogRemedy::InPlace(2)), false), Ok(LogRemedy::InPlace(2)));
     }
 }

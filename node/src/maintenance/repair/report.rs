@@ -9,7 +9,7 @@ use tamga_ledger::store::repair::{Refusal, Repaired};
 use tamga_ledger::store::{Fault, Report as Fsck};
 use tamga_ledger::tree::TreeHead;
 
-use super::Failed;
+use super::RepairFailure;
 use crate::shared::outbox;
 
 /// The outcome of a repair, which determines the command's exit code.
@@ -119,7 +119,7 @@ pub struct OutboxView {
 }
 
 impl OutboxView {
-    pub(super) fn found(&mut self, damages: &[outbox::Damage]) {
+    pub(super) fn record_faults(&mut self, damages: &[outbox::Damage]) {
         let view = |damage: &outbox::Damage| FaultView {
             path: damage.path.clone(),
             offset: damage.place.start as u64,
@@ -129,8 +129,8 @@ impl OutboxView {
         self.faults = damages.iter().map(view).collect();
     }
 
-    pub(super) fn mended(&mut self, mended: &[outbox::Mended]) {
-        let view = |one: &outbox::Mended| FileView {
+    pub(super) fn record_repairs(&mut self, repairs: &[outbox::SegmentRepair]) {
+        let view = |one: &outbox::SegmentRepair| FileView {
             path: PathBuf::from(&one.name),
             done: format!(
                 "{} records are kept; what {} places held is LOST here: a holder of this node's promise without a receipt \
@@ -138,7 +138,7 @@ impl OutboxView {
                 one.kept, one.lost
             ),
         };
-        self.files = mended.iter().map(view).collect();
+        self.files = repairs.iter().map(view).collect();
     }
 }
 
@@ -153,15 +153,15 @@ impl Report {
         ledger || !self.log.faults.is_empty() || !self.outbox.faults.is_empty()
     }
 
-    pub(super) fn looked(&mut self) {
+    pub(super) fn finish_dry_run(&mut self) {
         self.outcome = if self.was_damaged() { Outcome::Damaged } else { Outcome::Sound };
     }
 
-    pub(super) fn mended(&mut self) {
+    pub(super) fn finish_repair(&mut self) {
         self.outcome = if self.was_damaged() { Outcome::Repaired } else { Outcome::Sound };
     }
 
-    pub(super) fn fail(&mut self, failed: &Failed) {
+    pub(super) fn fail(&mut self, failed: &RepairFailure) {
         self.outcome = if failed.needs_new_id() { Outcome::NewIdNeeded } else { Outcome::Failed };
         self.error = Some(failed.to_string());
     }
@@ -173,7 +173,7 @@ fn fault_view(fault: &Fault) -> FaultView {
 }
 
 impl LedgerView {
-    pub(super) fn found(&mut self, report: &Fsck) {
+    pub(super) fn record_faults(&mut self, report: &Fsck) {
         self.faults = report.faults.iter().map(fault_view).collect();
         self.faults_total = report.faults_total;
     }
@@ -184,7 +184,7 @@ impl LedgerView {
         self.refusals = refusals.iter().map(ToString::to_string).collect();
     }
 
-    pub(super) fn repaired(&mut self, done: &Repaired) {
+    pub(super) fn record_repair(&mut self, done: &Repaired) {
         self.proof(done.proven_by, &done.refusals);
         let file = |(path, done): &(PathBuf, String)| FileView { path: path.clone(), done: done.clone() };
         self.files = done.files.iter().map(file).collect();
@@ -195,7 +195,7 @@ impl LedgerView {
 }
 
 impl LogView {
-    pub(super) fn found(&mut self, log: &LogReport) {
+    pub(super) fn record_faults(&mut self, log: &LogReport) {
         let view = |damage: &tamga_consensus::LogDamage| FaultView {
             path: damage.path.clone(),
             offset: damage.offset,

@@ -28,19 +28,19 @@ pub(super) const CHECKPOINTS_MAX: usize = 256;
 const AT_ONCE: usize = 2;
 
 /// Creates the repair service, to be mounted on the peer listener.
-pub(crate) fn service(core: &Arc<Core>) -> RepairServer<Service> {
-    let service = Service { core: Arc::clone(core), room: Semaphore::new(AT_ONCE) };
+pub(crate) fn service(core: &Arc<Core>) -> RepairServer<RepairService> {
+    let service = RepairService { core: Arc::clone(core), room: Semaphore::new(AT_ONCE) };
     RepairServer::new(service).max_encoding_message_size(REPLY_BYTES + (1 << 20))
 }
 
-/// See [`service`].
+/// The gRPC service that sends ledger data to a node that is being repaired.
 #[derive(Debug)]
-pub(crate) struct Service {
+pub(crate) struct RepairService {
     core: Arc<Core>,
     room: Semaphore,
 }
 
-impl Service {
+impl RepairService {
     /// Runs a read on a blocking thread, provided that the caller's certificate identifies it as a node.
     async fn read<T: Send + 'static>(
         &self,
@@ -50,7 +50,7 @@ impl Service {
         if caller.is_none() {
             return Err(Status::permission_denied("the connection does not prove which node it comes from"));
         }
-        let Ok(_room) = self.room.acquire().await else { return Err(Status::unavailable("this node is stopping")) };
+        let Ok(_permit) = self.room.acquire().await else { return Err(Status::unavailable("this node is stopping")) };
         let store = Arc::clone(self.core.store());
         match self.core.blocking().run(move || work(&store)).await {
             Ok(found) => Ok(Response::new(found)),
@@ -68,7 +68,7 @@ fn caller<T>(request: &Request<T>) -> Option<PeerIdentity> {
 }
 
 #[tonic::async_trait]
-impl Repair for Service {
+impl Repair for RepairService {
     async fn get_repair_tile(&self, request: Request<RepairTileRequest>) -> Result<Response<RepairTileReply>, Status> {
         let caller = caller(&request);
         let RepairTileRequest { blake3, level, index, width } = request.into_inner();

@@ -19,7 +19,7 @@ use tamga_ledger::trust::Trust;
 use tokio::runtime::Handle;
 use tonic::transport::{Channel, Endpoint};
 
-use super::discovery::Known;
+use super::discovery::KnownNodes;
 use super::serve::{CHECKPOINTS_MAX, REPLY_BYTES};
 use crate::config::Config;
 use crate::keys::LoadedIdentity;
@@ -31,8 +31,8 @@ use crate::proto::{
 };
 use crate::provision::read_genesis;
 use crate::roster::peers::ANNOUNCE_BYTES_MAX;
-use crate::run::{RunError, Seams};
-use crate::server::tls::{LivePins, Shown, TlsDialer};
+use crate::run::{NodeDeps, RunError};
+use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 
 /// Timeout for one request, including connecting.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
@@ -47,15 +47,15 @@ pub(super) struct GrpcPeers {
 }
 
 /// Loads the genesis record and keys, discovers the other nodes and prepares connections to them.
-pub(super) async fn connect(config: &Config, seams: &Seams, runtime: Handle) -> Result<(Trust, GrpcPeers), RunError> {
-    let disk = seams.disk.as_ref();
+pub(super) async fn connect(config: &Config, deps: &NodeDeps, runtime: Handle) -> Result<(Trust, GrpcPeers), RunError> {
+    let disk = deps.disk.as_ref();
     let genesis = read_genesis(disk, &config.genesis)?;
     let trust = Trust::from_submission(genesis, None)
         .map_err(|source| RunError::Trust { path: config.genesis.clone(), source })?;
-    let identity = LoadedIdentity::load(disk, &config.keys_dir, &seams.passphrases)?;
-    let mut known = Known::here(config, &trust, disk);
+    let identity = LoadedIdentity::load(disk, &config.keys_dir, &deps.passphrases)?;
+    let mut known = KnownNodes::load_local(config, &trust, disk);
     let pins = LivePins::new(known.roster.pins().collect());
-    let dialer = TlsDialer::new(&Shown::new(&identity.tls)?, &pins, Arc::clone(&seams.dialer), TIMEOUT)?;
+    let dialer = TlsDialer::new(&ReloadableCertificate::new(&identity.tls)?, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
     ask_around(&mut known, &trust, &pins, &dialer).await;
     known.check_own(config, &identity)?;
@@ -72,7 +72,7 @@ pub(super) async fn connect(config: &Config, seams: &Seams, runtime: Handle) -> 
 }
 
 /// Asks known nodes for governance decisions and further addresses, until nothing is missing or all have been asked.
-async fn ask_around(known: &mut Known, trust: &Trust, pins: &LivePins, dialer: &Arc<dyn Dialer>) {
+async fn ask_around(known: &mut KnownNodes, trust: &Trust, pins: &LivePins, dialer: &Arc<dyn Dialer>) {
     let mut asked = BTreeSet::new();
     while known.is_incomplete() {
         let due: Vec<(u32, String)> = known
@@ -87,7 +87,7 @@ async fn ask_around(known: &mut Known, trust: &Trust, pins: &LivePins, dialer: &
         asked.extend(due.iter().map(|(id, _)| *id));
         let replies = join_all(due.into_iter().map(|(id, address)| announce(id, address, Arc::clone(dialer)))).await;
         for reply in replies.into_iter().flatten() {
-            known.hear(&reply, trust);
+            known.merge_reply(&reply, trust);
         }
         pins.set(known.roster.pins().collect());
     }
@@ -101,7 +101,7 @@ async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<A
     match tokio::time::timeout(TIMEOUT, call).await {
         Ok(Ok(reply)) => Some(reply.into_inner()),
         Ok(Err(status)) => {
-            tracing::info!(node = id, why = in_words(&status), "a node could not be asked who the others are");
+            tracing::info!(node = id, why = describe_status(&status), "a node could not be asked who the others are");
             None
         }
         Err(_) => None,
@@ -146,7 +146,7 @@ impl GrpcPeers {
         self.runtime.block_on(async {
             match tokio::time::timeout(TIMEOUT, call(client)).await {
                 Ok(Ok(reply)) => Ok(reply.into_inner()),
-                Ok(Err(status)) => Err(in_words(&status)),
+                Ok(Err(status)) => Err(describe_status(&status)),
                 Err(_) => Err(format!("no answer in {TIMEOUT:?}")),
             }
         })
@@ -154,7 +154,7 @@ impl GrpcPeers {
 }
 
 /// Formats a status and its causes (such as a refused connection), truncated to a fixed length.
-pub(super) fn in_words(status: &tonic::Status) -> String {
+pub(super) fn describe_status(status: &tonic::Status) -> String {
     let mut words = status.message().to_owned();
     let mut source = std::error::Error::source(status);
     while let Some(error) = source {

@@ -52,14 +52,14 @@ impl Answers {
         let others = self.others().count();
         let voter = self.voters.contains(&self.own);
         let taking_part = self.others().filter(|id| self.yes.get(*id) == Some(&true)).count();
-        2 * taking_part > others || voter && self.said_yes() >= at_the_beginning(others)
+        2 * taking_part > others || voter && self.confirmations() >= at_the_beginning(others)
     }
 
     fn others(&self) -> impl Iterator<Item = &u32> {
         self.voters.iter().filter(|id| **id != self.own)
     }
 
-    fn said_yes(&self) -> usize {
+    fn confirmations(&self) -> usize {
         self.others().filter(|id| self.yes.contains_key(*id)).count()
     }
 }
@@ -72,7 +72,7 @@ const fn at_the_beginning(others: usize) -> usize {
 
 impl fmt::Display for Answers {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let yes = self.said_yes();
+        let yes = self.confirmations();
         let others = self.others().count();
         write!(out, "waits to be witnessed by the other voters: yes from {yes} of {others}, ")?;
         write!(out, "{} that take part themselves are needed", others / 2 + 1)?;

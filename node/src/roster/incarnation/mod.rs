@@ -54,14 +54,14 @@ use tokio::time::sleep;
 
 use self::enough::Answers;
 pub use self::table::IncarnationId;
-use self::table::Table;
+use self::table::IncarnationTable;
 use super::members::Members;
 use super::voters_after;
 use crate::proto::{BirthReply, BirthRequest, NodeBirth};
 use crate::shared::answer::CoreError;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
-use crate::shared::settings::CoreSeams;
+use crate::shared::settings::CoreDeps;
 
 /// The delay before asking again the peers that have not answered.
 const ASK_AGAIN: Duration = Duration::from_millis(250);
@@ -71,7 +71,7 @@ const ASK_AGAIN: Duration = Duration::from_millis(250);
 pub(crate) struct Incarnations {
     own: IncarnationId,
     /// The table as it is on disk. The lock is held while it is written.
-    table: Mutex<Table>,
+    table: Mutex<IncarnationTable>,
     /// A description of what this node is waiting for, until it is confirmed.
     waits: Mutex<Option<String>>,
     /// Notified when another node asks this one, which shows that the other is reachable.
@@ -81,13 +81,13 @@ pub(crate) struct Incarnations {
 
 impl Incarnations {
     /// Opens the table, or begins one with a new random number.
-    pub(crate) fn open(seams: &CoreSeams, data_dir: &Path, node: u32) -> Result<Self, CoreError> {
-        let disk = seams.disk.as_ref();
-        let table = match Table::read(disk, data_dir, node)? {
+    pub(crate) fn open(deps: &CoreDeps, data_dir: &Path, node: u32) -> Result<Self, CoreError> {
+        let disk = deps.disk.as_ref();
+        let table = match IncarnationTable::read(disk, data_dir, node)? {
             Some(table) => table,
             None => {
-                let table = Table::new(node, IncarnationId::new(random_bytes(seams.entropy.as_ref())));
-                // Crash within: no table, or a whole one that no other node has heard of.
+                let table = IncarnationTable::new(node, IncarnationId::new(random_bytes(deps.entropy.as_ref())));
+                // A crash here leaves either no table, or a complete one that no other node has heard of.
                 let written = table.write(disk, data_dir);
                 let path = data_dir.to_owned();
                 written.map_err(|source| CoreError::Io {
@@ -108,15 +108,15 @@ impl Incarnations {
 
     /// Whether the folder of a stopped node has been confirmed by the other nodes.
     pub(crate) fn was_confirmed(disk: &dyn Disk, data_dir: &Path, node: u32) -> Result<bool, CoreError> {
-        Ok(Table::read(disk, data_dir, node)?.is_some_and(|table| table.is_confirmed()))
+        Ok(IncarnationTable::read(disk, data_dir, node)?.is_some_and(|table| table.is_confirmed()))
     }
 
-    /// Whether this node may take part; blocks while the table is written.
+    /// Returns whether this node may participate. Blocks while the table is being written.
     pub(crate) fn is_confirmed(&self) -> bool {
         self.table.lock().is_confirmed()
     }
 
-    /// This folder's incarnation, for announcements; none until it is confirmed.
+    /// Returns this folder's incarnation for announcements, or `None` until it is confirmed.
     pub(crate) fn announced(&self) -> Option<IncarnationId> {
         let confirmed = self.table.try_lock().is_some_and(|table| table.is_confirmed());
         confirmed.then_some(self.own)
@@ -153,14 +153,15 @@ pub(crate) struct Incarnation {
 }
 
 impl Incarnation {
-    /// Changes the table; returns once the change is durable. None when this node stops or its disk has failed.
+    /// Changes the table and waits until the change is durable. Returns `None` if this node is stopping or its disk has
+    /// failed.
     async fn update_table<T: Send + 'static>(
         self: &Arc<Self>,
-        change: impl FnOnce(&mut Table) -> T + Send + 'static,
+        change: impl FnOnce(&mut IncarnationTable) -> T + Send + 'static,
     ) -> Option<T> {
         let this = Arc::clone(self);
         // Take the lock inside the blocking task, so that updates stay serialised even if the caller is cancelled.
-        let kept = self.context.seams.blocking.run(move || {
+        let kept = self.context.deps.blocking.run(move || {
             let mut table = this.known.table.lock();
             if this.context.is_stopping() {
                 return None;
@@ -168,7 +169,7 @@ impl Incarnation {
             let mut changed = table.clone();
             let result = change(&mut changed);
             if changed != *table {
-                if let Err(error) = changed.write(this.context.seams.disk.as_ref(), &this.context.data_dir) {
+                if let Err(error) = changed.write(this.context.deps.disk.as_ref(), &this.context.data_dir) {
                     this.context.fail(&format!(
                         "incarnations cannot be written to {}: {error}",
                         this.context.data_dir.display()
@@ -184,7 +185,7 @@ impl Incarnation {
 
     /// Confirms this node without asking peers, because a used log proves that its folder was not wiped.
     pub(crate) async fn confirm_used_log(self: &Arc<Self>) -> Result<(), CoreError> {
-        if self.known.is_confirmed() || self.update_table(Table::confirm).await.is_some() {
+        if self.known.is_confirmed() || self.update_table(IncarnationTable::confirm).await.is_some() {
             return Ok(());
         }
         let path = self.context.data_dir.clone();
@@ -247,7 +248,7 @@ impl Incarnation {
         }
         // After a crash before this is durable, the peers are asked again and give the same answers. Afterwards no peer
         // is asked.
-        if self.context.is_stopping() || self.update_table(Table::confirm).await.is_none() {
+        if self.context.is_stopping() || self.update_table(IncarnationTable::confirm).await.is_none() {
             return;
         }
         tracing::info!(incarnation = %self.known.own, "enough nodes have confirmed this one: it takes part");
@@ -299,7 +300,7 @@ impl Incarnation {
         if learned.await.is_none() {
             return;
         }
-        let decisions = self.members.foresee_all(decisions).await;
+        let decisions = self.members.adopt_all_decisions(decisions).await;
         heard.voters(decisions.len(), voters_after(&self.ledger.genesis_nodes, &decisions));
         heard.yes(from, born);
     }

@@ -24,7 +24,7 @@ use crate::shared::answer::CoreError;
 
 const MARKER: &str = "rolled-back";
 
-/// How far a data folder had come when the node started.
+/// The ledger size and last-signed size that a data folder held when the node started.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FolderProgress {
     /// Entries in the ledger.
@@ -45,7 +45,7 @@ impl FolderProgress {
         // folder only once the folder has caught up with that past.
         let has_caught_up = is_registered && (1..=self.ledger_size).contains(&self.last_signed);
         let is_own_signature = is_founding_key || has_caught_up;
-        // An empty folder is the incarnation check's business.
+        // An empty folder is handled by the incarnation check instead.
         self.ledger_size > 0 && is_own_signature && signed_size > self.ledger_size.max(self.last_signed)
     }
 }

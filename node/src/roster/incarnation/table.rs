@@ -57,13 +57,13 @@ impl fmt::Debug for IncarnationId {
 
 /// The known incarnations by node id. The node's own is always present.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Table {
+pub(super) struct IncarnationTable {
     own: u32,
     confirmed: bool,
     incarnations: BTreeMap<u32, IncarnationId>,
 }
 
-impl Table {
+impl IncarnationTable {
     pub(super) fn new(own: u32, incarnation: IncarnationId) -> Self {
         Self { own, confirmed: false, incarnations: BTreeMap::from([(own, incarnation)]) }
     }
@@ -178,8 +178,8 @@ mod tests {
 
     const FOLDER: &str = "/d";
 
-    fn table() -> Table {
-        let mut table = Table::new(3, IncarnationId([3; 16]));
+    fn table() -> IncarnationTable {
+        let mut table = IncarnationTable::new(3, IncarnationId([3; 16]));
         table.learn(1, IncarnationId([1; 16]));
         table.learn(7, IncarnationId([7; 16]));
         table
@@ -194,30 +194,30 @@ mod tests {
         assert_eq!(table.learn(99, IncarnationId([5; 16])), None, "full");
         assert_eq!(table.learn(7, IncarnationId([9; 16])), Some(IncarnationId([7; 16])));
         assert!(table.to_bytes().len() <= FILE_BYTES_MAX);
-        assert_eq!(Table::from_bytes(&table.to_bytes()), Some(table));
+        assert_eq!(IncarnationTable::from_bytes(&table.to_bytes()), Some(table));
     }
 
     #[test]
     fn a_table_is_what_was_written_or_an_error() {
         let disk = MemDisk::default();
         let folder = Path::new(FOLDER);
-        assert_eq!(Table::read(&disk, folder, 3).unwrap(), None);
+        assert_eq!(IncarnationTable::read(&disk, folder, 3).unwrap(), None);
         table().write(&disk, folder).unwrap();
         disk.power_loss();
-        assert_eq!(Table::read(&disk, folder, 3).unwrap(), Some(table()));
-        assert!(matches!(Table::read(&disk, folder, 4), Err(CoreError::Damaged { .. })), "another node's");
+        assert_eq!(IncarnationTable::read(&disk, folder, 3).unwrap(), Some(table()));
+        assert!(matches!(IncarnationTable::read(&disk, folder, 4), Err(CoreError::Damaged { .. })), "another node's");
 
         let whole = table().to_bytes();
         for cut in 0..whole.len() {
-            assert_eq!(Table::from_bytes(&whole[..cut]), None);
+            assert_eq!(IncarnationTable::from_bytes(&whole[..cut]), None);
             for bit in 0..8 {
                 let mut flipped = whole.clone();
                 flipped[cut] ^= 1 << bit;
-                assert_eq!(Table::from_bytes(&flipped), None);
+                assert_eq!(IncarnationTable::from_bytes(&flipped), None);
             }
         }
         disk.open(&path(folder), Open::ReadWrite).unwrap().set_len(FILE_BYTES_MAX as u64 + 1).unwrap();
-        assert!(matches!(Table::read(&disk, folder, 3), Err(CoreError::Irreparable { .. })));
+        assert!(matches!(IncarnationTable::read(&disk, folder, 3), Err(CoreError::Irreparable { .. })));
     }
 
     /// Uses valid checksums too, which only rule out corruption and do not prove that the node wrote the content.
@@ -230,7 +230,7 @@ mod tests {
                 let mut other = whole[..whole.len() - 4].to_vec();
                 other[at] = byte;
                 other.extend_from_slice(&crc32c::crc32c(&other).to_le_bytes());
-                if let Some(table) = Table::from_bytes(&other) {
+                if let Some(table) = IncarnationTable::from_bytes(&other) {
                     assert_eq!(table.to_bytes(), other);
                     read += 1;
                 }
@@ -246,7 +246,7 @@ mod tests {
         disk.create_dir_all(folder).unwrap();
         disk.record();
         let mut tables = vec![(disk.recorded(), None)];
-        let mut table = Table::new(3, IncarnationId([3; 16]));
+        let mut table = IncarnationTable::new(3, IncarnationId([3; 16]));
         for step in 0..4 {
             match step {
                 0 => {}
@@ -259,14 +259,14 @@ mod tests {
         }
         let promises: Vec<usize> = tables.iter().map(|(at, _)| *at).collect();
         let crashes = disk.journal().each_crash(&Plan::default(), &promises, |crash, disk| {
-            let found = Table::read(&disk, folder, 3).unwrap_or_else(|error| panic!("{crash}: {error}"));
+            let found = IncarnationTable::read(&disk, folder, 3).unwrap_or_else(|error| panic!("{crash}: {error}"));
             // Expect either the last durable table or the one being written.
             let durable = tables.iter().rposition(|(at, _)| *at <= crash.operations).unwrap();
             let next = tables.get(durable + 1).map(|(_, table)| table);
             assert!(found == tables[durable].1 || Some(&found) == next, "{crash}: {found:?}");
             // A table that has been read must persist, because it may now be shared with peers.
             disk.power_loss();
-            assert_eq!(Table::read(&disk, folder, 3).unwrap(), found, "{crash}");
+            assert_eq!(IncarnationTable::read(&disk, folder, 3).unwrap(), found, "{crash}");
         });
         assert!(crashes > 100, "{crashes}");
     }

@@ -49,13 +49,13 @@ struct Connections {
 #[derive(Debug)]
 struct Account {
     network: IpAddr,
-    usage: Mutex<Usage>,
+    usage: Mutex<ConnectionUsage>,
     evicted: Notify,
 }
 
 /// The estimated memory of one connection.
 #[derive(Debug, Default)]
-struct Usage {
+struct ConnectionUsage {
     /// Bytes received since the node last wrote to the socket.
     unanswered: usize,
     /// The largest value of `unanswered` so far. The read buffers may have grown to hold that much.
@@ -71,7 +71,7 @@ struct Usage {
     is_closed: bool,
 }
 
-impl Usage {
+impl ConnectionUsage {
     const fn bytes(&self) -> usize {
         if self.is_closed {
             return 0;
@@ -98,7 +98,7 @@ impl InboundBudget {
     }
 
     /// Applies a change to one connection's usage and to the total. Returns whether the total grew beyond the limit.
-    fn update(&self, account: &Account, change: impl FnOnce(&mut Usage)) -> bool {
+    fn update(&self, account: &Account, change: impl FnOnce(&mut ConnectionUsage)) -> bool {
         let mut usage = account.usage.lock();
         let before = usage.bytes();
         change(&mut usage);
@@ -180,7 +180,7 @@ pub(crate) struct Meter {
 }
 
 impl Meter {
-    fn update(&self, change: impl FnOnce(&mut Usage)) {
+    fn update(&self, change: impl FnOnce(&mut ConnectionUsage)) {
         if self.budget.update(&self.account, change) {
             self.budget.evict();
         }

@@ -19,7 +19,7 @@ const REQUEST_BYTES: usize = 4 * 1024;
 const ITEM_BYTES: usize = 64;
 /// A gRPC message starts with a compression flag and a big-endian u32 length.
 const GRPC_PREFIX_BYTES: usize = 5;
-/// No service decodes a longer message, so no longer one is allocated.
+/// The largest gRPC message that any service decodes, and so the largest that is allocated.
 const GRPC_MESSAGE_BYTES_MAX: usize = 512 * 1024;
 
 /// Memory that counts against a connection until this value is dropped.
@@ -97,7 +97,7 @@ struct GrpcBuffer {
 }
 
 impl GrpcBuffer {
-    /// The handler may hold one message while the next one arrives.
+    /// Returns the estimated memory. The handler may hold one message while the next one arrives.
     fn bytes(&self) -> usize {
         self.largest.min(GRPC_MESSAGE_BYTES_MAX) * self.messages.min(2)
     }

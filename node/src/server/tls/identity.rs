@@ -66,7 +66,7 @@ impl TlsIdentity {
             pin,
         };
         // Detect a mismatched key at startup rather than at the first handshake.
-        identity.certified()?;
+        identity.certified_key()?;
         Ok(identity)
     }
 
@@ -83,7 +83,7 @@ impl TlsIdentity {
     }
 
     /// Returns the certificate chain and key in the form that rustls uses.
-    pub(super) fn certified(&self) -> Result<CertifiedKey, TlsError> {
+    pub(super) fn certified_key(&self) -> Result<CertifiedKey, TlsError> {
         let chain = std::iter::once(&self.certificate).chain(&self.intermediates).cloned().collect();
         Ok(CertifiedKey::from_der(chain, self.key()?, &provider())?)
     }

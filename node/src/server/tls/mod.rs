@@ -7,12 +7,12 @@
 //! dialling, the peer must be exactly the intended node.
 //!
 //! Pins can change while a node runs ([`LivePins`]). Each handshake uses the current pins, and a connection is closed
-//! when its pin is withdrawn. This node's own certificate can change too ([`Shown`]).
+//! when its pin is withdrawn. This node's own certificate can change too ([`ReloadableCertificate`]).
 //!
 //! | file | purpose |
 //! |---|---|
 //! | `identity` | [`TlsIdentity`]: a certificate with its key |
-//! | `reloadable` | [`Shown`]: the certificate currently presented; the public port selects it by server name |
+//! | `reloadable` | [`ReloadableCertificate`]: the certificate being presented, and its selection by server name |
 
 mod identity;
 mod reloadable;
@@ -38,9 +38,12 @@ use tokio::sync::watch;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 pub use identity::{TlsIdentity, not_after_s};
-pub use reloadable::{NODE_NAME, Shown};
+pub use reloadable::{NODE_NAME, ReloadableCertificate};
 
 use identity::pin_of;
+
+#[doc(hidden)]
+pub use crate::compat::tls::Shown;
 
 /// Why TLS cannot be set up.
 #[derive(Debug, thiserror::Error)]
@@ -57,14 +60,14 @@ pub enum TlsError {
     Generate(#[from] rcgen::Error),
 }
 
-/// Which certificate belongs to which node.
+/// Maps each pinned certificate key to its node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pins(BTreeMap<Digest, NodeId>);
 
 impl Pins {
-    /// The pins of all nodes of the election.
+    /// Returns the pins of the election's nodes.
     #[must_use]
-    pub fn of(trust: &Trust) -> Self {
+    pub fn from_trust(trust: &Trust) -> Self {
         Self(trust.nodes().iter().map(|node| (node.keys.tls_spki_sha256, NodeId(u64::from(node.keys.id)))).collect())
     }
 
@@ -138,12 +141,12 @@ fn provider() -> Arc<CryptoProvider> {
 ///
 /// # Errors
 /// [`TlsError`] if rustls rejects the configuration.
-pub fn peer_server(shown: &Shown, pins: &LivePins) -> Result<TlsAcceptor, TlsError> {
-    let verifier = Arc::new(Pinned { allowed: pins.clone(), wanted: None, provider: provider() });
+pub fn peer_server(certificate: &ReloadableCertificate, pins: &LivePins) -> Result<TlsAcceptor, TlsError> {
+    let verifier = Arc::new(PinVerifier { allowed: pins.clone(), wanted: None, provider: provider() });
     let mut config = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_client_cert_verifier(verifier)
-        .with_cert_resolver(Arc::new(shown.clone()));
+        .with_cert_resolver(Arc::new(certificate.clone()));
     config.alpn_protocols = vec![b"h2".to_vec()];
     // Disable resumption, so that every connection presents its certificate.
     config.send_tls13_tickets = 0;
@@ -155,8 +158,8 @@ pub fn peer_server(shown: &Shown, pins: &LivePins) -> Result<TlsAcceptor, TlsErr
 ///
 /// # Errors
 /// [`TlsError`] if rustls rejects the configuration.
-pub fn public_server(shown: &Shown) -> Result<TlsAcceptor, TlsError> {
-    public_server_by_name(shown, shown)
+pub fn public_server(certificate: &ReloadableCertificate) -> Result<TlsAcceptor, TlsError> {
+    public_server_by_name(certificate, certificate)
 }
 
 /// Like [`public_server`], but with separate certificates for readers and devices. Devices request [`NODE_NAME`] and
@@ -164,8 +167,11 @@ pub fn public_server(shown: &Shown) -> Result<TlsAcceptor, TlsError> {
 ///
 /// # Errors
 /// [`TlsError`] if rustls rejects the configuration.
-pub fn public_server_by_name(readers: &Shown, registered: &Shown) -> Result<TlsAcceptor, TlsError> {
-    let by_name = shown::ByName { readers: readers.clone(), registered: registered.clone() };
+pub fn public_server_by_name(
+    readers: &ReloadableCertificate,
+    registered: &ReloadableCertificate,
+) -> Result<TlsAcceptor, TlsError> {
+    let by_name = certificate::ByName { readers: readers.clone(), registered: registered.clone() };
     let mut config = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_no_client_auth()
@@ -177,7 +183,7 @@ pub fn public_server_by_name(readers: &Shown, registered: &Shown) -> Result<TlsA
 /// Wraps another dialer with TLS, and verifies that the remote end is the intended node.
 pub struct TlsDialer {
     transport: Arc<dyn Dialer>,
-    shown: Shown,
+    certificate: ReloadableCertificate,
     pins: LivePins,
     timeout: Duration,
 }
@@ -194,12 +200,12 @@ impl TlsDialer {
     /// # Errors
     /// [`TlsError`] if rustls rejects the configuration.
     pub fn new(
-        shown: &Shown,
+        certificate: &ReloadableCertificate,
         pins: &LivePins,
         transport: Arc<dyn Dialer>,
         timeout: Duration,
     ) -> Result<Self, TlsError> {
-        let dialer = Self { transport, shown: shown.clone(), pins: pins.clone(), timeout };
+        let dialer = Self { transport, certificate: certificate.clone(), pins: pins.clone(), timeout };
         // Build a connector once, so that a bad configuration fails at startup.
         dialer.connector(NodeId(0))?;
         Ok(dialer)
@@ -207,12 +213,12 @@ impl TlsDialer {
 
     /// Builds a connector for one connection. Connections are few, and the allowed peers can change.
     fn connector(&self, wanted: NodeId) -> Result<TlsConnector, TlsError> {
-        let verifier = Pinned { allowed: self.pins.clone(), wanted: Some(wanted), provider: provider() };
+        let verifier = PinVerifier { allowed: self.pins.clone(), wanted: Some(wanted), provider: provider() };
         let mut config = ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
-            .with_client_cert_resolver(Arc::new(self.shown.clone()));
+            .with_client_cert_resolver(Arc::new(self.certificate.clone()));
         config.alpn_protocols = vec![b"h2".to_vec()];
         config.resumption = Resumption::disabled();
         config.enable_sni = false;
@@ -249,20 +255,20 @@ impl Dialer for TlsDialer {
 }
 
 /// Accepts a certificate by its public key alone; the handshake's signature is still verified with it.
-struct Pinned {
+struct PinVerifier {
     allowed: LivePins,
     /// The only node to accept, or `None` to accept any pinned node.
     wanted: Option<NodeId>,
     provider: Arc<CryptoProvider>,
 }
 
-impl fmt::Debug for Pinned {
+impl fmt::Debug for PinVerifier {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Pinned").field("wanted", &self.wanted).finish_non_exhaustive()
     }
 }
 
-impl Pinned {
+impl PinVerifier {
     fn check(&self, certificate: &CertificateDer<'_>) -> Result<(), rustls::Error> {
         match (self.allowed.node(certificate), self.wanted) {
             (Some(found), Some(wanted)) if found != wanted => {
@@ -303,7 +309,7 @@ macro_rules! handshake {
     };
 }
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for PinVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -318,7 +324,7 @@ impl ServerCertVerifier for Pinned {
     handshake!();
 }
 
-impl ClientCertVerifier for Pinned {
+impl ClientCertVerifier for PinVerifier {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         &[]
     }

@@ -14,21 +14,21 @@ use super::{TlsError, TlsIdentity};
 /// A replaceable certificate and key. New handshakes use the current one, and existing connections are unaffected.
 /// Clones share the same certificate.
 #[derive(Clone)]
-pub struct Shown(Arc<RwLock<Arc<CertifiedKey>>>);
+pub struct ReloadableCertificate(Arc<RwLock<Arc<CertifiedKey>>>);
 
-impl fmt::Debug for Shown {
+impl fmt::Debug for ReloadableCertificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Shown")
     }
 }
 
-impl Shown {
+impl ReloadableCertificate {
     /// Presents `identity` until [`show`](Self::show) replaces it.
     ///
     /// # Errors
     /// [`TlsError`] if the key does not match the certificate, which loading an identity has already ruled out.
     pub fn new(identity: &TlsIdentity) -> Result<Self, TlsError> {
-        Ok(Self(Arc::new(RwLock::new(Arc::new(identity.certified()?)))))
+        Ok(Self(Arc::new(RwLock::new(Arc::new(identity.certified_key()?)))))
     }
 
     /// Presents `identity` from the next handshake on.
@@ -36,7 +36,7 @@ impl Shown {
     /// # Errors
     /// The same as for [`new`](Self::new). The previous certificate stays in use.
     pub fn show(&self, identity: &TlsIdentity) -> Result<(), TlsError> {
-        let certified = Arc::new(identity.certified()?);
+        let certified = Arc::new(identity.certified_key()?);
         *self.0.write() = certified;
         Ok(())
     }
@@ -46,13 +46,13 @@ impl Shown {
     }
 }
 
-impl ResolvesServerCert for Shown {
+impl ResolvesServerCert for ReloadableCertificate {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         Some(self.now())
     }
 }
 
-impl ResolvesClientCert for Shown {
+impl ResolvesClientCert for ReloadableCertificate {
     fn resolve(&self, _: &[&[u8]], _: &[SignatureScheme]) -> Option<Arc<CertifiedKey>> {
         Some(self.now())
     }
@@ -69,8 +69,8 @@ impl ResolvesClientCert for Shown {
 /// readers' certificate.
 #[derive(Debug)]
 pub(super) struct ByName {
-    pub(super) readers: Shown,
-    pub(super) registered: Shown,
+    pub(super) readers: ReloadableCertificate,
+    pub(super) registered: ReloadableCertificate,
 }
 
 /// The server name that devices send. It is not a real host name.
@@ -78,7 +78,7 @@ pub const NODE_NAME: &str = "tamga-node";
 
 impl ResolvesServerCert for ByName {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        let shown = if hello.server_name() == Some(NODE_NAME) { &self.registered } else { &self.readers };
-        Some(shown.now())
+        let certificate = if hello.server_name() == Some(NODE_NAME) { &self.registered } else { &self.readers };
+        Some(certificate.now())
     }
 }

@@ -38,11 +38,11 @@ impl PublicAddress {
     /// [`ConfigError`] if the file cannot be read or the table is invalid.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Self>, ConfigError> {
         #[derive(Deserialize)]
-        struct File {
+        struct ConfigFile {
             #[serde(default)]
             public: PublicTable,
         }
-        let file: File = toml::from_str(&read_text(disk, path)?)
+        let file: ConfigFile = toml::from_str(&read_text(disk, path)?)
             .map_err(|error| ConfigError::Parse { path: path.to_owned(), what: error.to_string() })?;
         Ok(file.public.address)
     }

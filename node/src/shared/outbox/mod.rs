@@ -39,9 +39,9 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep_until};
 
 use self::overdue::Overdue;
-pub(crate) use self::repair::{Mended, add, count, examine, mend};
+pub(crate) use self::repair::{SegmentRepair, add, count, examine, repair_segments};
 pub(crate) use self::segment::Damage;
-use self::segment::{FRAME_BYTES, SEGMENT_BYTES, Segment, Stored};
+use self::segment::{FRAME_BYTES, OutboxSegment, SEGMENT_BYTES, StoredRecord};
 
 /// The maximum number of segment files. It bounds the disk space that records that are never applied can pin.
 const SEGMENTS_MAX: usize = 64;
@@ -59,7 +59,7 @@ pub(crate) struct Outbox {
     entropy: Arc<dyn Entropy>,
     folder: PathBuf,
     bytes_max: u64,
-    inner: Mutex<Inner>,
+    inner: Mutex<OutboxState>,
     /// Every record numbered below this is durable or applied.
     durable: watch::Sender<u64>,
     write: Notify,
@@ -68,8 +68,8 @@ pub(crate) struct Outbox {
 }
 
 #[derive(Debug)]
-struct Inner {
-    live: BTreeMap<u64, Record>,
+struct OutboxState {
+    live: BTreeMap<u64, LiveRecord>,
     numbers: HashMap<RecordId, u64>,
     bytes: u64,
     next: u64,
@@ -84,9 +84,9 @@ struct Inner {
 }
 
 #[derive(Debug)]
-struct Record {
+struct LiveRecord {
     id: RecordId,
-    stored: Stored,
+    stored: StoredRecord,
     segment: Option<u64>,
 }
 
@@ -110,7 +110,7 @@ pub(crate) enum Put {
 
 /// Usage figures for the node's status.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Usage {
+pub(crate) struct OutboxUsage {
     pub(crate) records: u64,
     pub(crate) bytes: u64,
     pub(crate) oldest_ms: Option<u64>,
@@ -127,9 +127,9 @@ impl Outbox {
         entropy: Arc<dyn Entropy>,
         folder: &Path,
         bytes_max: u64,
-        patience: Duration,
+        promise_deadline: Duration,
         is_applied: impl Fn(&RecordId) -> bool,
-    ) -> Result<(Self, Writer), OpenError> {
+    ) -> Result<(Self, OutboxWriter), OpenError> {
         disk.create_dir_all(folder)?;
         for number in inventory::missing_segments(disk.as_ref(), folder)? {
             tracing::error!(
@@ -141,7 +141,7 @@ impl Outbox {
             inventory::remove(disk.as_ref(), folder, number)?;
         }
         let old = segment::numbers(disk.as_ref(), folder)?;
-        let mut inner = Inner::new(patience);
+        let mut inner = OutboxState::new(promise_deadline);
         let mut places = BTreeMap::new();
         for number in &old {
             let contents = segment::read(disk.as_ref(), &segment::path(folder, *number))?;
@@ -153,7 +153,8 @@ impl Outbox {
                 let id = submission.signed.id();
                 if !is_applied(&id) {
                     // Copy the bytes, so that they do not keep the whole segment in memory.
-                    let record = inner.insert(id, Stored { bytes: Bytes::copy_from_slice(&stored.bytes), ..stored });
+                    let record =
+                        inner.insert(id, StoredRecord { bytes: Bytes::copy_from_slice(&stored.bytes), ..stored });
                     places.entry(record).or_insert(*number);
                 }
             }
@@ -170,11 +171,11 @@ impl Outbox {
             write: Notify::new(),
             ready: Notify::new(),
         };
-        let writer = match outbox.write_anew(next_segment) {
+        let writer = match outbox.rewrite_all(next_segment) {
             Ok(writer) => writer,
             Err(error) if lacks_room(&error) => {
-                outbox.leave_in(&old, places)?;
-                return Ok((outbox, Writer { segment: None, number: next_segment }));
+                outbox.keep_in_old_segments(&old, places)?;
+                return Ok((outbox, OutboxWriter { segment: None, number: next_segment }));
             }
             Err(error) => return Err(error.into()),
         };
@@ -187,8 +188,8 @@ impl Outbox {
     }
 
     /// Writes all records to new segments, numbered from `number`.
-    fn write_anew(&self, number: u64) -> io::Result<Writer> {
-        let mut writer = Writer { segment: None, number };
+    fn rewrite_all(&self, number: u64) -> io::Result<OutboxWriter> {
+        let mut writer = OutboxWriter { segment: None, number };
         while let Some(due) = self.next_write(u64::MAX) {
             writer = self.write_due(writer, due)?;
         }
@@ -197,12 +198,12 @@ impl Outbox {
 
     /// Keeps the records in their old segments and syncs those, for when there is no space for new ones. `places` maps
     /// each record to its segment.
-    fn leave_in(&self, old: &[u64], places: BTreeMap<u64, u64>) -> io::Result<()> {
+    fn keep_in_old_segments(&self, old: &[u64], places: BTreeMap<u64, u64>) -> io::Result<()> {
         tracing::warn!(records = places.len(), "the disk is full: the outbox stays in its old files");
         for number in segment::numbers(self.disk.as_ref(), &self.folder)? {
             let path = segment::path(&self.folder, number);
             if old.contains(&number) {
-                segment::settle(self.disk.as_ref(), &path)?;
+                segment::sync_existing(self.disk.as_ref(), &path)?;
             } else {
                 segment::remove(self.disk.as_ref(), &self.folder, number)?;
             }
@@ -210,7 +211,7 @@ impl Outbox {
         self.disk.sync_dir(&self.folder)?;
         let next = {
             let mut inner = self.inner.lock();
-            let Inner { live, segments, unwritten, next, .. } = &mut *inner;
+            let OutboxState { live, segments, unwritten, next, .. } = &mut *inner;
             unwritten.clear();
             *segments = old.iter().map(|number| (*number, 0)).collect();
             for (number, segment) in places {
@@ -241,7 +242,7 @@ impl Outbox {
         if full || bytes.is_empty() || bytes.len() > LARGE_SUBMISSION_BYTES_MAX {
             return Put::Full;
         }
-        let number = inner.insert(id, Stored { accepted_ms: now_ms, bytes });
+        let number = inner.insert(id, StoredRecord { accepted_ms: now_ms, bytes });
         let first = inner.unwritten.len() == 1;
         drop(inner);
         if first {
@@ -268,7 +269,7 @@ impl Outbox {
         let mut inner = self.inner.lock();
         for id in ids {
             if let Some(record) = inner.remove(id) {
-                inner.overdue.applied(record.stored.accepted_ms, now_ms);
+                inner.overdue.record_applied(record.stored.accepted_ms, now_ms);
             }
         }
     }
@@ -324,7 +325,7 @@ impl Outbox {
     /// Returns the next records to forward, in order of arrival. If any is ready, at least one is returned.
     pub(crate) fn peek(&self, records_max: usize, bytes_max: usize) -> Vec<(u64, RecordId, Bytes)> {
         let mut inner = self.inner.lock();
-        let Inner { live, ready, .. } = &mut *inner;
+        let OutboxState { live, ready, .. } = &mut *inner;
         while ready.front().is_some_and(|number| !live.contains_key(number)) {
             ready.pop_front();
         }
@@ -344,7 +345,7 @@ impl Outbox {
     /// Marks the records with these numbers as forwarded at `now`.
     pub(crate) fn mark_handed(&self, numbers: impl Iterator<Item = u64>, now: Instant) {
         let mut inner = self.inner.lock();
-        let Inner { live, ready, handed, .. } = &mut *inner;
+        let OutboxState { live, ready, handed, .. } = &mut *inner;
         for number in numbers {
             // Records are forwarded in order, so this one is at the front once the applied ones are skipped.
             while ready.front().is_some_and(|first| *first != number && !live.contains_key(first)) {
@@ -365,18 +366,18 @@ impl Outbox {
     }
 
     /// Returns usage figures for the node's status.
-    pub(crate) fn usage(&self) -> Usage {
+    pub(crate) fn usage(&self) -> OutboxUsage {
         let inner = self.inner.lock();
         let oldest_ms = inner.live.values().next().map(|record| record.stored.accepted_ms);
-        Usage { records: inner.live.len() as u64, bytes: inner.bytes, oldest_ms }
+        OutboxUsage { records: inner.live.len() as u64, bytes: inner.bytes, oldest_ms }
     }
 
     /// Takes the records for the next write, up to its size limit, or returns `None` if none is due. A record is due if
     /// its number is below `end` or a promise is waiting for it.
-    fn next_write(&self, end: u64) -> Option<Due> {
+    fn next_write(&self, end: u64) -> Option<PendingWrite> {
         let mut inner = self.inner.lock();
         let end = end.max(inner.wanted).min(inner.next);
-        let mut due = Due { upto: end, records: Vec::new(), more: false };
+        let mut due = PendingWrite { upto: end, records: Vec::new(), more: false };
         let mut bytes = 0;
         if inner.unwritten.front().is_none_or(|first| *first >= end) {
             return None;
@@ -397,25 +398,25 @@ impl Outbox {
     }
 
     /// Writes and syncs. Runs on a blocking thread.
-    fn write_due(&self, mut writer: Writer, due: Due) -> io::Result<Writer> {
+    fn write_due(&self, mut writer: OutboxWriter, due: PendingWrite) -> io::Result<OutboxWriter> {
         let bytes = due.records.iter().map(|(_, stored)| stored.bytes.len() + FRAME_BYTES).sum();
         if !writer.segment.as_ref().is_some_and(|segment| segment.fits(bytes)) {
             const { assert!(((WRITE_BYTES_MAX + LARGE_SUBMISSION_BYTES_MAX) as u64) < SEGMENT_BYTES / 2) };
             writer.number += u64::from(writer.segment.is_some());
             let salt = u64::from_be_bytes(random_bytes(self.entropy.as_ref()));
-            writer.segment = Some(Segment::create(self.disk.as_ref(), &self.folder, writer.number, salt)?);
+            writer.segment = Some(OutboxSegment::create(self.disk.as_ref(), &self.folder, writer.number, salt)?);
         }
         if let Some(segment) = &mut writer.segment
             && !due.records.is_empty()
         {
-            let stored: Vec<Stored> = due.records.iter().map(|(_, stored)| stored.clone()).collect();
+            let stored: Vec<StoredRecord> = due.records.iter().map(|(_, stored)| stored.clone()).collect();
             segment.append(&stored)?;
             if !planted::is("outbox-sync-skipped") {
                 segment.sync()?;
             }
         }
         // After a crash here, the records are durable but were not promised. They are sequenced after the restart.
-        self.inner.lock().written(&due.records, writer.number);
+        self.inner.lock().mark_written(&due.records, writer.number);
         self.durable.send_if_modified(|durable| {
             let moved = due.upto > *durable;
             *durable = due.upto.max(*durable);
@@ -443,18 +444,18 @@ impl Outbox {
     /// fatal.
     pub(crate) async fn write_all(
         self: Arc<Self>,
-        mut writer: Writer,
+        mut writer: OutboxWriter,
         mut stop: watch::Receiver<bool>,
     ) -> io::Result<()> {
         // Records numbered below `seen` had arrived by the previous timer tick.
         let mut seen = 0;
-        let mut look = Instant::now() + WRITE_AFTER;
+        let mut next_check = Instant::now() + WRITE_AFTER;
         loop {
             let waits = !self.inner.lock().unwritten.is_empty();
             let end = tokio::select! {
                 () = self.write.notified() => 0,
-                () = sleep_until(look), if waits => {
-                    look = Instant::now() + WRITE_AFTER;
+                () = sleep_until(next_check), if waits => {
+                    next_check = Instant::now() + WRITE_AFTER;
                     std::mem::replace(&mut seen, self.inner.lock().next)
                 }
                 _ = stop.wait_for(|stop| *stop) => return Ok(()),
@@ -469,7 +470,7 @@ impl Outbox {
                     // Allocate the first segment as soon as the first record arrives, because the disk may be full
                     // later.
                     None if writer.segment.is_none() && !outbox.inner.lock().unwritten.is_empty() => {
-                        let nothing = Due { upto: 0, records: Vec::new(), more: false };
+                        let nothing = PendingWrite { upto: 0, records: Vec::new(), more: false };
                         (outbox.write_due(writer, nothing), false)
                     }
                     None => (Ok(writer), false),
@@ -491,21 +492,21 @@ impl Outbox {
 
 /// The writer's current segment. There is only one writer.
 #[derive(Debug)]
-pub(crate) struct Writer {
-    segment: Option<Segment>,
+pub(crate) struct OutboxWriter {
+    segment: Option<OutboxSegment>,
     number: u64,
 }
 
 #[derive(Debug)]
-struct Due {
+struct PendingWrite {
     upto: u64,
-    records: Vec<(u64, Stored)>,
+    records: Vec<(u64, StoredRecord)>,
     more: bool,
 }
 
-impl Inner {
-    fn new(patience: Duration) -> Self {
-        let patience_ms = u64::try_from(patience.as_millis()).unwrap_or(u64::MAX / 2);
+impl OutboxState {
+    fn new(promise_deadline: Duration) -> Self {
+        let deadline_ms = u64::try_from(promise_deadline.as_millis()).unwrap_or(u64::MAX / 2);
         Self {
             live: BTreeMap::new(),
             numbers: HashMap::new(),
@@ -516,7 +517,7 @@ impl Inner {
             ready: VecDeque::new(),
             handed: VecDeque::new(),
             segments: BTreeMap::new(),
-            overdue: Overdue::new(patience_ms),
+            overdue: Overdue::new(deadline_ms),
         }
     }
 
@@ -526,7 +527,7 @@ impl Inner {
         self.segments.values().filter(|live| **live > 0).count()
     }
 
-    fn insert(&mut self, id: RecordId, stored: Stored) -> u64 {
+    fn insert(&mut self, id: RecordId, stored: StoredRecord) -> u64 {
         if let Some(number) = self.numbers.get(&id) {
             return *number;
         }
@@ -534,13 +535,13 @@ impl Inner {
         self.next += 1;
         self.bytes += stored.bytes.len() as u64;
         self.numbers.insert(id, number);
-        self.live.insert(number, Record { id, stored, segment: None });
+        self.live.insert(number, LiveRecord { id, stored, segment: None });
         self.unwritten.push_back(number);
         self.ready.push_back(number);
         number
     }
 
-    fn remove(&mut self, id: &RecordId) -> Option<Record> {
+    fn remove(&mut self, id: &RecordId) -> Option<LiveRecord> {
         let number = self.numbers.remove(id)?;
         let record = self.live.remove(&number)?;
         self.bytes -= record.stored.bytes.len() as u64;
@@ -550,7 +551,7 @@ impl Inner {
         Some(record)
     }
 
-    fn written(&mut self, records: &[(u64, Stored)], segment: u64) {
+    fn mark_written(&mut self, records: &[(u64, StoredRecord)], segment: u64) {
         self.segments.entry(segment).or_default();
         for (number, _) in records {
             if let Some(record) = self.live.get_mut(number) {

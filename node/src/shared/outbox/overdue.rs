@@ -11,41 +11,41 @@ const SIGNING_MS: u64 = 5_000;
 /// continues.
 const HELD_BACK_MS_MAX: u64 = 600_000;
 /// At most this much time is counted between two checks, because no record can enter the ledger during an outage.
-const BETWEEN_LOOKS_MS_MAX: u64 = 100_000;
+const CHECK_GAP_MS_MAX: u64 = 100_000;
 
 /// Tracks promises whose deadline has passed.
 #[derive(Debug)]
 pub(super) struct Overdue {
     /// The time from accepting a record to its deadline.
-    patience_ms: u64,
+    deadline_ms: u64,
     /// Whether a record entered the ledger late since the last check.
     came_late: bool,
     /// Checkpoints smaller than this may omit a late record.
     from: u64,
-    waiting: Option<Waiting>,
+    waiting: Option<OverdueRecord>,
 }
 
 /// The overdue record that checkpoints are waiting for.
 #[derive(Debug, Clone, Copy)]
-struct Waiting {
+struct OverdueRecord {
     /// When the record was accepted.
     since_ms: u64,
-    looked_ms: u64,
+    checked_ms: u64,
     /// How long checkpoints have waited for it.
     waited_ms: u64,
 }
 
 impl Overdue {
-    pub(super) const fn new(patience_ms: u64) -> Self {
-        Self { patience_ms, came_late: false, from: 0, waiting: None }
+    pub(super) const fn new(deadline_ms: u64) -> Self {
+        Self { deadline_ms, came_late: false, from: 0, waiting: None }
     }
 
     const fn is_late(&self, accepted_ms: u64, now_ms: u64) -> bool {
-        accepted_ms.saturating_add(self.patience_ms) <= now_ms.saturating_add(SIGNING_MS)
+        accepted_ms.saturating_add(self.deadline_ms) <= now_ms.saturating_add(SIGNING_MS)
     }
 
     /// Notes that a record accepted at `accepted_ms` is now in the ledger.
-    pub(super) const fn applied(&mut self, accepted_ms: u64, now_ms: u64) {
+    pub(super) const fn record_applied(&mut self, accepted_ms: u64, now_ms: u64) {
         self.came_late |= self.is_late(accepted_ms, now_ms);
     }
 
@@ -57,9 +57,13 @@ impl Overdue {
         }
         let before = self.waiting.take();
         self.waiting = oldest_ms.filter(|since_ms| self.is_late(*since_ms, now_ms)).map(|since_ms| {
-            let more_ms = |one: Waiting| now_ms.saturating_sub(one.looked_ms).min(BETWEEN_LOOKS_MS_MAX);
+            let more_ms = |one: OverdueRecord| now_ms.saturating_sub(one.checked_ms).min(CHECK_GAP_MS_MAX);
             let same = before.filter(|one| one.since_ms == since_ms);
-            Waiting { since_ms, looked_ms: now_ms, waited_ms: same.map_or(0, |one| one.waited_ms + more_ms(one)) }
+            OverdueRecord {
+                since_ms,
+                checked_ms: now_ms,
+                waited_ms: same.map_or(0, |one| one.waited_ms + more_ms(one)),
+            }
         });
         self.waiting.is_some_and(|one| one.waited_ms <= HELD_BACK_MS_MAX) || size < self.from
     }
@@ -74,12 +78,12 @@ mod tests {
         let mut overdue = Overdue::new(60_000);
         // Before the deadline, checkpoints do not wait.
         assert!(!overdue.is_lacking(10, 10, Some(1_000), 30_000));
-        overdue.applied(1_000, 30_000);
+        overdue.record_applied(1_000, 30_000);
         assert!(!overdue.is_lacking(9, 11, None, 31_000));
         // The record is overdue and not in the ledger.
         assert!(overdue.is_lacking(11, 11, Some(1_000), 61_000));
         // It arrived late, around leaf 11. Earlier checkpoints are no longer signed, but the next one is.
-        overdue.applied(1_000, 62_000);
+        overdue.record_applied(1_000, 62_000);
         assert!(overdue.is_lacking(11, 13, None, 62_000));
         assert!(!overdue.is_lacking(13, 13, None, 62_000));
         assert!(overdue.is_lacking(12, 14, None, 63_000));
@@ -88,7 +92,7 @@ mod tests {
     #[test]
     fn a_record_that_never_comes_does_not_end_publication() {
         let mut overdue = Overdue::new(60_000);
-        let waited = (0..60_u64).filter(|look| overdue.is_lacking(5, 5, Some(0), 60_000 + look * 15_000));
+        let waited = (0..60_u64).filter(|next_check| overdue.is_lacking(5, 5, Some(0), 60_000 + next_check * 15_000));
         assert_eq!(waited.count(), 41, "ten minutes");
         assert!(Overdue::new(60_000).is_lacking(5, 5, Some(0), 3_600_000), "the first look after an outage of an hour");
     }

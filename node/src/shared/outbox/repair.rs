@@ -11,11 +11,11 @@ use bytes::Bytes;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
-use super::segment::{self, Damage, SEGMENT_BYTES, Segment, Stored};
+use super::segment::{self, Damage, OutboxSegment, SEGMENT_BYTES, StoredRecord};
 
 /// The result of repairing one segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Mended {
+pub(crate) struct SegmentRepair {
     /// The name of the damaged file, which is now in quarantine.
     pub(crate) name: String,
     /// The number of intact records that were recovered.
@@ -34,13 +34,13 @@ pub(crate) fn examine(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<Damage>>
 }
 
 /// Copies the intact records of each damaged segment to a new one, and moves the damaged segment to `quarantine`.
-pub(crate) fn mend(
+pub(crate) fn repair_segments(
     disk: &dyn Disk,
     folder: &Path,
     quarantine: &Path,
     entropy: &dyn Entropy,
-) -> io::Result<Vec<Mended>> {
-    let mut mended = Vec::new();
+) -> io::Result<Vec<SegmentRepair>> {
+    let mut repairs = Vec::new();
     let all = numbers(disk, folder)?;
     let mut next = all.last().map_or(0, |last| last + 1);
     for number in all {
@@ -53,16 +53,16 @@ pub(crate) fn mend(
         disk.create_dir_all(quarantine)?;
         disk.replace(&quarantine.join(format!("outbox-{name}")), &disk.read(&old, SEGMENT_BYTES)?)?;
         let salt = u64::from_be_bytes(random_bytes(entropy));
-        let mut new = Segment::create(disk, folder, next, salt)?;
+        let mut new = OutboxSegment::create(disk, folder, next, salt)?;
         new.append(&contents.records)?;
         new.sync()?;
         // After a crash here, the next repair repeats this. Duplicate records are merged when the outbox opens.
         segment::remove(disk, folder, number)?;
         disk.sync_dir(folder)?;
-        mended.push(Mended { name, kept: contents.records.len(), lost: contents.damages.len() });
+        repairs.push(SegmentRepair { name, kept: contents.records.len(), lost: contents.damages.len() });
         next += 1;
     }
-    Ok(mended)
+    Ok(repairs)
 }
 
 fn numbers(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<u64>> {
@@ -87,7 +87,7 @@ pub(crate) fn add(
     for path in old.iter().map(|number| segment::path(folder, *number)) {
         // Leave an unreadable segment to the repair. Any of `records` that it held are written again.
         let Ok(contents) = segment::read(disk, &path) else { continue };
-        segment::settle(disk, &path)?;
+        segment::sync_existing(disk, &path)?;
         there.extend(contents.records.iter().map(|stored| blake3::hash(&stored.bytes)));
     }
     let new: Vec<&Vec<u8>> = records.iter().filter(|record| there.insert(blake3::hash(record))).collect();
@@ -101,10 +101,12 @@ pub(crate) fn add(
             bytes < SEGMENT_BYTES / 2
         });
         let (now, later) = rest.split_at(fits.count().max(1));
-        let stored: Vec<Stored> =
-            now.iter().map(|record| Stored { accepted_ms: now_ms, bytes: Bytes::copy_from_slice(record) }).collect();
+        let stored: Vec<StoredRecord> = now
+            .iter()
+            .map(|record| StoredRecord { accepted_ms: now_ms, bytes: Bytes::copy_from_slice(record) })
+            .collect();
         let salt = u64::from_be_bytes(random_bytes(entropy));
-        let mut segment = Segment::create(disk, folder, next, salt)?;
+        let mut segment = OutboxSegment::create(disk, folder, next, salt)?;
         segment.append(&stored)?;
         segment.sync()?;
         (rest, next) = (later, next + 1);

@@ -42,14 +42,14 @@ pub(super) const SEGMENT_BYTES: u64 = 4 << 20;
 
 /// A record as the outbox keeps it.
 #[derive(Debug, Clone)]
-pub(super) struct Stored {
+pub(super) struct StoredRecord {
     pub(super) accepted_ms: u64,
     pub(super) bytes: Bytes,
 }
 
 /// A segment that is being written.
 #[derive(Debug)]
-pub(super) struct Segment {
+pub(super) struct OutboxSegment {
     file: Box<dyn DiskFile>,
     salt: u64,
     end: u64,
@@ -77,7 +77,7 @@ pub(super) fn numbers(disk: &dyn Disk, folder: &Path) -> io::Result<Vec<u64>> {
     Ok(names.iter().filter_map(|name| name.strip_suffix(".outbox")?.parse().ok()).collect())
 }
 
-impl Segment {
+impl OutboxSegment {
     /// Creates segment `number`, durable and empty.
     pub(super) fn create(disk: &dyn Disk, folder: &Path, number: u64, salt: u64) -> io::Result<Self> {
         let file = disk.open(&path(folder, number), Open::ReadWrite)?;
@@ -104,7 +104,7 @@ impl Segment {
     }
 
     /// Appends records, which must all fit. They are durable after [`sync`](Self::sync).
-    pub(super) fn append(&mut self, records: &[Stored]) -> io::Result<()> {
+    pub(super) fn append(&mut self, records: &[StoredRecord]) -> io::Result<()> {
         let mut frames = Vec::with_capacity(records.iter().map(|record| FRAME_BYTES + record.bytes.len()).sum());
         for record in records {
             let length = u32::try_from(record.bytes.len()).map_err(io::Error::other)?;
@@ -135,7 +135,7 @@ pub(super) fn remove(disk: &dyn Disk, folder: &Path, number: u64) -> io::Result<
 }
 
 /// Makes a segment left by an earlier process durable, without changing its contents.
-pub(super) fn settle(disk: &dyn Disk, path: &Path) -> io::Result<()> {
+pub(super) fn sync_existing(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     let file = disk.open(path, Open::ReadWrite)?;
     file.write_again(0, file.len()?)?;
     file.sync_data()
@@ -159,7 +159,7 @@ impl fmt::Display for Damage {
 #[derive(Debug, Default)]
 pub(super) struct Contents {
     /// The records of all intact frames.
-    pub(super) records: Vec<Stored>,
+    pub(super) records: Vec<StoredRecord>,
     pub(super) damages: Vec<Damage>,
 }
 
@@ -170,7 +170,7 @@ pub(super) fn read(disk: &dyn Disk, path: &Path) -> io::Result<Contents> {
     let written = written_bytes(&bytes);
     let mut contents = Contents::default();
     let damage = |place| Damage { path: path.to_owned(), place };
-    let format = Format::of(&bytes);
+    let format = Format::from_header(&bytes);
     if !format.is_whole {
         if written <= HEADER_BYTES {
             // The node crashed while creating the segment, so nothing in it was ever acknowledged.
@@ -221,14 +221,14 @@ struct Format {
     is_whole: bool,
 }
 
-struct Frame {
-    stored: Stored,
+struct OutboxFrame {
+    stored: StoredRecord,
     durable: u32,
     end: usize,
 }
 
 impl Format {
-    fn of(bytes: &[u8]) -> Self {
+    fn from_header(bytes: &[u8]) -> Self {
         let Some(header) = bytes.first_chunk::<HEADER_BYTES>() else {
             return Self { salt: 0, has_durable: true, is_whole: false };
         };
@@ -249,7 +249,7 @@ impl Format {
         (1..=LARGE_SUBMISSION_BYTES_MAX).contains(&length).then_some(length)
     }
 
-    fn read(&self, bytes: &Bytes, at: usize) -> Option<Frame> {
+    fn read(&self, bytes: &Bytes, at: usize) -> Option<OutboxFrame> {
         let length = self.length(bytes, at)?;
         let start = at + self.head_bytes();
         let end = start + length;
@@ -259,8 +259,8 @@ impl Format {
         let accepted_ms = u64_at(head, 8);
         let durable = self.has_durable.then(|| u32::from_be_bytes([head[16], head[17], head[18], head[19]]));
         let whole = checksum(self.salt, length as u32, accepted_ms, durable, body) == stated;
-        let stored = Stored { accepted_ms, bytes: bytes.slice(start..end) };
-        whole.then_some(Frame { stored, durable: durable.unwrap_or(0), end })
+        let stored = StoredRecord { accepted_ms, bytes: bytes.slice(start..end) };
+        whole.then_some(OutboxFrame { stored, durable: durable.unwrap_or(0), end })
     }
 
     /// Returns whether a bad region lacks its end or a sector, as a write torn by a crash does. `bytes` must end at the
@@ -291,11 +291,11 @@ mod tests {
     const FOLDER: &str = "/outbox";
 
     /// Writes and syncs groups of records with the given lengths, and returns the start of the segment.
-    fn written(groups: &[&[usize]]) -> Vec<u8> {
+    fn mark_written(groups: &[&[usize]]) -> Vec<u8> {
         let disk = MemDisk::default();
-        let mut segment = Segment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
+        let mut segment = OutboxSegment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
         for group in groups {
-            let stored = |length: &usize| Stored { accepted_ms: 5, bytes: Bytes::from(vec![0x61; *length]) };
+            let stored = |length: &usize| StoredRecord { accepted_ms: 5, bytes: Bytes::from(vec![0x61; *length]) };
             segment.append(&group.iter().map(stored).collect::<Vec<_>>()).unwrap();
             segment.sync().unwrap();
         }
@@ -304,7 +304,7 @@ mod tests {
         bytes[..8_192].to_vec()
     }
 
-    fn look(bytes: &[u8]) -> (Vec<usize>, Vec<Range<usize>>) {
+    fn next_check(bytes: &[u8]) -> (Vec<usize>, Vec<Range<usize>>) {
         let disk = MemDisk::default();
         let path = path(Path::new(FOLDER), 0);
         disk.replace(&path, bytes).unwrap();
@@ -317,12 +317,12 @@ mod tests {
     fn a_flipped_bit_costs_one_record_and_is_reported_wherever_it_is() {
         let bytes = written(&[&[300], &[700, 40], &[900]]);
         let starts = [24, 24 + 320, 24 + 320 + 720, 24 + 320 + 720 + 60, 24 + 320 + 720 + 60 + 920];
-        assert_eq!(look(&bytes), (vec![300, 700, 40, 900], vec![]));
+        assert_eq!(next_check(&bytes), (vec![300, 700, 40, 900], vec![]));
         for place in 0..starts[4] {
             for mask in [1, 0x80] {
                 let mut harmed = bytes.clone();
                 harmed[place] ^= mask;
-                let (found, damages) = look(&harmed);
+                let (found, damages) = next_check(&harmed);
                 if place < 20 && !(8..16).contains(&place) {
                     // The header is damaged, but the frames confirm its salt. An unknown version also counts as damage.
                     assert!(!damages.is_empty() && found.len() == 4, "byte {place}: {found:?}, {damages:?}");
@@ -355,7 +355,7 @@ mod tests {
                 let range = sector * 512..(sector + 1) * 512;
                 torn[range.clone()].copy_from_slice(&before[range]);
             }
-            let (found, damages) = look(&torn);
+            let (found, damages) = next_check(&torn);
             assert_eq!(damages, [], "missing {missing:b}");
             assert_eq!(found[..2], [300, 200], "missing {missing:b}");
             let has =
@@ -375,11 +375,11 @@ mod tests {
         let disk = MemDisk::default();
         let path = path(Path::new(FOLDER), 0);
         for zeros in [1, 2, 19, 600, 5_000] {
-            let mut segment = Segment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
+            let mut segment = OutboxSegment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
             let mut body = vec![0x61; 300];
             body.extend(vec![0; zeros]);
             for _ in 0..2 {
-                segment.append(&[Stored { accepted_ms: 5, bytes: Bytes::from(body.clone()) }]).unwrap();
+                segment.append(&[StoredRecord { accepted_ms: 5, bytes: Bytes::from(body.clone()) }]).unwrap();
                 segment.sync().unwrap();
                 let contents = read(&disk, &path).unwrap();
                 assert!(contents.damages.is_empty() && contents.records.iter().all(|record| record.bytes == body));
@@ -403,17 +403,17 @@ mod tests {
             bytes[at + 16..at + 116].copy_from_slice(&body);
             at += 116;
         }
-        assert_eq!(look(&bytes), (vec![100, 100], vec![]));
+        assert_eq!(next_check(&bytes), (vec![100, 100], vec![]));
         bytes[50] ^= 1;
-        assert_eq!(look(&bytes).0, [100]);
+        assert_eq!(next_check(&bytes).0, [100]);
     }
 
     #[test]
     fn a_segment_that_never_came_into_being_is_nothing() {
         let whole = written(&[]);
         for cut in [0, 10, 23, 24, 4_096] {
-            assert_eq!(look(&whole[..cut]), (vec![], vec![]), "cut at {cut}");
+            assert_eq!(next_check(&whole[..cut]), (vec![], vec![]), "cut at {cut}");
         }
-        assert_eq!(look(&vec![0; 1 << 20]), (vec![], vec![]));
+        assert_eq!(next_check(&vec![0; 1 << 20]), (vec![], vec![]));
     }
 }

@@ -3,7 +3,7 @@
 use crate::shared::outbox::*;
 use tamga_ledger::ids::{ElectionId, Nonce};
 use tamga_ledger::kinds::{Seal, Stage};
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::record::{LiveRecord, Scope};
 use tamga_platform::blocking::Inline;
 use tamga_platform::disk::{MemDisk, Open};
 use tamga_platform::entropy::SeededEntropy;
@@ -23,18 +23,18 @@ fn submission(number: u64) -> (RecordId, Bytes) {
         admitted_root: tamga_ledger::ids::Maybe(None),
         tally: tamga_ledger::ids::Maybe(None),
     };
-    let record = Record::draft(ElectionId([1; 32]), Scope::Election, &[&key], number, Nonce([9; 16]), &seal);
+    let record = LiveRecord::draft(ElectionId([1; 32]), Scope::Election, &[&key], number, Nonce([9; 16]), &seal);
     let submission = Submission::public(record.sign(&[&key]).unwrap());
     (submission.signed.id(), submission.to_bytes().into())
 }
 
-fn open(disk: &MemDisk, applied: impl Fn(&RecordId) -> bool) -> (Outbox, Writer) {
+fn open(disk: &MemDisk, applied: impl Fn(&RecordId) -> bool) -> (Outbox, OutboxWriter) {
     let entropy = Arc::new(SeededEntropy::new(disk.changes()));
     Outbox::open(Arc::new(disk.clone()), Arc::new(Inline), entropy, Path::new(FOLDER), 1 << 20, PATIENCE, applied)
         .unwrap()
 }
 
-fn write(outbox: &Outbox, mut writer: Writer) -> Writer {
+fn write(outbox: &Outbox, mut writer: OutboxWriter) -> OutboxWriter {
     while let Some(due) = outbox.next_write(u64::MAX) {
         writer = outbox.write_due(writer, due).unwrap();
     }
@@ -111,8 +111,8 @@ fn a_promised_record_that_rots_keeps_the_outbox_from_opening_until_it_is_repaire
     assert!(opened().is_err(), "and nothing was changed by trying");
 
     assert_eq!(examine(&disk, folder).unwrap().len(), 1);
-    let mended = mend(&disk, folder, quarantine, entropy.as_ref()).unwrap();
-    assert_eq!((mended[0].kept, mended[0].lost), (3, 1));
+    let repairs = repair_segments(&disk, folder, quarantine, entropy.as_ref()).unwrap();
+    assert_eq!((repairs[0].kept, repairs[0].lost), (3, 1));
     assert!(disk.read(&quarantine.join("outbox-0000000000000000.outbox"), SEGMENT_BYTES).is_ok());
     assert_eq!(examine(&disk, folder).unwrap(), []);
     let (outbox, _) = opened().unwrap();
@@ -203,8 +203,8 @@ fn records_that_are_added_again_are_written_once() {
     let records: Vec<Vec<u8>> = (1..=3).map(|number| submission(number).1.to_vec()).collect();
     let add = |records: &[Vec<u8>]| add(&disk, folder, &entropy, records, 7).unwrap();
     // The first attempt dies before the sync.
-    let stored = Stored { accepted_ms: 7, bytes: records[0].clone().into() };
-    Segment::create(&disk, folder, 0, 77).unwrap().append(&[stored]).unwrap();
+    let stored = StoredRecord { accepted_ms: 7, bytes: records[0].clone().into() };
+    OutboxSegment::create(&disk, folder, 0, 77).unwrap().append(&[stored]).unwrap();
     assert_eq!(add(&records[..2]), 2);
     assert_eq!(add(&records), 3);
     assert_eq!(count(&disk, folder).unwrap(), 3);
@@ -224,7 +224,7 @@ fn after_a_long_outage_the_segments_of_applied_records_leave_room() {
 }
 
 /// The times at which a record was added, made durable and applied, counted in disk journal operations.
-struct Told {
+struct RecordTimeline {
     id: RecordId,
     put: usize,
     durable: usize,
@@ -232,8 +232,8 @@ struct Told {
 }
 
 /// Runs the outbox twice. Records arrive singly and in groups, some are applied, and the restart replaces a segment.
-fn life(disk: &SimDisk) -> Vec<Told> {
-    let mut told: Vec<Told> = Vec::new();
+fn life(disk: &SimDisk) -> Vec<RecordTimeline> {
+    let mut told: Vec<RecordTimeline> = Vec::new();
     for life in 0..2 {
         let (outbox, mut writer) = open(disk, |id| told.iter().any(|one| one.id == *id && one.applied < usize::MAX));
         for group in [1, 3, 2] {
@@ -241,7 +241,7 @@ fn life(disk: &SimDisk) -> Vec<Told> {
             for _ in 0..group {
                 let (id, bytes) = submission(told.len() as u64 + 1);
                 outbox.put(id, bytes, 7);
-                told.push(Told { id, put: disk.recorded(), durable: usize::MAX, applied: usize::MAX });
+                told.push(RecordTimeline { id, put: disk.recorded(), durable: usize::MAX, applied: usize::MAX });
             }
             writer = write(&outbox, writer);
             told[first..].iter_mut().for_each(|one| one.durable = disk.recorded());

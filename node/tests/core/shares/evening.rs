@@ -20,7 +20,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::store::Confidential;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
-use tamga_node::testing::{Alone, AloneSetup, alone_seams, alone_tuning};
+use tamga_node::testing::{Alone, AloneSetup, alone_deps, alone_tuning};
 use tamga_platform::blocking::{Blocking, Inline};
 use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::SeededEntropy;
@@ -179,7 +179,7 @@ pub(super) fn lone_setup(disk: &SimDisk, clock: &Arc<ManualClock>, blocking: Arc
         nodes: 4,
         secrets: world_secrets(1).into(),
         folder: Path::new("/data/node").to_owned(),
-        seams: alone_seams(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, blocking),
+        seams: alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, blocking),
         tuning: alone_tuning(),
     }
 }

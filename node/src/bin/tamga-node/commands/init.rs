@@ -27,16 +27,16 @@ const PUBLIC_PORT: u16 = 8443;
 /// The folder that the organisations of a rehearsal share.
 const FOUNDING: &str = "founding";
 /// A function that returns a title in the given language.
-type Called = fn(Language) -> &'static str;
+type TitleFn = fn(Language) -> &'static str;
 /// The short name and title of each organisation in a rehearsal, in order of node id.
-const REHEARSAL: [(&str, Called); 3] = [
+const REHEARSAL: [(&str, TitleFn); 3] = [
     ("cec", |language| language.say("Central Election Commission")),
     ("university", |language| language.say("University")),
     ("observers", |language| language.say_as("organisation", "Observers")),
 ];
 
 /// The validated settings of the node to set up.
-struct Plan {
+struct NodePlan {
     node: u32,
     organisation: String,
     address: String,
@@ -51,7 +51,7 @@ struct Plan {
 
 pub(crate) fn run(arguments: &InitArguments) -> Result<(), Failure> {
     let (plan, card) = set_up(arguments, None)?;
-    plan.tell(&arguments.dir, &card, arguments.organisation_keys.is_some());
+    plan.print_next_steps(&arguments.dir, &card, arguments.organisation_keys.is_some());
     Ok(())
 }
 
@@ -100,7 +100,7 @@ fn shown(path: &Path) -> std::path::Display<'_> {
 }
 
 /// Writes a node's folder. For a rehearsal, `others` lists all the other nodes.
-fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Result<(Plan, Card), Failure> {
+fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Result<(NodePlan, Card), Failure> {
     let dir = &arguments.dir;
     let keys = dir.join("keys");
     let config = dir.join("node.toml");
@@ -111,8 +111,8 @@ fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Resu
         );
         return Err((MISUSED, what));
     }
-    let there = keys_that_are_there(&keys)?;
-    let mut plan = Plan::ask(arguments, there.as_ref())?;
+    let there = read_existing_keys(&keys)?;
+    let mut plan = NodePlan::ask(arguments, there.as_ref())?;
     if let Some(others) = others {
         (plan.genesis, plan.others) = (format!("../{FOUNDING}/genesis.cbor"), others);
     }
@@ -143,7 +143,7 @@ fn set_up(arguments: &InitArguments, others: Option<Vec<(u32, String)>>) -> Resu
 }
 
 /// Reads the public keys that an earlier run or `keygen` wrote, if there are any.
-fn keys_that_are_there(folder: &Path) -> Result<Option<PublicNode>, Failure> {
+fn read_existing_keys(folder: &Path) -> Result<Option<PublicNode>, Failure> {
     let public = folder.join("public.json");
     match std::fs::read(&public) {
         Ok(bytes) => {
@@ -164,7 +164,7 @@ fn keys_that_are_there(folder: &Path) -> Result<Option<PublicNode>, Failure> {
     }
 }
 
-impl Plan {
+impl NodePlan {
     fn ask(arguments: &InitArguments, there: Option<&PublicNode>) -> Result<Self, Failure> {
         let mut missing = Vec::new();
         let node = arguments.node.map(|node| node.to_string()).or_else(|| there.map(|keys| keys.id.to_string()));
@@ -286,7 +286,7 @@ address = {address}
         write_card(path, &card, Some(card.fingerprint()))
     }
 
-    fn tell(&self, dir: &Path, card: &Card, whole: bool) {
+    fn print_next_steps(&self, dir: &Path, card: &Card, whole: bool) {
         let Self { node, organisation, .. } = self;
         let shown = |name: &str| dir.join(name).display().to_string();
         println!("Node {node} of {organisation} is set up.\n");

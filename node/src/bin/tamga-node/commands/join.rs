@@ -21,7 +21,7 @@ use crate::{FAILED, Failure, MISUSED, failure};
 const CARD_BYTES_MAX: u64 = 256 * 1024;
 
 /// The command-line arguments of `join`.
-pub(crate) struct Joining<'a> {
+pub(crate) struct JoinArguments<'a> {
     pub(crate) genesis: &'a Path,
     pub(crate) config: &'a Path,
     pub(crate) id: &'a ElectionId,
@@ -29,8 +29,8 @@ pub(crate) struct Joining<'a> {
     pub(crate) peers: &'a [(u32, String)],
 }
 
-pub(crate) fn run(joining: &Joining<'_>, passphrases: &Passphrases) -> Result<(), Failure> {
-    let Joining { genesis, config: path, id, cards, peers } = *joining;
+pub(crate) fn run(arguments: &JoinArguments<'_>, passphrases: &Passphrases) -> Result<(), Failure> {
+    let JoinArguments { genesis, config: path, id, cards, peers } = *arguments;
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;
     let record = read_genesis(&OsDisk, genesis).map_err(|error| failure(FAILED)(&error))?;

@@ -22,7 +22,7 @@ use crate::{FAILED, Failure, MISUSED, failure, shutdown_signal};
 /// The name of each node's log file, created next to its configuration.
 const LOG: &str = "node.log";
 /// How often to poll a starting node.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 pub(crate) fn run(configs: &[PathBuf], passphrase_file: Option<&Path>) -> Result<(), Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -43,7 +43,7 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
             Ok(process) => {
                 let node = config.node;
                 let stopped = stopped.clone();
-                nodes.spawn(async move { (node, log, ended(process, stopped).await) });
+                nodes.spawn(async move { (node, log, wait_for_exit(process, stopped).await) });
             }
             Err(error) => {
                 fault = Some((FAILED, format!("node {} cannot be started: {error}", config.node)));
@@ -52,7 +52,7 @@ async fn run_all(paths: &[PathBuf], passphrase_file: Option<&Path>) -> Result<()
             }
         }
     }
-    let telling = tokio::spawn(tell(configs));
+    let telling = tokio::spawn(print_when_ready(configs));
     tokio::spawn(async move {
         shutdown.await;
         let _ = stop.send(true);
@@ -84,7 +84,7 @@ fn start(config: &Path, log: &Path, passphrase_file: Option<&Path>) -> std::io::
 }
 
 /// Waits for a node to exit, closing its standard input when shutdown is requested.
-async fn ended(mut process: Child, mut stopped: watch::Receiver<bool>) -> std::io::Result<ExitStatus> {
+async fn wait_for_exit(mut process: Child, mut stopped: watch::Receiver<bool>) -> std::io::Result<ExitStatus> {
     let input = process.stdin.take();
     tokio::select! {
         status = process.wait() => return status,
@@ -95,7 +95,7 @@ async fn ended(mut process: Child, mut stopped: watch::Receiver<bool>) -> std::i
 }
 
 /// Prints each node's public address once it is ready.
-async fn tell(configs: Vec<Config>) {
+async fn print_when_ready(configs: Vec<Config>) {
     for config in configs {
         let node = config.node;
         let address = config.listen.public;
@@ -104,7 +104,7 @@ async fn tell(configs: Vec<Config>) {
             if spawn_blocking(move || is_ready(&config)).await.unwrap_or(false) {
                 break;
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         println!("node {node} is ready: http://{address}");
     }

@@ -16,8 +16,8 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
-use super::Report;
-use super::process::{Running, log_of, process_of};
+use super::DoctorReport;
+use super::process::{RunningNode, log_of, process_of};
 use crate::{FAILED, Failure};
 
 /// How many bytes to include from the end of the log.
@@ -29,8 +29,8 @@ const REMOVED: &str = "[removed: a secret]";
 pub(super) fn write(
     out: &Path,
     config: &Config,
-    report: &Report,
-    running: Option<&Running>,
+    report: &DoctorReport,
+    running: Option<&RunningNode>,
     log: Option<&Path>,
 ) -> Result<(), Failure> {
     let process = process_of(&config.data_dir);

@@ -15,8 +15,8 @@ use tamga_node::repair::{AskedPeer, ask_peers};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::{Disk as _, OsDisk};
 
-use super::Check;
-use super::process::Running;
+use super::CheckResult;
+use super::process::RunningNode;
 
 /// Clock offsets above this are reported. At 60 seconds the node stops leading and cosigning.
 const CLOCK_OFF_MS: u64 = 5_000;
@@ -31,7 +31,12 @@ const CERTIFICATE_DAYS: i64 = 30;
 /// How long a peer may take to accept a connection.
 const CONNECT: Duration = Duration::from_secs(3);
 
-pub(super) fn all(path: &Path, config: &Config, running: Option<&Running>, passphrases: &Passphrases) -> Vec<Check> {
+pub(super) fn all(
+    path: &Path,
+    config: &Config,
+    running: Option<&RunningNode>,
+    passphrases: &Passphrases,
+) -> Vec<CheckResult> {
     let mut checks =
         vec![process(path, running), keys(config), genesis(config), address(config), disk(config, running)];
     checks.push(certificate(config, running));
@@ -57,25 +62,28 @@ pub(super) fn all(path: &Path, config: &Config, running: Option<&Running>, passp
     checks
 }
 
-fn process(path: &Path, running: Option<&Running>) -> Check {
+fn process(path: &Path, running: Option<&RunningNode>) -> CheckResult {
     const NAME: &str = "process";
     let path = path.display();
     let Some(running) = running else {
-        return Check::to_do(
+        return CheckResult::to_do(
             NAME,
             "the node does not run",
             format!("start it: tamga-node run --config {path} (as a service: systemctl start tamga-node)"),
         );
     };
     if running.is_starting() {
-        return Check::unseen(NAME, "the node starts: it replays its ledger; look again in a minute");
+        return CheckResult::unseen(NAME, "the node starts: it replays its ledger; look again in a minute");
     }
     let mut lines = running.readyz.lines();
     match lines.next() {
         Some("ready") => {
             let text = |name: &str| running.status[name].as_str().unwrap_or("?").to_owned();
             let size = running.status["published_size"].as_u64().unwrap_or_default();
-            Check::well(NAME, format!("runs {}, ready, {}, {size} entries published", text("software"), text("role")))
+            CheckResult::well(
+                NAME,
+                format!("runs {}, ready, {}, {size} entries published", text("software"), text("role")),
+            )
         }
         Some(line) => {
             let why = line.strip_prefix("not ready: ").unwrap_or(line).to_owned();
@@ -84,21 +92,22 @@ fn process(path: &Path, running: Option<&Running>) -> Check {
             } else {
                 "see the lines below; docs/OPERATIONS.md has a section for each reason"
             };
-            Check::to_do(NAME, format!("runs, and is not ready: {why}"), todo)
+            CheckResult::to_do(NAME, format!("runs, and is not ready: {why}"), todo)
         }
-        None => Check::unseen(NAME, "the node runs and does not say whether it is ready"),
+        None => CheckResult::unseen(NAME, "the node runs and does not say whether it is ready"),
     }
 }
 
-fn keys(config: &Config) -> Check {
+fn keys(config: &Config) -> CheckResult {
     const NAME: &str = "keys";
     let folder = config.keys_dir.display();
     if let Err(error) = check_modes(&config.keys_dir) {
         return match std::fs::read_dir(&config.keys_dir) {
-            Err(source) if source.kind() == std::io::ErrorKind::PermissionDenied => {
-                Check::unseen(NAME, format!("{folder} is closed to this user: run this as the node's user, or as root"))
-            }
-            _ => Check::to_do(
+            Err(source) if source.kind() == std::io::ErrorKind::PermissionDenied => CheckResult::unseen(
+                NAME,
+                format!("{folder} is closed to this user: run this as the node's user, or as root"),
+            ),
+            _ => CheckResult::to_do(
                 NAME,
                 error.to_string(),
                 format!("chmod 600 {folder}/*.key; a missing file comes from your copy"),
@@ -109,26 +118,26 @@ fn keys(config: &Config) -> Check {
     let files = beside.flatten().filter_map(Result::ok).map(|entry| entry.path());
     let mut keys = files.filter(|path| path.extension().is_some_and(|extension| extension == "key"));
     if let Some(error) = keys.find_map(|path| tamga_keys::check_mode(&path).err()) {
-        return Check::to_do(NAME, error.to_string(), format!("chmod 600 {folder}/*/*.key"));
+        return CheckResult::to_do(NAME, error.to_string(), format!("chmod 600 {folder}/*/*.key"));
     }
     let purposes = [Purpose::Cosigner, Purpose::Log, Purpose::Promise, Purpose::Batch];
     let clear = purposes
         .iter()
         .filter(|purpose| KeyFile::read(&OsDisk, &config.keys_dir, **purpose).is_ok_and(|file| file.is_clear()));
     match clear.count() {
-        0 => Check::well(NAME, "encrypted or in devices, closed to other users"),
+        0 => CheckResult::well(NAME, "encrypted or in devices, closed to other users"),
         // The node itself refuses unencrypted keys in a real election.
-        _ if is_real(config) => Check::to_do(
+        _ if is_real(config) => CheckResult::to_do(
             NAME,
             "in the clear, and this election is a real one",
             format!("tamga-node protect-keys {folder}"),
         ),
-        _ => Check::well(NAME, "in the clear, as in a rehearsal; closed to other users"),
+        _ => CheckResult::well(NAME, "in the clear, as in a rehearsal; closed to other users"),
     }
 }
 
 /// Finds root-owned node files in another user's folder. They would stop that user from starting the node.
-fn owner(path: &Path, config: &Config) -> Option<Check> {
+fn owner(path: &Path, config: &Config) -> Option<CheckResult> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if folder.metadata().ok()?.uid() == 0 {
         return None;
@@ -139,7 +148,7 @@ fn owner(path: &Path, config: &Config) -> Option<Check> {
     let folder = folder.display();
     let places = places.join(" ");
     (!places.is_empty()).then(|| {
-        Check::to_do(
+        CheckResult::to_do(
             "owner",
             format!("root has left files that no other user can open: {places}"),
             format!("if the node has a user of its own: chown -R --reference={folder} {places}"),
@@ -165,16 +174,16 @@ fn is_real(config: &Config) -> bool {
     trust(config).is_some_and(|trust| trust.election().real != 0)
 }
 
-fn genesis(config: &Config) -> Check {
+fn genesis(config: &Config) -> CheckResult {
     const NAME: &str = "election";
     let file = config.genesis.display();
     if !config.genesis.exists() {
         let todo = "after the ceremony: tamga-node join genesis.cbor --id DIGEST --card FILE…";
-        return Check::to_do(NAME, format!("there is no genesis record yet ({file})"), todo);
+        return CheckResult::to_do(NAME, format!("there is no genesis record yet ({file})"), todo);
     }
     match trust(config) {
-        Some(trust) => Check::well(NAME, format!("{} ({})", trust.election_id(), trust.election().title.en)),
-        None => Check::to_do(
+        Some(trust) => CheckResult::well(NAME, format!("{} ({})", trust.election_id(), trust.election().title.en)),
+        None => CheckResult::to_do(
             NAME,
             format!("{file} is not a valid genesis record"),
             "copy it again from another organisation",
@@ -182,14 +191,14 @@ fn genesis(config: &Config) -> Check {
     }
 }
 
-fn address(config: &Config) -> Check {
+fn address(config: &Config) -> CheckResult {
     const NAME: &str = "address";
     match config.unreachable_address() {
-        Some(remark) => Check::to_do(NAME, remark.found, remark.todo),
+        Some(remark) => CheckResult::to_do(NAME, remark.found, remark.todo),
         None => {
             let own = config.peers.iter().find(|peer| peer.id == config.node);
             let own = own.map_or_else(|| config.listen.peer.to_string(), |peer| peer.address.clone());
-            Check::well(NAME, format!("other nodes are told {own}"))
+            CheckResult::well(NAME, format!("other nodes are told {own}"))
         }
     }
 }
@@ -214,12 +223,12 @@ fn full_in_s(config: &Config, free: u64) -> Option<f64> {
     (bytes > 0).then(|| free as f64 / (bytes as f64 / age.as_secs_f64()))
 }
 
-fn disk(config: &Config, running: Option<&Running>) -> Check {
+fn disk(config: &Config, running: Option<&RunningNode>) -> CheckResult {
     const NAME: &str = "disk";
     let folder = config.data_dir.ancestors().find(|folder| folder.exists()).unwrap_or(&config.data_dir);
     let free = match OsDisk.free_bytes(folder) {
         Ok(free) => free,
-        Err(error) => return Check::unseen(NAME, format!("{}: {error}", folder.display())),
+        Err(error) => return CheckResult::unseen(NAME, format!("{}: {error}", folder.display())),
     };
     let tuning = config.tuning.apply();
     let reserve = tuning.ledger_reserve_bytes.max(tuning.disk_reserve_bytes);
@@ -234,12 +243,12 @@ fn disk(config: &Config, running: Option<&Running>) -> Check {
     let todo = "make room, or move data_dir to a larger disk while the node is stopped";
     if free < reserve {
         let found = format!("{found}; the node takes nothing below {} MiB", reserve >> 20);
-        return Check::to_do(NAME, found, todo);
+        return CheckResult::to_do(NAME, found, todo);
     }
     if left.is_some_and(|left| left < DISK_FULL_WITHIN_S) {
-        Check::to_do(NAME, found, todo)
+        CheckResult::to_do(NAME, found, todo)
     } else {
-        Check::well(NAME, found)
+        CheckResult::well(NAME, found)
     }
 }
 
@@ -251,11 +260,11 @@ fn span(seconds: f64) -> String {
     }
 }
 
-fn certificate(config: &Config, running: Option<&Running>) -> Check {
+fn certificate(config: &Config, running: Option<&RunningNode>) -> CheckResult {
     const NAME: &str = "certificate";
     let file = config.public.certificate.clone().unwrap_or_else(|| config.keys_dir.join("tls.crt"));
     if let Some(fault) = running.and_then(|running| running.certificates["public_fault"].as_str()) {
-        return Check::to_do(
+        return CheckResult::to_do(
             NAME,
             format!("a newer certificate is not shown: {fault}"),
             "put a certificate and its key there that belong together",
@@ -266,7 +275,7 @@ fn certificate(config: &Config, running: Option<&Running>) -> Check {
         .and_then(|pem| tamga_node::tls::not_after_s(&pem).map_err(|error| error.to_string()))
     {
         Ok(end) => end,
-        Err(error) => return Check::unseen(NAME, format!("{}: {error}", file.display())),
+        Err(error) => return CheckResult::unseen(NAME, format!("{}: {error}", file.display())),
     };
     let days = (end - now_s()).div_euclid(86_400);
     let end = iso_utc(u64::try_from(end).unwrap_or_default() * 1_000);
@@ -278,9 +287,9 @@ fn certificate(config: &Config, running: Option<&Running>) -> Check {
         }
     };
     match days {
-        ..0 => Check::to_do(NAME, format!("{} has ended on {end}", file.display()), renew),
-        0..CERTIFICATE_DAYS => Check::to_do(NAME, format!("{found}, {days} days more"), renew),
-        _ => Check::well(NAME, found),
+        ..0 => CheckResult::to_do(NAME, format!("{} has ended on {end}", file.display()), renew),
+        0..CERTIFICATE_DAYS => CheckResult::to_do(NAME, format!("{found}, {days} days more"), renew),
+        _ => CheckResult::well(NAME, found),
     }
 }
 
@@ -289,11 +298,11 @@ fn now_s() -> i64 {
     i64::try_from(now.as_secs()).unwrap_or(i64::MAX)
 }
 
-fn clock(status: &Value) -> Check {
+fn clock(status: &Value) -> CheckResult {
     clock_off(status["clock_off_ms"].as_i64().unwrap_or(0))
 }
 
-fn clock_off(off_ms: i64) -> Check {
+fn clock_off(off_ms: i64) -> CheckResult {
     const NAME: &str = "clock";
     let off_s = off_ms.unsigned_abs() as f64 / 1_000.0;
     let found = match off_ms {
@@ -301,14 +310,14 @@ fn clock_off(off_ms: i64) -> Check {
         _ => format!("{off_s:.1} s ahead of the other nodes' clocks"),
     };
     if off_ms.unsigned_abs() <= CLOCK_OFF_MS {
-        return Check::well(NAME, found);
+        return CheckResult::well(NAME, found);
     }
     let todo = "set the clock and keep it right: timedatectl set-ntp true, or chronyd; from 60 s on the node neither leads \
                 nor cosigns";
-    Check::to_do(NAME, found, todo)
+    CheckResult::to_do(NAME, found, todo)
 }
 
-fn damage(config: &Config, status: &Value) -> Check {
+fn damage(config: &Config, status: &Value) -> CheckResult {
     const NAME: &str = "ledger";
     let kept = std::fs::read(config.data_dir.join("damaged")).ok();
     let kept = kept
@@ -319,21 +328,21 @@ fn damage(config: &Config, status: &Value) -> Check {
         let file = damaged["file"].as_str().unwrap_or_default();
         let todo =
             "stop the node, check the disk (dmesg, SMART), then run `tamga-node repair` while the other nodes run";
-        return Check::to_do(NAME, format!("damaged: {file}: {what}"), todo);
+        return CheckResult::to_do(NAME, format!("damaged: {file}: {what}"), todo);
     }
     if status["diverged"] == true {
         let todo = "stop the node, keep data_dir, and compare with the other operators (tamga-node standing)";
-        return Check::to_do(NAME, "a quorum of organisations has other roots than this node", todo);
+        return CheckResult::to_do(NAME, "a quorum of organisations has other roots than this node", todo);
     }
     if let Some(fatal) = status["fatal"].as_str() {
-        return Check::to_do(
+        return CheckResult::to_do(
             NAME,
             format!("the node has to stop: {fatal}"),
             "the log says more; restart it once the cause is gone",
         );
     }
     let ledger = config.data_dir.join("ledger");
-    Check::well(NAME, format!("no damage is known (`tamga-node fsck {}` reads every byte)", ledger.display()))
+    CheckResult::well(NAME, format!("no damage is known (`tamga-node fsck {}` reads every byte)", ledger.display()))
 }
 
 /// Returns the nodes listed in `/status`, except the reporting node itself.
@@ -346,7 +355,7 @@ fn named(node: &Value) -> String {
     format!("node {} ({})", node["id"], node["organisation"].as_str().unwrap_or("?"))
 }
 
-fn peers(config: &Config, status: &Value) -> Check {
+fn peers(config: &Config, status: &Value) -> CheckResult {
     const NAME: &str = "peers";
     let silent = |node: &&Value| node["heard_ms"].as_u64().is_none_or(|ms| ms > HEARD_WITHIN_MS);
     let gone: Vec<String> = others(status)
@@ -359,22 +368,22 @@ fn peers(config: &Config, status: &Value) -> Check {
         })
         .collect();
     if gone.is_empty() {
-        return Check::well(NAME, format!("all {} other nodes are heard", others(status).count()));
+        return CheckResult::well(NAME, format!("all {} other nodes are heard", others(status).count()));
     }
     let todo = format!(
         "ask their operators whether they run; then look at the firewall between you (they call this node at port {})",
         config.listen.peer.port()
     );
-    Check::to_do(NAME, gone.join("; "), todo)
+    CheckResult::to_do(NAME, gone.join("; "), todo)
 }
 
 /// Checks whether the peers' ports accept connections. Used when the node is not running.
-fn reachable(config: &Config) -> Check {
+fn reachable(config: &Config) -> CheckResult {
     const NAME: &str = "peers";
     let others: Vec<_> = config.peers.iter().filter(|peer| peer.id != config.node).collect();
     if others.is_empty() {
         let todo = "tamga-node join, with the organisations' cards; or write them under [[peers]]";
-        return Check::to_do(NAME, "the configuration lists no other node", todo);
+        return CheckResult::to_do(NAME, "the configuration lists no other node", todo);
     }
     let fault = |address: &str| -> Result<(), String> {
         let mut places = address.to_socket_addrs().map_err(|error| error.to_string())?;
@@ -387,29 +396,33 @@ fn reachable(config: &Config) -> Check {
         ended.map(|(peer, error)| format!("node {} at {}: {error}", peer.id, peer.address)).collect()
     });
     if faults.is_empty() {
-        return Check::well(NAME, format!("all {} other nodes accept connections", others.len()));
+        return CheckResult::well(NAME, format!("all {} other nodes accept connections", others.len()));
     }
-    Check::to_do(NAME, faults.join("; "), "ask their operators whether they run; then look at the firewall between you")
+    CheckResult::to_do(
+        NAME,
+        faults.join("; "),
+        "ask their operators whether they run; then look at the firewall between you",
+    )
 }
 
 /// Queries the peers on behalf of a stopped node. Returns `None` if its keys cannot be read.
 fn asked(config: &Config, passphrases: &Passphrases) -> Option<Vec<AskedPeer>> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().ok()?;
-    let asked = runtime.block_on(ask_peers(config, &crate::seams(passphrases.clone(), None))).ok()?;
+    let asked = runtime.block_on(ask_peers(config, &crate::deps(passphrases.clone(), None))).ok()?;
     (!asked.is_empty()).then_some(asked)
 }
 
-fn by_answers(asked: &[AskedPeer]) -> Vec<Check> {
+fn by_answers(asked: &[AskedPeer]) -> Vec<CheckResult> {
     let mut checks = Vec::new();
     let silent: Vec<String> = asked
         .iter()
         .filter_map(|(node, address, answer)| Some(format!("node {node} at {address}: {}", answer.as_ref().err()?)))
         .collect();
     checks.push(if silent.is_empty() {
-        Check::well("peers", format!("all {} other nodes answer", asked.len()))
+        CheckResult::well("peers", format!("all {} other nodes answer", asked.len()))
     } else {
         let todo = "ask their operators whether they run; then look at the firewall between you";
-        Check::to_do("peers", silent.join("; "), todo)
+        CheckResult::to_do("peers", silent.join("; "), todo)
     });
     let answers = || asked.iter().filter_map(|(node, _, answer)| Some((node, answer.as_ref().ok()?)));
     let mut ahead: Vec<i64> = answers().filter_map(|(_, answer)| answer.ahead_ms).collect();
@@ -425,9 +438,9 @@ fn by_answers(asked: &[AskedPeer]) -> Vec<Check> {
         let same = answers().all(|(_, answer)| answer.software == own);
         let found = format!("this program is {own}; {}", versions.join(", "));
         checks.push(if same {
-            Check::well("versions", found)
+            CheckResult::well("versions", found)
         } else {
-            Check::to_do("versions", found, FINISH_UPGRADE)
+            CheckResult::to_do("versions", found, FINISH_UPGRADE)
         });
     }
     checks
@@ -436,7 +449,7 @@ fn by_answers(asked: &[AskedPeer]) -> Vec<Check> {
 const FINISH_UPGRADE: &str =
     "finish the upgrade, one node after the other (docs/OPERATIONS.md, \"Restart and upgrade\")";
 
-fn versions(status: &Value) -> Check {
+fn versions(status: &Value) -> CheckResult {
     const NAME: &str = "versions";
     let own = status["software"].as_str().unwrap_or("?");
     let others: Vec<(String, &str)> =
@@ -447,23 +460,23 @@ fn versions(status: &Value) -> Check {
         .map(|(node, version)| format!("{node} runs {version}"))
         .collect();
     if differ.is_empty() {
-        return Check::well(NAME, format!("this node and {} others run {own}", others.len()));
+        return CheckResult::well(NAME, format!("this node and {} others run {own}", others.len()));
     }
-    Check::to_do(NAME, format!("this node runs {own}; {}", differ.join(", ")), FINISH_UPGRADE)
+    CheckResult::to_do(NAME, format!("this node runs {own}; {}", differ.join(", ")), FINISH_UPGRADE)
 }
 
-fn cosigners(status: &Value) -> Check {
+fn cosigners(status: &Value) -> CheckResult {
     const NAME: &str = "cosigners";
     let cosigner = status["cosigner"].as_str().unwrap_or("?");
     if cosigner != "signing" {
-        return Check::to_do(
+        return CheckResult::to_do(
             NAME,
             format!("this node does not cosign: {cosigner}"),
             "do what the reason says; it then signs again by itself",
         );
     }
     if status["published_size"] == 0 {
-        return Check::unseen(NAME, "nothing has been published yet; look again in a minute");
+        return CheckResult::unseen(NAME, "nothing has been published yet; look again in a minute");
     }
     let now_ms = u64::try_from(now_s()).unwrap_or_default() * 1_000;
     let missing = status["missing_cosigners"].as_array().into_iter().flatten();
@@ -479,38 +492,39 @@ fn cosigners(status: &Value) -> Check {
         })
         .collect();
     if missing.is_empty() {
-        return Check::well(NAME, "all organisations sign what is published");
+        return CheckResult::well(NAME, "all organisations sign what is published");
     }
     let todo = "ask the operator of that organisation's node to run `tamga-node doctor`";
-    Check::to_do(NAME, format!("no signature of {}", missing.join(", ")), todo)
+    CheckResult::to_do(NAME, format!("no signature of {}", missing.join(", ")), todo)
 }
 
-fn tasks(status: &Value) -> Check {
+fn tasks(status: &Value) -> CheckResult {
     const NAME: &str = "tasks";
     let failed = status["failed_tasks"].as_array().map_or(&[][..], Vec::as_slice);
     if failed.is_empty() {
-        return Check::well(NAME, "none has failed since the start");
+        return CheckResult::well(NAME, "none has failed since the start");
     }
     let names: Vec<String> =
         failed.iter().map(|task| task["name"].as_str().map_or_else(|| task.to_string(), str::to_owned)).collect();
     let todo = "they start again by themselves; send the maintainers what `tamga-node doctor --bundle FILE` writes";
-    Check::to_do(NAME, format!("failed since the start: {}", names.join(", ")), todo)
+    CheckResult::to_do(NAME, format!("failed since the start: {}", names.join(", ")), todo)
 }
 
 /// Checks whether the open-file limit would turn readers away under heavy load.
-fn open_files(config: &Config, running: &Running) -> Option<Check> {
+fn open_files(config: &Config, running: &RunningNode) -> Option<CheckResult> {
     let remark = config.short_of_files(running.metric("tamga_open_files_max")? as u64)?;
-    Some(Check::to_do("open-files", remark.found, remark.todo))
+    Some(CheckResult::to_do("open-files", remark.found, remark.todo))
 }
 
 /// Reports evidence files that convict a key. The organisations must see them, and nobody would otherwise check this
 /// folder.
-fn evidence(config: &Config) -> Option<Check> {
+fn evidence(config: &Config) -> Option<CheckResult> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();
     let todo = "tamga evidence verify FILE says whose key it is; give the files to all organisations";
     let place = config.data_dir.join("evidence");
-    (found > 0).then(|| Check::to_do("evidence", format!("{found} files in {} convict a key", place.display()), todo))
+    (found > 0)
+        .then(|| CheckResult::to_do("evidence", format!("{found} files in {} convict a key", place.display()), todo))
 }
 
 #[cfg(test)]

@@ -17,12 +17,12 @@ use tamga_platform::disk::OsDisk;
 use tamga_words::Language;
 
 use crate::{FAILED, Failure, MISUSED, failure};
-use process::Running;
+use process::RunningNode;
 
 /// The outcome of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-enum State {
+enum CheckOutcome {
     Well,
     ToDo,
     /// The check could not be performed.
@@ -31,10 +31,10 @@ enum State {
 
 /// The result of one check.
 #[derive(Debug, Serialize)]
-struct Check {
+struct CheckResult {
     /// A short name that stays the same between versions.
     check: &'static str,
-    state: State,
+    state: CheckOutcome,
     /// The finding, in one sentence.
     found: String,
     /// The action that the operator should take.
@@ -42,37 +42,37 @@ struct Check {
     todo: Option<String>,
 }
 
-impl Check {
+impl CheckResult {
     fn well(check: &'static str, found: impl Into<String>) -> Self {
-        Self { check, state: State::Well, found: found.into(), todo: None }
+        Self { check, state: CheckOutcome::Well, found: found.into(), todo: None }
     }
 
     fn to_do(check: &'static str, found: impl Into<String>, todo: impl Into<String>) -> Self {
-        Self { check, state: State::ToDo, found: found.into(), todo: Some(todo.into()) }
+        Self { check, state: CheckOutcome::ToDo, found: found.into(), todo: Some(todo.into()) }
     }
 
     fn unseen(check: &'static str, found: impl Into<String>) -> Self {
-        Self { check, state: State::Unseen, found: found.into(), todo: None }
+        Self { check, state: CheckOutcome::Unseen, found: found.into(), todo: None }
     }
 }
 
 /// The results of all checks.
 #[derive(Debug, Serialize)]
-struct Report {
+struct DoctorReport {
     node: u32,
     running: bool,
     /// The worst outcome among the checks.
-    outcome: State,
-    checks: Vec<Check>,
+    outcome: CheckOutcome,
+    checks: Vec<CheckResult>,
 }
 
-impl Report {
-    fn new(node: u32, running: bool, checks: Vec<Check>) -> Self {
+impl DoctorReport {
+    fn new(node: u32, running: bool, checks: Vec<CheckResult>) -> Self {
         let any = |state| checks.iter().any(|check| check.state == state);
-        let outcome = match (any(State::ToDo), any(State::Unseen)) {
-            (true, _) => State::ToDo,
-            (false, true) => State::Unseen,
-            (false, false) => State::Well,
+        let outcome = match (any(CheckOutcome::ToDo), any(CheckOutcome::Unseen)) {
+            (true, _) => CheckOutcome::ToDo,
+            (false, true) => CheckOutcome::Unseen,
+            (false, false) => CheckOutcome::Well,
         };
         Self { node, running, outcome, checks }
     }
@@ -80,11 +80,11 @@ impl Report {
     /// Formats the report with one line per check, plus one for each required action.
     fn text(&self, language: Language) -> String {
         let mut text = String::new();
-        for Check { check, state, found, todo } in &self.checks {
+        for CheckResult { check, state, found, todo } in &self.checks {
             let mark = match state {
-                State::Well => "ok   ",
-                State::ToDo => language.say("TO DO"),
-                State::Unseen => "?    ",
+                CheckOutcome::Well => "ok   ",
+                CheckOutcome::ToDo => language.say("TO DO"),
+                CheckOutcome::Unseen => "?    ",
             };
             text.push_str(&format!("{mark}  {check:<12} {}\n", language.fault(found)));
             if let Some(todo) = todo.as_ref().map(|todo| language.fault(todo)) {
@@ -97,7 +97,7 @@ impl Report {
 
 /// Whether the node of this configuration runs and is ready.
 pub(crate) fn is_ready(config: &Config) -> bool {
-    Running::find(config).is_some_and(|running| running.readyz.starts_with("ready"))
+    RunningNode::find(config).is_some_and(|running| running.readyz.starts_with("ready"))
 }
 
 pub(crate) fn run(
@@ -108,8 +108,9 @@ pub(crate) fn run(
     passphrases: &Passphrases,
 ) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
-    let running = Running::find(&config);
-    let report = Report::new(config.node, running.is_some(), checks::all(path, &config, running.as_ref(), passphrases));
+    let running = RunningNode::find(&config);
+    let report =
+        DoctorReport::new(config.node, running.is_some(), checks::all(path, &config, running.as_ref(), passphrases));
     if json {
         println!("{}", serde_json::to_string_pretty(&report).unwrap_or_default());
     } else {
@@ -120,8 +121,8 @@ pub(crate) fn run(
         eprintln!("written to {}: read it before you send it; it has addresses, and no secrets", out.display());
     }
     match report.outcome {
-        State::Well => Ok(()),
-        State::ToDo => Err((FAILED, "something has to be done".to_owned())),
-        State::Unseen => Err((MISUSED, "not everything could be looked at".to_owned())),
+        CheckOutcome::Well => Ok(()),
+        CheckOutcome::ToDo => Err((FAILED, "something has to be done".to_owned())),
+        CheckOutcome::Unseen => Err((MISUSED, "not everything could be looked at".to_owned())),
     }
 }

@@ -15,7 +15,7 @@ const WITHIN: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
 /// The admin listener's responses from a running node.
-pub(super) struct Running {
+pub(super) struct RunningNode {
     admin: SocketAddr,
     /// `/status`; `{"starting": true}` while the ledger is replayed.
     pub(super) status: Value,
@@ -24,7 +24,7 @@ pub(super) struct Running {
     pub(super) metrics: String,
 }
 
-impl Running {
+impl RunningNode {
     /// Queries the node that `config` describes. Returns `None` if it is not running.
     pub(super) fn find(config: &Config) -> Option<Self> {
         let file = std::fs::read(config.data_dir.join(ADDRESSES_FILE)).ok();
