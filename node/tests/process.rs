@@ -125,6 +125,34 @@ fn misuse_is_told_from_failure() {
     assert_eq!(code, Some(1), "{text}");
 }
 
+/// Runs `init --rehearsal` with its output sent to `stdout`, and checks that it sets up every node. Returns the exit
+/// code and standard error.
+fn init_with_stdout(stdout: impl Into<Stdio>) -> (Option<i32>, String) {
+    let folder = tempfile::tempdir().unwrap();
+    let output = program(&["init", "--rehearsal", folder.path().to_str().unwrap()]).stdout(stdout).output().unwrap();
+    let errors = String::from_utf8(output.stderr).unwrap();
+    let configured =
+        folder.path().read_dir().unwrap().filter(|entry| entry.as_ref().unwrap().path().join("node.toml").exists());
+    assert_eq!(configured.count(), 3, "{errors}");
+    (output.status.code(), errors)
+}
+
+#[test]
+fn a_closed_pipe_neither_interrupts_nor_fails_a_command() {
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let (code, errors) = init_with_stdout(writer);
+    assert_eq!(code, Some(0), "{errors}");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn output_that_cannot_be_stored_fails_the_command_at_its_end() {
+    let (code, errors) = init_with_stdout(std::fs::File::options().write(true).open("/dev/full").unwrap());
+    assert_eq!(code, Some(1), "{errors}");
+    assert!(errors.contains("os error 28"), "{errors}");
+}
+
 #[test]
 fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     let cluster = Cluster::new(1);

@@ -1,15 +1,26 @@
 //! `tamga-node`: a thin wrapper around the library. It is the only place that gets time, randomness, signals and
 //! arguments from the operating system.
 
-/// Prints a line in the selected language. JSON is printed unchanged.
-macro_rules! println {
-    ($($text:tt)*) => { std::println!("{}", $crate::translate(&std::format!($($text)*))) };
+// These macros replace the standard ones, which panic if the output is a closed pipe or a full disk.
+
+/// Prints text to standard output without translating it.
+macro_rules! print {
+    ($($text:tt)*) => { $crate::write_stdout(&std::format!($($text)*)) };
 }
 
-/// Like `println!`, to standard error. Write errors, such as a full disk, are ignored so that the exit code stays
-/// correct.
+/// Prints a line in the selected language. JSON is printed unchanged.
+macro_rules! println {
+    ($($text:tt)*) => { $crate::write_stdout(&$crate::translate_line(&std::format!($($text)*))) };
+}
+
+/// Like `print!`, to standard error.
+macro_rules! eprint {
+    ($($text:tt)*) => { $crate::write_stderr(&std::format!($($text)*)) };
+}
+
+/// Like `println!`, to standard error.
 macro_rules! eprintln {
-    ($($text:tt)*) => { $crate::print_error(&std::format!($($text)*)) };
+    ($($text:tt)*) => { $crate::write_stderr(&$crate::translate_line(&std::format!($($text)*))) };
 }
 
 mod arguments;
@@ -60,6 +71,8 @@ const MISUSED: u8 = 2;
 const NEW_ID: u8 = 3;
 
 static LANGUAGE: OnceLock<Language> = OnceLock::new();
+/// The first error from writing to standard output, other than a closed pipe.
+static STDOUT_ERROR: OnceLock<std::io::Error> = OnceLock::new();
 
 /// Returns the selected language.
 fn language() -> Language {
@@ -78,9 +91,32 @@ fn translate(text: &str) -> String {
     text.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }
 
-/// Prints a translated line to standard error, ignoring write errors.
-fn print_error(text: &str) {
-    let _ = writeln!(std::io::stderr(), "{}", translate(text));
+/// Translates `text` and appends a newline.
+fn translate_line(text: &str) -> String {
+    let mut line = translate(text);
+    line.push('\n');
+    line
+}
+
+/// Writes to standard output. A failure never interrupts the command, which may be halfway through writing files.
+///
+/// A closed pipe only means that the reader has seen enough. Any other error is reported when the command ends.
+fn write_stdout(text: &str) {
+    if let Err(error) = std::io::stdout().write_all(text.as_bytes())
+        && error.kind() != std::io::ErrorKind::BrokenPipe
+    {
+        let _ = STDOUT_ERROR.set(error);
+    }
+}
+
+/// Writes to standard error. Errors, such as a full disk, are ignored so that the exit code stays correct.
+fn write_stderr(text: &str) {
+    let _ = std::io::stderr().write_all(text.as_bytes());
+}
+
+/// Fails if output was lost.
+fn check_stdout() -> Result<(), Failure> {
+    STDOUT_ERROR.get().map_or(Ok(()), |error| Err(failure(FAILED)(error)))
 }
 
 /// Parses the command line. Exits if it is invalid or asks for help.
@@ -137,7 +173,7 @@ fn main() -> ExitCode {
             recover_node(&config, &decision, json, passphrase.source())
         }
     };
-    match done {
+    match done.and_then(|()| check_stdout()) {
         Ok(()) => ExitCode::SUCCESS,
         Err((code, what)) => {
             eprintln!("tamga-node: {what}");
