@@ -1,0 +1,334 @@
+//! Checks the direction of imports in the node and in the `tamga` program, by reading their sources.
+//!
+//! Paths are followed through `crate`, `super`, `self`, grouped `use` trees and re-exports, both in `use` items and in
+//! code. A glob counts as an import of the module that it names. Comments, strings and test modules are ignored.
+
+#![allow(clippy::unwrap_used, reason = "test code")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+/// The node's inner modules, from the bottom up. Each may only import those before it, so no two stages import each
+/// other, and none imports `core` or a listener.
+const NODE_LAYERS: [&str; 9] =
+    ["proto", "view", "shared", "roster", "evidence", "publish", "leader", "apply", "intake"];
+
+/// The longest chain of re-exports that is followed.
+const REEXPORTS_MAX: usize = 8;
+
+/// A path, split at `::`. A module is identified by its path from the crate root.
+type Segments = Vec<String>;
+
+/// For each source file, the other files that it imports from. Files are identified by their modules.
+type Imports = BTreeMap<Segments, BTreeSet<Segments>>;
+
+/// Splits source code into words, `::` and single punctuation marks, leaving out comments and literals.
+fn tokenize(source: &str) -> Vec<&str> {
+    let mut tokens = Vec::new();
+    let mut rest = source.trim_start();
+    while let Some(first) = rest.chars().next() {
+        if let Some(length) = ignored_length(rest) {
+            rest = rest[length..].trim_start();
+            continue;
+        }
+        let length = match rest.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(rest.len()) {
+            0 if rest.starts_with("::") => 2,
+            0 => first.len_utf8(),
+            word => word,
+        };
+        tokens.push(&rest[..length]);
+        rest = rest[length..].trim_start();
+    }
+    tokens
+}
+
+/// Returns the length of the comment, string or character literal at the start of `text`, if there is one.
+fn ignored_length(text: &str) -> Option<usize> {
+    let through = |from: usize, end: &str| text[from..].find(end).map_or(text.len(), |at| from + at + end.len());
+    if text.starts_with("//") {
+        return Some(through(2, "\n"));
+    }
+    if text.starts_with("/*") {
+        return Some(through(2, "*/"));
+    }
+    if let Some(raw) = text.strip_prefix('r').or_else(|| text.strip_prefix("br")) {
+        let quoted = raw.trim_start_matches('#');
+        let end = format!("\"{}", &raw[..raw.len() - quoted.len()]);
+        return quoted.starts_with('"').then(|| through(text.len() - quoted.len() + 1, &end));
+    }
+    let mut chars = text.char_indices();
+    let quote = chars.next()?.1;
+    // A single quote may also start a lifetime.
+    let is_char = quote == '\'' && (text[1..].starts_with('\\') || text.chars().nth(2) == Some('\''));
+    if quote != '"' && !is_char {
+        return None;
+    }
+    while let Some((at, c)) = chars.next() {
+        if c == '\\' {
+            chars.next();
+        } else if c == quote {
+            return Some(at + 1);
+        }
+    }
+    Some(text.len())
+}
+
+/// Parses the path or `use` tree at the start of `tokens`. Adds each path in it to `paths`, along with the name that it
+/// binds, and returns the remaining tokens.
+fn parse_tree<'a>(mut tokens: &'a [&'a str], mut path: Segments, paths: &mut Vec<(String, Segments)>) -> &'a [&'a str] {
+    while let [segment, "::", rest @ ..] = tokens {
+        path.push((*segment).to_owned());
+        tokens = rest;
+    }
+    let [last, rest @ ..] = tokens else { return tokens };
+    tokens = rest;
+    if *last == "{" {
+        while !matches!(tokens, [] | ["}", ..]) {
+            tokens = parse_tree(tokens, path.clone(), paths);
+            tokens = tokens.strip_prefix(&[","]).unwrap_or(tokens);
+        }
+        return tokens.get(1..).unwrap_or_default();
+    }
+    if *last != "self" {
+        path.push((*last).to_owned());
+    }
+    let mut name = path.last().cloned().unwrap_or_default();
+    if let ["as", alias, rest @ ..] = tokens {
+        name = (*alias).to_owned();
+        tokens = rest;
+    }
+    paths.push((name, path));
+    tokens
+}
+
+/// The modules of one crate, and the paths that they mention.
+#[derive(Default)]
+struct SourceTree {
+    /// The file that holds each module. It differs from the module itself for an inline `mod name { … }`.
+    files: BTreeMap<Segments, Segments>,
+    /// The path that each `use` binds, by module and name.
+    aliases: BTreeMap<(Segments, String), Segments>,
+    /// Every path, with the module that mentions it.
+    mentions: Vec<(Segments, Segments)>,
+}
+
+impl SourceTree {
+    /// Reads the crate whose root file is in `folder`, relative to the repository.
+    fn read(folder: &str) -> Self {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(folder);
+        let mut tree = Self::default();
+        let mut pending = vec![root.clone()];
+        while let Some(path) = pending.pop() {
+            let name = path.strip_prefix(&root).unwrap().to_str().unwrap();
+            if name == "bin" || path.file_stem().is_some_and(|stem| stem == "tests") {
+                continue;
+            }
+            if path.is_dir() {
+                pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+            } else if name.ends_with(".rs") {
+                tree.add_file(name, &std::fs::read_to_string(&path).unwrap());
+            }
+        }
+        tree
+    }
+
+    fn from_sources(sources: &[(&str, &str)]) -> Self {
+        let mut tree = Self::default();
+        for (name, source) in sources {
+            tree.add_file(name, source);
+        }
+        tree
+    }
+
+    fn add_file(&mut self, name: &str, source: &str) {
+        let mut file: Segments = name.trim_end_matches(".rs").split('/').map(str::to_owned).collect();
+        if matches!(name, "lib.rs" | "main.rs") || name.ends_with("/mod.rs") {
+            file.pop();
+        }
+        self.add_module(&file, &file, &tokenize(source));
+    }
+
+    fn add_module<'a>(&mut self, file: &Segments, module: &Segments, mut tokens: &'a [&'a str]) {
+        self.files.insert(module.clone(), file.clone());
+        loop {
+            let mut paths = Vec::new();
+            tokens = match tokens {
+                [] => return,
+                ["#", "[", "cfg", "(", "test", ")", "]", "mod", _, "{", rest @ ..] => split_block(rest).1,
+                ["mod", name, "{", rest @ ..] => {
+                    let (block, rest) = split_block(rest);
+                    self.add_module(file, &[module.clone(), vec![(*name).to_owned()]].concat(), block);
+                    rest
+                }
+                ["use", rest @ ..] => {
+                    let rest = parse_tree(rest, Vec::new(), &mut paths);
+                    self.aliases.extend(paths.iter().cloned().map(|(name, path)| ((module.clone(), name), path)));
+                    rest
+                }
+                [first, "::", ..] if first.starts_with(char::is_alphabetic) => {
+                    parse_tree(tokens, Vec::new(), &mut paths)
+                }
+                [_, rest @ ..] => rest,
+            };
+            self.mentions.extend(paths.into_iter().map(|(_, path)| (module.clone(), path)));
+        }
+    }
+
+    /// Returns the module in which `path` ends, preceded by the modules whose re-exports it passes through. A path into
+    /// another crate ends where it started.
+    fn resolve(&self, mut module: Segments, path: &[String], reexports: usize) -> Vec<Segments> {
+        for (index, segment) in path.iter().enumerate() {
+            let child = [module.clone(), vec![segment.clone()]].concat();
+            match segment.as_str() {
+                "crate" => module.clear(),
+                "super" => module.truncate(module.len().saturating_sub(1)),
+                "self" => {}
+                _ if self.files.contains_key(&child) => module = child,
+                name => {
+                    let alias = self.aliases.get(&(module.clone(), name.to_owned()));
+                    let Some(alias) = alias.filter(|_| name != "*" && reexports < REEXPORTS_MAX) else { break };
+                    let path = [alias, &path[index + 1..]].concat();
+                    return [vec![module.clone()], self.resolve(module, &path, reexports + 1)].concat();
+                }
+            }
+        }
+        vec![module]
+    }
+
+    /// Returns the imports between files, except those between a module and its own ancestors or descendants.
+    fn imports(&self) -> Imports {
+        let mut imports = Imports::new();
+        for (module, path) in &self.mentions {
+            let from = &self.files[module];
+            let modules = self.resolve(module.clone(), path, 0);
+            let files = modules.iter().filter_map(|module| self.files.get(module));
+            let unrelated = files.filter(|to| !to.starts_with(from) && !from.starts_with(to));
+            imports.entry(from.clone()).or_default().extend(unrelated.cloned());
+        }
+        imports
+    }
+}
+
+/// Splits the tokens after an opening brace into the contents of the block and the tokens that follow it.
+fn split_block<'a>(tokens: &'a [&'a str]) -> (&'a [&'a str], &'a [&'a str]) {
+    let mut depth = 1;
+    let end = tokens.iter().position(|token| {
+        depth += i32::from(*token == "{") - i32::from(*token == "}");
+        depth == 0
+    });
+    end.map_or((tokens, &[]), |end| (&tokens[..end], &tokens[end + 1..]))
+}
+
+/// Lists the imports for which `is_forbidden` is true. It receives the top-level modules of both sides.
+fn forbidden_imports(imports: &Imports, is_forbidden: impl Fn(&str, &str) -> bool) -> Vec<String> {
+    let edges = imports.iter().flat_map(|(from, targets)| targets.iter().map(move |to| (from, to)));
+    let forbidden = edges.filter(|(from, to)| is_forbidden(&from[0], &to[0]));
+    forbidden.map(|(from, to)| format!("{} -> {}", from.join("::"), to.join("::"))).collect()
+}
+
+fn breaks_node_layers(from: &str, to: &str) -> bool {
+    NODE_LAYERS.iter().position(|layer| *layer == from).is_some_and(|rank| !NODE_LAYERS[..=rank].contains(&to))
+}
+
+/// Lists the imports that are part of a cycle.
+fn cyclic_imports(imports: &Imports) -> Vec<String> {
+    let reaches = |start: &Segments, goal: &Segments| {
+        let mut visited = BTreeSet::new();
+        let mut pending = vec![start];
+        while let Some(file) = pending.pop() {
+            if visited.insert(file) {
+                pending.extend(imports.get(file).into_iter().flatten());
+            }
+        }
+        visited.contains(goal)
+    };
+    let edges = imports.iter().flat_map(|(from, targets)| targets.iter().map(move |to| (from, to)));
+    let cyclic = edges.filter(|(from, to)| reaches(to, from));
+    cyclic.map(|(from, to)| format!("{} -> {}", from.join("::"), to.join("::"))).collect()
+}
+
+/// Fails unless each of these top-level modules exists, so that a renamed folder cannot disable a check.
+fn assert_has_modules(tree: &SourceTree, names: &[&str]) {
+    for name in names {
+        assert!(tree.files.contains_key(&vec![(*name).to_owned()]), "there is no module `{name}`");
+    }
+}
+
+#[test]
+fn node_stages_only_import_lower_layers() {
+    let tree = SourceTree::read("node/src");
+    assert_has_modules(&tree, &NODE_LAYERS);
+    let forbidden = forbidden_imports(&tree.imports(), breaks_node_layers);
+    assert!(forbidden.is_empty(), "move what both sides need to a lower layer: {forbidden:#?}");
+}
+
+#[test]
+fn tamga_support_imports_no_command() {
+    let tree = SourceTree::read("client/src/bin/tamga");
+    assert_has_modules(&tree, &["support", "commands"]);
+    let forbidden = forbidden_imports(&tree.imports(), |from, to| from == "support" && to == "commands");
+    assert!(forbidden.is_empty(), "move what both sides need to `support`: {forbidden:#?}");
+}
+
+#[test]
+fn tamga_files_import_each_other_without_cycles() {
+    let cyclic = cyclic_imports(&SourceTree::read("client/src/bin/tamga").imports());
+    assert!(cyclic.is_empty(), "these imports form a cycle: {cyclic:#?}");
+}
+
+/// Returns the forbidden imports of a tiny node in which `leader/queue.rs` has the given source.
+fn check_leader(source: &str) -> Vec<String> {
+    let tree = SourceTree::from_sources(&[
+        ("lib.rs", "pub use core::Core as Handle;"),
+        ("core/mod.rs", "pub use crate::shared::Answer; pub struct Core;"),
+        ("shared/mod.rs", "pub struct Answer;"),
+        ("intake/mod.rs", "pub const MAX: usize = 1;"),
+        ("leader/mod.rs", ""),
+        ("leader/queue.rs", source),
+    ]);
+    forbidden_imports(&tree.imports(), breaks_node_layers)
+}
+
+#[test]
+fn a_forbidden_import_is_found_however_it_is_written() {
+    for (source, target) in [
+        ("use crate::intake::MAX;", "intake"),
+        ("use crate::{shared::Answer, intake::{self as other, MAX}};", "intake"),
+        ("use super::super::intake::*;", "intake"),
+        ("mod inner { use super::super::super::intake::MAX; }", "intake"),
+        ("fn f<'a>(_: &'a str) -> usize { g('\"', '\\''); crate::intake::MAX }", "intake"),
+        ("#[cfg(test)] mod tests { fn f() {} } use crate::intake;", "intake"),
+        ("use crate::core::Answer;", "core"),
+        ("use crate::Handle;", "core"),
+    ] {
+        assert_eq!(check_leader(source), [format!("leader::queue -> {target}")], "{source}");
+    }
+}
+
+#[test]
+fn comments_strings_and_test_modules_are_not_imports() {
+    let source = r##"
+        use crate::shared::Answer; // crate::intake::MAX
+        /* crate::intake::MAX */
+        const TEXTS: [&str; 2] = ["\" crate::intake::MAX", r#"" crate::intake::MAX"#];
+        #[cfg(test)]
+        mod tests { fn f() {} use crate::core::Core; }
+    "##;
+    assert_eq!(check_leader(source), [""; 0]);
+}
+
+#[test]
+fn a_cycle_is_found_but_a_parent_may_use_its_children() {
+    let cycles = |last: &str| {
+        let tree = SourceTree::from_sources(&[
+            ("main.rs", "use a::run;"),
+            ("a/mod.rs", "pub use self::child::run;"),
+            ("a/child.rs", "use super::Shared; use crate::b; fn run() { b::f() }"),
+            ("b.rs", "fn f() { super::c::g() }"),
+            ("c.rs", last),
+        ]);
+        cyclic_imports(&tree.imports())
+    };
+    assert_eq!(cycles(""), [""; 0]);
+    assert_eq!(cycles("use crate::a::run;"), ["a::child -> b", "b -> c", "c -> a::child"]);
+}
