@@ -126,7 +126,7 @@ impl Consensus {
     /// payload may still be committed.
     pub async fn propose(&self, payload: Bytes) -> Result<AppliedProposal, ProposeError> {
         let _permit = self.reserve_memory(payload.len()).await?;
-        let written = tokio::time::timeout(self.timeout_limit(), self.0.raft.client_write(Payload(payload))).await;
+        let written = tokio::time::timeout(self.time_limit(), self.0.raft.client_write(Payload(payload))).await;
         to_applied_proposal(written.map_err(|_| self.timeout_error())?.map_err(|error| self.propose_error(error))?)
     }
 
@@ -146,9 +146,7 @@ impl Consensus {
             let written = written.await.map_err(|_| ProposeError::Unknown("consensus has ended".to_owned()))?;
             written.map_err(|error| self.propose_error(RaftError::APIError(error)))
         };
-        to_applied_proposal(
-            tokio::time::timeout(self.timeout_limit(), written).await.map_err(|_| self.timeout_error())??,
-        )
+        to_applied_proposal(tokio::time::timeout(self.time_limit(), written).await.map_err(|_| self.timeout_error())??)
     }
 
     /// Checks that a proposal can be accepted now, and reserves memory for its payload.
@@ -163,23 +161,23 @@ impl Consensus {
         if self.0.local.is_deposed(&self.0.raft.metrics().borrow_watched()) {
             return Err(ProposeError::NotLeader { leader: None });
         }
-        if self.0.local.queue_permits().low {
+        if self.0.local.disk_space().low {
             return Err(ProposeError::Unavailable("the disk that holds the log is nearly full".to_owned()));
         }
         let kib = u32::try_from(bytes / 1024 + 1).unwrap_or(QUEUE_KIB_MAX);
-        match tokio::time::timeout(self.timeout_limit(), self.0.queue_permits.acquire_many(kib)).await {
+        match tokio::time::timeout(self.time_limit(), self.0.queue_permits.acquire_many(kib)).await {
             Ok(Ok(queue_permits)) => Ok(queue_permits),
             _ => Err(ProposeError::Unavailable("too many proposals are waiting".to_owned())),
         }
     }
 
     /// Returns the timeout that applies separately to reserving memory for a proposal and to waiting for its outcome.
-    fn timeout_limit(&self) -> Duration {
+    fn time_limit(&self) -> Duration {
         Duration::from_millis(self.0.config.propose_timeout_ms)
     }
 
     fn timeout_error(&self) -> ProposeError {
-        ProposeError::Unknown(format!("not applied within {:?}", self.timeout_limit()))
+        ProposeError::Unknown(format!("not applied within {:?}", self.time_limit()))
     }
 
     fn propose_error(&self, error: RaftError<TypeConfig, ClientWriteError<TypeConfig>>) -> ProposeError {
@@ -269,7 +267,7 @@ impl Consensus {
     /// Returns whether [`status`](Self::status) would report `disk_low` or `disk_full`.
     #[must_use]
     pub fn lacks_room(&self) -> bool {
-        let queue_permits = self.0.local.queue_permits();
+        let queue_permits = self.0.local.disk_space();
         queue_permits.low || queue_permits.full
     }
 

@@ -49,7 +49,7 @@ use tonic_health::pb::{HealthCheckRequest, HealthCheckResponse};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
-fn seams() -> NodeDeps {
+fn deps() -> NodeDeps {
     NodeDeps {
         disk: Arc::new(OsDisk),
         clock: Arc::new(SystemClock),
@@ -79,13 +79,13 @@ struct RunningNode {
 
 impl RunningNode {
     async fn start(config: Config) -> Self {
-        Self::start_with(config, seams()).await
+        Self::start_with(config, deps()).await
     }
 
-    async fn start_with(config: Config, seams: NodeDeps) -> Self {
+    async fn start_with(config: Config, deps: NodeDeps) -> Self {
         let file = config.data_dir.join(ADDRESSES_FILE);
         let (shutdown, signal) = oneshot::channel();
-        let mut task = tokio::spawn(run(config, seams, async move {
+        let mut task = tokio::spawn(run(config, deps, async move {
             let _ = signal.await;
         }));
         let addresses = loop {
@@ -426,7 +426,7 @@ async fn what_does_not_belong_together_does_not_start() {
     let cluster = Cluster::new(3);
     let refused = |config: Config| async move {
         let never = std::future::pending::<()>();
-        timeout(PATIENCE, run(config, seams(), never)).await.unwrap().unwrap_err().to_string()
+        timeout(PATIENCE, run(config, deps(), never)).await.unwrap().unwrap_err().to_string()
     };
     let config = Config { node: 9, ..cluster.config(1) };
     assert!(refused(config).await.contains("are those of node 1, not of node 9"));
@@ -480,7 +480,7 @@ async fn a_whole_node_ends_with_the_name_of_the_task_that_panicked() {
     let cluster = Cluster::new(1);
     let network = FaultyNetwork::default();
     let node =
-        RunningNode::start_with(cluster.config(1), NodeDeps { network: Arc::new(network.clone()), ..seams() }).await;
+        RunningNode::start_with(cluster.config(1), NodeDeps { network: Arc::new(network.clone()), ..deps() }).await;
     node.published(1).await;
     network.0.store(true, Ordering::SeqCst);
     let _reset = TcpStream::connect(node.addresses.public).await;
@@ -511,7 +511,7 @@ async fn a_client_that_resets_its_request_leaves_no_waiter_behind() {
     let cluster = Cluster::new(1);
     let held = Arc::new(PausablePool::default());
     let node =
-        RunningNode::start_with(cluster.config(1), NodeDeps { blocking: Arc::clone(&held) as _, ..seams() }).await;
+        RunningNode::start_with(cluster.config(1), NodeDeps { blocking: Arc::clone(&held) as _, ..deps() }).await;
     node.published(1).await;
     let waiting = async || get(node.addresses.admin, "/status").await.json()["waiting"].as_u64().unwrap();
     let until = async |count: u64| {

@@ -76,18 +76,18 @@ impl Consensus {
             HandOverError::NoSuccessor(what.to_owned())
         })?;
         self.transfer_leadership(successor.id).await?;
-        let timeout_limit = Duration::from_millis(self.0.config.election_ms_max.saturating_mul(2));
+        let time_limit = Duration::from_millis(self.0.config.election_ms_max.saturating_mul(2));
         let mut status = self.watch_status();
         let passed = status.wait_for(|status| {
             status.role == Role::Stopped || status.leader.as_ref().is_some_and(|leader| leader.id != status.id)
         });
-        match tokio::time::timeout(timeout_limit, passed).await {
+        match tokio::time::timeout(time_limit, passed).await {
             Ok(Ok(status)) if status.role == Role::Stopped => {
                 Err(self.failure().unwrap_or_else(|| Fatal::new("stopped while handing over")).into())
             }
             Ok(Ok(status)) => Ok(status.leader.clone()),
             Ok(Err(_)) => Err(Fatal::new("stopped while handing over").into()),
-            Err(_) => Err(HandOverError::TimedOut(timeout_limit)),
+            Err(_) => Err(HandOverError::TimedOut(time_limit)),
         }
     }
 
@@ -152,7 +152,7 @@ impl Consensus {
             }
             // A replica that lost an election stays a candidate until it hears of another one.
             let last_resort = avoids && matches!(now.role, Role::Follower | Role::Candidate);
-            let timeout_limit = match (hands_on, last_resort) {
+            let time_limit = match (hands_on, last_resort) {
                 (true, _) => Some(if is_unfit { UNFIT_HANDOVER_INTERVAL } else { LOW_DISK_HANDOVER_INTERVAL }),
                 (_, true) => Some(Duration::from_millis(self.0.config.election_ms_max.saturating_mul(2))),
                 _ => None,
@@ -167,9 +167,9 @@ impl Consensus {
                     changed = unfit.wait_for(|unfit| *unfit != is_unfit) => changed.map(drop),
                 }
             };
-            let ended = match timeout_limit {
+            let ended = match time_limit {
                 None => changed.await.is_err(),
-                Some(timeout_limit) => match tokio::time::timeout(timeout_limit, changed).await {
+                Some(time_limit) => match tokio::time::timeout(time_limit, changed).await {
                     Ok(changed) => changed.is_err(),
                     Err(_) => last_resort && self.trigger_election().await.is_err(),
                 },

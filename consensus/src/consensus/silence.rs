@@ -34,7 +34,7 @@ impl Consensus {
     async fn replace_silent_leaders(self) {
         let silence_max = self.0.config.silence_max();
         let suspicious = Duration::from_millis(self.0.config.heartbeat_ms.saturating_mul(3) / 2);
-        let timeout_limit = silence_max.saturating_sub(suspicious);
+        let time_limit = silence_max.saturating_sub(suspicious);
         let mut status = self.watch_status();
         let follows = |status: &Status| {
             status.role == Role::Stopped || (status.role == Role::Follower && status.leader.is_some())
@@ -59,14 +59,14 @@ impl Consensus {
             }
             let asked = Instant::now();
             let since = *unanswered.get_or_insert(asked);
-            let answer = tokio::time::timeout(timeout_limit, self.0.peers.could_lead(&leader)).await;
+            let answer = tokio::time::timeout(time_limit, self.0.peers.could_lead(&leader)).await;
             if answer == Ok(true) {
                 unanswered = None;
                 tokio::time::sleep(suspicious).await;
-            } else if asked.elapsed() > timeout_limit * 2 {
+            } else if asked.elapsed() > time_limit * 2 {
                 // This replica was stalled itself, so a reply may have arrived without being read.
                 unanswered = None;
-            } else if since.elapsed() < timeout_limit || self.0.last_heard.silence(leader.id) < silence_max {
+            } else if since.elapsed() < time_limit || self.0.last_heard.silence(leader.id) < silence_max {
                 tokio::time::sleep(PAUSE).await;
             } else {
                 tracing::warn!(%leader, ?silence_max, "the leader is silent and fails its health check; its lease ends");

@@ -54,7 +54,7 @@ impl Consensus {
             let now = self.status();
             let leader =
                 now.leader.clone().filter(|_| now.role == Role::Follower && *streams.borrow_and_update() == 0)?;
-            if self.0.peers.refuses(&leader).await {
+            if self.0.peers.refuses_connections(&leader).await {
                 return Some((now, leader));
             }
         }

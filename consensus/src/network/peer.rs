@@ -166,7 +166,7 @@ impl Peer {
 
     /// Returns the timeout for a call. openraft allows heartbeats and appends only one heartbeat interval. A message of
     /// several MiB to a stalled disk needs longer, and timing out early would only send it twice.
-    fn timeout_limit(&self, option: &RPCOption) -> Duration {
+    fn time_limit(&self, option: &RPCOption) -> Duration {
         option.soft_ttl().max(self.peers.0.timeout)
     }
 
@@ -216,7 +216,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = wire::append_request(self.envelope(), request);
         let mut client = self.client.clone();
-        let reply = self.call(RPCTypes::AppendEntries, self.timeout_limit(&option), client.append(message)).await?;
+        let reply = self.call(RPCTypes::AppendEntries, self.time_limit(&option), client.append(message)).await?;
         wire::append_reply_back(reply).map_err(malformed)
     }
 
@@ -229,7 +229,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            let timeout_limit = self.timeout_limit(&option);
+            let time_limit = self.time_limit(&option);
             let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
             // openraft's pause after a failure happens while its first request is taken. Without this line, a refused
             // connection would be retried thousands of times a second.
@@ -238,9 +238,9 @@ impl RaftNetworkV2<TypeConfig> for Peer {
                 return Ok(stream::empty().boxed());
             }
             let mut client = self.client.clone();
-            let call = self.call(RPCTypes::AppendEntries, timeout_limit, client.append_stream(messages));
+            let call = self.call(RPCTypes::AppendEntries, time_limit, client.append_stream(messages));
             let replies = pipeline.send_until(call).await?;
-            let state = Some(AppendCall { pipeline, replies, timeout_limit });
+            let state = Some(AppendCall { pipeline, replies, time_limit });
             let this = &*self;
             Ok(stream::unfold(state, move |state| this.next_reply(state)).boxed())
         })
@@ -292,7 +292,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     ) -> Result<TransferLeaderResponse<TypeConfig>, RPCError<TypeConfig>> {
         let message = wire::transfer_request(self.envelope(), &request);
         let mut client = self.client.clone();
-        let reply = self.call(RPCTypes::TransferLeader, self.timeout_limit(&option), client.transfer_leader(message));
+        let reply = self.call(RPCTypes::TransferLeader, self.time_limit(&option), client.transfer_leader(message));
         wire::transfer_reply_back(reply.await?).map_err(malformed)
     }
 }
@@ -301,7 +301,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
 struct AppendCall<S> {
     pipeline: Pipeline<S>,
     replies: tonic::Streaming<proto::AppendStreamReply>,
-    timeout_limit: Duration,
+    time_limit: Duration,
 }
 
 type NextReply<S> = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
@@ -316,7 +316,7 @@ impl Peer {
         let mut call = call?;
         loop {
             let asked_before = call.pipeline.awaits_reply();
-            let reply = tokio::time::timeout(call.timeout_limit, call.replies.message());
+            let reply = tokio::time::timeout(call.time_limit, call.replies.message());
             match call.pipeline.send_until(reply).await {
                 Ok(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
                     Ok(Ok(matching)) => {
@@ -331,7 +331,7 @@ impl Peer {
                 Ok(Err(status)) => return Some((Err(self.refused(&status)), None)),
                 Err(_) if asked_before => {
                     tracing::debug!(target = %self.target, "no reply to an append");
-                    return Some((Err(self.timed_out(RPCTypes::AppendEntries, call.timeout_limit)), None));
+                    return Some((Err(self.timed_out(RPCTypes::AppendEntries, call.time_limit)), None));
                 }
                 Err(_) => {}
             }

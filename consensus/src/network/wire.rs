@@ -62,7 +62,7 @@ fn entry(entry: Entry) -> proto::Entry {
 fn entry_back(entry: proto::Entry) -> Result<Entry, DecodeError> {
     let position = position_from_raft(some_log_id(entry.position, "position of an entry")?);
     let code = u8::try_from(entry.kind).map_err(|_| DecodeError::Kind("entry", entry.kind))?;
-    bounded("payload", entry.payload.len(), PAYLOAD_BYTES_MAX)?;
+    check_size("payload", entry.payload.len(), PAYLOAD_BYTES_MAX)?;
     entry_from_wal(wal::WalEntry { position, kind: wal::kind_of(code)?, payload: entry.payload })
 }
 
@@ -86,7 +86,7 @@ pub(super) fn append_request(
 pub(super) fn append_request_back(
     request: proto::AppendRequest,
 ) -> Result<AppendEntriesRequest<TypeConfig>, DecodeError> {
-    bounded("entries of a message", request.entries.len(), ENTRIES_MAX)?;
+    check_size("entries of a message", request.entries.len(), ENTRIES_MAX)?;
     let previous = request.previous.as_ref().map(log_id);
     let entries = request.entries.into_iter().map(entry_back).collect::<Result<Vec<_>, _>>()?;
     let mut expected = previous.map_or(0, |previous| previous.index.saturating_add(1));
@@ -199,8 +199,8 @@ pub(super) fn snapshot_request(
 }
 
 pub(super) fn snapshot_request_back(request: proto::SnapshotRequest) -> Result<(Vote, Snapshot), DecodeError> {
-    bounded("state of a snapshot", request.state.len(), SNAPSHOT_BYTES_MAX)?;
-    bounded("members of a snapshot", request.membership.len(), 1024 * MEMBERS_MAX)?;
+    check_size("state of a snapshot", request.state.len(), SNAPSHOT_BYTES_MAX)?;
+    check_size("members of a snapshot", request.membership.len(), 1024 * MEMBERS_MAX)?;
     let membership = Membership::decode(&request.membership)?;
     // Before the first membership exists, use openraft's empty default.
     let membership = if membership.voters.is_empty() { Default::default() } else { membership_to_raft(membership)? };

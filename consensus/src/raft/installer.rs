@@ -37,14 +37,14 @@ pub(crate) struct Installer {
     raft: Raft,
     signals: Signals,
     /// How long to wait for an installation before telling the leader to retry.
-    timeout_limit: Duration,
+    time_limit: Duration,
     /// Locked while an installation is running.
     busy: Arc<Mutex<()>>,
 }
 
 impl Installer {
-    pub(crate) fn new(raft: Raft, signals: Signals, timeout_limit: Duration) -> Self {
-        Self { raft, signals, timeout_limit, busy: Arc::default() }
+    pub(crate) fn new(raft: Raft, signals: Signals, time_limit: Duration) -> Self {
+        Self { raft, signals, time_limit, busy: Arc::default() }
     }
 
     /// Handles a snapshot offered by the leader with this `vote`.
@@ -68,7 +68,7 @@ impl Installer {
             drop(busy);
             offered
         });
-        match tokio::time::timeout(self.timeout_limit, &mut work).await {
+        match tokio::time::timeout(self.time_limit, &mut work).await {
             Ok(Ok(offered)) => offered,
             Ok(Err(error)) => OfferOutcome::Stopped(format!("the installation ended: {error}")),
             Err(_) => OfferOutcome::Later(self.under_way()),

@@ -20,7 +20,7 @@ use openraft::OptionalSend;
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use tokio::sync::{Mutex, watch};
 
-use super::files::{Found, MetadataFiles};
+use super::files::{MetadataFiles, StoredMetadata};
 use super::snapshot::{Builder, usable};
 use super::{
     EntryPayload, LogId, ProposalOutcome, Snapshot, SnapshotMeta, SnapshotState, StoredMembership, TypeConfig,
@@ -118,7 +118,7 @@ impl StateMachine {
     ) -> Result<Self, Fatal> {
         let applied = application.applied();
         drop_uncommitted(wal, applied)?;
-        let Found { membership, snapshot } = files.read(applied).await?;
+        let StoredMetadata { membership, snapshot } = files.read(applied).await?;
         let (purged, last) = wal.with_view(|view| (view.purged, view.last()));
         let mut memberships = from_log(wal, applied).await?;
         if let Some(snapshot) = snapshot.as_ref().filter(|_| last < applied) {

@@ -64,7 +64,7 @@ pub(super) enum Op {
 pub(super) struct QueuedStep {
     pub(super) step: u64,
     pub(super) op: Op,
-    /// The number of [`WalState::room`] permits that this step holds.
+    /// The number of [`WalState::queue_permits`] permits that this step holds.
     pub(super) permits: u32,
 }
 

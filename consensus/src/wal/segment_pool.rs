@@ -200,12 +200,12 @@ impl SegmentPool {
         // Retired segments have the standard size. An oversized frame needs a new file, so keep them for later.
         let fits = capacity == self.settings.segment_bytes;
         let retired = if fits { self.retired.pop_front() } else { None };
-        let room = self.free >= capacity.saturating_add(keep);
+        let has_space = self.free >= capacity.saturating_add(keep);
         let (disk, folder, unique) = self.place();
         let prepare = move || {
             let spare = match retired {
                 Some(retired) => segment::renew(&*disk, Spare::from(retired)),
-                None if room => segment::prepare(&*disk, &folder, capacity, unique),
+                None if has_space => segment::prepare(&*disk, &folder, capacity, unique),
                 None => return Ok(None),
             };
             match spare {

@@ -336,9 +336,9 @@ mod tests {
         let line = |verdict: u8, refusal: u16, flags: u64| {
             let kind = Kind::Identification as u16;
             let line = Line { leaf: 7, time_ms: 0, kind, verdict, detail: 0, station: 1, unit: 1, refusal, flags };
-            let told = line_json(&line);
-            let flags: Vec<Value> = told["flags"].as_array().unwrap().iter().map(|flag| flag["name"].clone()).collect();
-            (told["refusal"]["name"].clone(), flags)
+            let item = line_json(&line);
+            let flags: Vec<Value> = item["flags"].as_array().unwrap().iter().map(|flag| flag["name"].clone()).collect();
+            (item["refusal"]["name"].clone(), flags)
         };
         let outside = FlagCode::OutsideHours;
         let gap = FlagCode::CounterGap;

@@ -91,8 +91,8 @@ fn refusal(verdict: &Verdict, field: Option<&str>, headers: &HeaderMap) -> Value
 
 fn flags(verdict: &Verdict, headers: &HeaderMap) -> Value {
     let codes = verdict.flags().iter().filter_map(|flag| Some((flag, FlagCode::from_number(flag.code)?)));
-    let told = codes.map(|(flag, code)| {
+    let flags_json = codes.map(|(flag, code)| {
         json!({ "code": flag.code, "detail": flag.detail, "name": code.slug(), "text": flag_text(headers, code) })
     });
-    told.collect()
+    flags_json.collect()
 }

@@ -105,8 +105,8 @@ mod tests {
             constituencies: Vec::new(),
         };
         let rows = cumulative(&turnout, 1_500);
-        let told: Vec<_> = rows.iter().map(|row| (row.label, row.total, row.to_come)).collect();
-        assert_eq!(told, [("10:00", 11, false), ("12:00", 16, true), ("14:00", 16, true), ("after", 16, false)]);
+        let totals: Vec<_> = rows.iter().map(|row| (row.label, row.total, row.to_come)).collect();
+        assert_eq!(totals, [("10:00", 11, false), ("12:00", 16, true), ("14:00", 16, true), ("after", 16, false)]);
         assert!(!cumulative(&turnout, 2_000)[1].to_come, "the hour has come");
     }
 }

@@ -45,7 +45,7 @@ impl Requests {
         self.0.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// The id of a request that is answered outside of [`identified`].
+    /// The id of a request that is answered outside of [`assign_request_id`].
     pub(crate) fn next_id(&self) -> String {
         format!("{:08x}", self.next())
     }

@@ -287,9 +287,12 @@ mod tests {
 
     #[test]
     fn a_wrong_method_is_told_the_right_one() {
-        let told = |method: Method| Problem::wrong_method(&method).detail;
-        assert!(told(Method::GET).contains("takes a POST") && told(Method::HEAD).contains("takes a POST"));
-        assert!(told(Method::POST).contains("for reading (GET)") && told(Method::DELETE).contains("for reading (GET)"));
+        let detail_for = |method: Method| Problem::wrong_method(&method).detail;
+        assert!(detail_for(Method::GET).contains("takes a POST") && detail_for(Method::HEAD).contains("takes a POST"));
+        assert!(
+            detail_for(Method::POST).contains("for reading (GET)")
+                && detail_for(Method::DELETE).contains("for reading (GET)")
+        );
     }
 
     #[test]

@@ -110,7 +110,7 @@ pub(crate) fn not_found(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Re
     }
     let first = path.split('/').nth(1).unwrap_or_default().to_ascii_lowercase();
     let lang = Lang::parse(&first).unwrap_or_else(|| Lang::accepted(headers));
-    to_http_response(headers, tamga_site::not_found(&site.pages, lang))
+    to_http_response(headers, tamga_site::lost(&site.pages, lang))
 }
 
 /// Renders a page on a blocking thread, because some pages read the ledger.

@@ -42,7 +42,7 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
 use crate::shared::outbox::Outbox;
-use crate::shared::verify::{Checked, PreparedBatch, Verifier};
+use crate::shared::verify::{CheckedItem, PreparedBatch, Verifier};
 use crate::shared::waiters::Waiters;
 
 /// The number of entries whose signatures are checked ahead of the one being applied.
@@ -217,7 +217,7 @@ impl Apply {
     fn judge_batch(
         &self,
         batch: &Batch,
-        items: Vec<Checked>,
+        items: Vec<CheckedItem>,
         position: LogPosition,
         payload: &[u8],
     ) -> Result<BatchOutcome, Fatal> {
@@ -243,7 +243,7 @@ impl Apply {
             }
         }
         if batch.cut == 1 {
-            // Keep this a separate statement, so that the write lock is released before `repeat_candidate` reads.
+            // Keep this a separate statement, so that the write lock is released before `repeat_pending_checkpoint` reads.
             let new = self.state.write().checkpoint_candidate();
             let candidate = new.or_else(|| self.repeat_pending_checkpoint());
             if let Some(candidate) = &candidate {

@@ -338,7 +338,7 @@ impl Intake {
     }
 
     /// Submits a nationwide total. It gets a verdict or "busy", never a pending promise, whatever wait the caller asked
-    /// for. See [`crate::leader::totals`].
+    /// for. See `leader/totals.rs`.
     async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: VerdictWaiter<'_>) -> Answer {
         self.send_total(id, bytes).await;
         match timeout(self.context.tuning.wait_default, waiting.verdict()).await {

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
-use tamga_ledger::batch::Item;
 use tamga_ledger::ids::RecordId;
 use tokio::sync::Notify;
 

@@ -400,19 +400,20 @@ mod tests {
         disk.record();
         let mut state = LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0).unwrap();
         // (size, asked at, durable at), in operations of the journal.
-        let mut told = vec![(0, 0, 0)];
+        let mut signings = vec![(0, 0, 0)];
         for size in [3, 5, 9, 12] {
             let asked = disk.recorded();
             sign(&mut state, &checkpoint(size, 1));
-            told.push((size, asked, disk.recorded()));
+            signings.push((size, asked, disk.recorded()));
         }
-        let promises: Vec<usize> = told.iter().map(|(.., durable)| *durable).collect();
+        let promises: Vec<usize> = signings.iter().map(|(.., durable)| *durable).collect();
         let crashes = disk.journal().each_crash(&Plan::default(), &promises, |crash, disk| {
             let state = LastSignedState::open(&disk, Path::new("/d/cosigning"), KeyId([1; 16]), 0);
             let mut state = state.unwrap_or_else(|error| panic!("{crash}: {error}"));
             let durable =
-                told.iter().filter(|(.., durable)| *durable <= crash.operations).map(|(size, ..)| *size).max();
-            let asked = told.iter().filter(|(_, asked, _)| *asked <= crash.operations).map(|(size, ..)| *size).max();
+                signings.iter().filter(|(.., durable)| *durable <= crash.operations).map(|(size, ..)| *size).max();
+            let asked =
+                signings.iter().filter(|(_, asked, _)| *asked <= crash.operations).map(|(size, ..)| *size).max();
             assert!(Some(state.size()) >= durable && Some(state.size()) <= asked, "{crash}: {}", state.size());
             if state.size() > 0 {
                 let other = checkpoint(state.size(), 2);

@@ -139,6 +139,6 @@ mod tests {
         }
         addresses.announced(7, "[::1]:70");
         assert_eq!(addresses.get(7).as_deref(), Some("[::1]:70"));
-        assert_eq!(configured("a:1").of(2).as_deref(), Some("a:1"));
+        assert_eq!(configured("a:1").get(2).as_deref(), Some("a:1"));
     }
 }

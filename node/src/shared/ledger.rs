@@ -147,7 +147,7 @@ impl Ledger {
         self.keys.clone()
     }
 
-    /// Calls `look` with the nodes as the ledger records them. Batches and decisions are judged against these.
+    /// Calls `read` with the nodes as the ledger records them. Batches and decisions are judged against these.
     pub(crate) fn with_nodes<T>(&self, read: impl FnOnce(&Nodes) -> T) -> T {
         let state = self.state.read();
         if state.size().is_empty() { read(&self.genesis_nodes) } else { read(state.nodes()) }

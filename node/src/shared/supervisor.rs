@@ -158,7 +158,7 @@ impl Supervisor {
     /// node and is returned as the error.
     pub(crate) async fn guard<T>(&self, name: &'static str, work: impl Future<Output = T>) -> Result<T, String> {
         AssertUnwindSafe(work).catch_unwind().await.map_err(|panic| {
-            let what = format!("the task \"{name}\" failed: {}", panicked(panic.as_ref()));
+            let what = format!("the task \"{name}\" failed: {}", describe_panic(panic.as_ref()));
             self.fail(&what);
             what
         })
@@ -167,7 +167,7 @@ impl Supervisor {
     /// Runs a side task's final work during shutdown. A panic is only logged.
     pub(crate) async fn last(&self, name: &'static str, work: impl Future<Output = ()>) {
         if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
-            tracing::error!(task = name, what = panicked(panic.as_ref()), "a side task failed at the end");
+            tracing::error!(task = name, what = describe_panic(panic.as_ref()), "a side task failed at the end");
         }
     }
 
@@ -231,7 +231,7 @@ const ENDED_EARLY: &str = "it ended although nobody had told it to; please repor
 async fn failure<E: TaskResult>(task: impl Future<Output = E>) -> Option<String> {
     match AssertUnwindSafe(task).catch_unwind().await {
         Ok(ended) => ended.failure(),
-        Err(panic) => Some(panicked(panic.as_ref())),
+        Err(panic) => Some(describe_panic(panic.as_ref())),
     }
 }
 

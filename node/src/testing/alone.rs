@@ -117,10 +117,17 @@ pub fn alone_deps(
 impl AloneSetup {
     /// Creates the setup for node 1 of a test election.
     #[must_use]
-    pub fn new(election: &TestElection, folder: &Path, seams: ConsensusDeps) -> Self {
+    pub fn new(election: &TestElection, folder: &Path, deps: ConsensusDeps) -> Self {
         let genesis = election.genesis().clone();
         let secrets = secrets(NODE).into();
-        Self { genesis, nodes: election.nodes(), secrets, folder: folder.to_owned(), seams, tuning: alone_tuning() }
+        Self {
+            genesis,
+            nodes: election.nodes(),
+            secrets,
+            folder: folder.to_owned(),
+            seams: deps,
+            tuning: alone_tuning(),
+        }
     }
 
     /// Initialises the node's log with itself as the only member. Call this once, before the first start.
@@ -163,7 +170,7 @@ impl AloneSetup {
     /// Returns an error if [`Core::start`] fails, or if the node hits a fatal error or never becomes ready.
     pub async fn start(&self) -> Result<Alone, CoreError> {
         let ConsensusDeps { disk, clock, entropy, blocking, dialer } = self.seams.clone();
-        let seams = CoreDeps { disk, clock, entropy, blocking, dialer };
+        let deps = CoreDeps { disk, clock, entropy, blocking, dialer };
         let setup = CoreSetup {
             node: NODE,
             genesis: self.genesis.clone(),
@@ -173,7 +180,7 @@ impl AloneSetup {
             tuning: self.tuning.clone(),
             cluster_epoch: None,
         };
-        let alone = Alone { core: Core::start(setup, seams).await? };
+        let alone = Alone { core: Core::start(setup, deps).await? };
         let ready = |alone: &Alone| {
             let status = alone.core.status();
             (status.is_ready() && status.role == "leader" && status.applied_size > 0) || status.fatal.is_some()

@@ -27,8 +27,8 @@ impl Node {
         let election = TestElection::under_rules(rules, 3, 1, 10, START_MS);
         let clock = Arc::new(ManualClock::at(START_MS));
         let entropy = Arc::new(SeededEntropy::new(1));
-        let seams = alone_deps(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline));
-        let setup = AloneSetup::new(&election, Path::new("/data/node"), seams);
+        let deps = alone_deps(Arc::new(SimDisk::new(1)), Arc::clone(&clock) as _, entropy, Arc::new(Inline));
+        let setup = AloneSetup::new(&election, Path::new("/data/node"), deps);
         setup.begin().await.unwrap();
         let alone = setup.start().await.unwrap();
         Self { election, clock, setup, alone }

@@ -189,7 +189,7 @@ fn member(cluster: &Cluster, told_by: u32, id: u32) -> Option<&'static str> {
 
 /// Replaces node `old` with node `new` by decisions of the organisations.
 async fn replace(cluster: &mut Cluster, old: u32, new: u32) {
-    cluster.make_room(new);
+    cluster.add_listener(new);
     let add = Governance::NodeAdd { organisation: "org1".to_owned(), role: NodeRole::Voter as u8, keys: keys(new) };
     decide(cluster, &add).await;
     cluster.start_node(new).await;

@@ -125,7 +125,7 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 }
 
 async fn start(election: &TestElection, disk: &SimDisk, others: &Others) -> Arc<Core> {
-    let seams = CoreDeps {
+    let deps = CoreDeps {
         disk: Arc::new(disk.clone()),
         clock: Arc::new(ManualClock::at(START_MS)),
         entropy: Arc::new(SeededEntropy::new(disk.changes() + 77)),
@@ -148,7 +148,7 @@ async fn start(election: &TestElection, disk: &SimDisk, others: &Others) -> Arc<
         },
         cluster_epoch: None,
     };
-    Core::start(setup, seams).await.unwrap_or_else(|error| panic!("the node does not start: {error}"))
+    Core::start(setup, deps).await.unwrap_or_else(|error| panic!("the node does not start: {error}"))
 }
 
 async fn wait(core: &Core, what: &str, holds: impl Fn(&Core) -> bool) {

@@ -126,7 +126,7 @@ impl Cluster {
     }
 
     /// Prepares for a node that joins later.
-    pub(crate) fn make_room(&mut self, node: u32) {
+    pub(crate) fn add_listener(&mut self, node: u32) {
         self.listeners.insert(node, std::net::TcpListener::bind("127.0.0.1:0").unwrap());
         self.disks.insert(node, TightDisk::default());
     }
@@ -172,7 +172,7 @@ impl Cluster {
 
     /// Starts a second process with this node's id and keys and its own folder. No peer calls it.
     pub(crate) async fn try_start_in(&self, node: u32, data_dir: PathBuf) -> Result<Arc<Core>, CoreError> {
-        let seams = CoreDeps {
+        let deps = CoreDeps {
             disk: self.shared_disk.clone().unwrap_or_else(|| Arc::new(self.disks[&node].clone())),
             clock: match &self.world {
                 Some((_, clock)) => Arc::clone(clock) as _,
@@ -182,7 +182,7 @@ impl Cluster {
             blocking: Arc::new(ThreadPool),
             dialer: Arc::new(SaysWho { node, cut_off: Arc::default() }),
         };
-        Core::start(CoreSetup { data_dir, ..self.setup(node) }, seams).await
+        Core::start(CoreSetup { data_dir, ..self.setup(node) }, deps).await
     }
 
     pub(crate) async fn start_node(&mut self, node: u32) {

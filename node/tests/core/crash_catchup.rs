@@ -128,10 +128,10 @@ impl Stage {
 
     fn source_setup(&self) -> AloneSetup {
         let entropy = Arc::new(SeededEntropy::new(self.source.changes() + 77));
-        let mut seams =
+        let mut deps =
             alone_deps(Arc::new(self.source.clone()), Arc::clone(&self.clock) as _, entropy, Arc::new(Inline));
-        seams.dialer = self.wire(SOURCE);
-        let mut setup = AloneSetup::new(&self.election, &folder_of(SOURCE), seams);
+        deps.dialer = self.wire(SOURCE);
+        let mut setup = AloneSetup::new(&self.election, &folder_of(SOURCE), deps);
         setup.tuning = Self::tuning();
         setup
     }
@@ -152,14 +152,14 @@ impl Stage {
             tuning: Self::tuning(),
             cluster_epoch: None,
         };
-        let seams = CoreDeps {
+        let deps = CoreDeps {
             disk: Arc::new(disk.clone()),
             clock: Arc::clone(&self.clock) as _,
             entropy: Arc::new(SeededEntropy::new(disk.changes() + 99)),
             blocking: Arc::new(Inline),
             dialer: self.wire(LATE),
         };
-        let core = Core::start(setup, seams).await?;
+        let core = Core::start(setup, deps).await?;
         self.hub.comes(LATE, shaped(&core, Arc::new(Ok)));
         Ok(core)
     }

@@ -35,8 +35,8 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 
 fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> AloneSetup {
     let entropy = Arc::new(SeededEntropy::new(disk.changes() + 77));
-    let seams = alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
-    AloneSetup::new(election, Path::new("/data/node"), seams)
+    let deps = alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
+    AloneSetup::new(election, Path::new("/data/node"), deps)
 }
 
 /// The node's promises, cosignatures and publications, each with the disk journal's length at that time.

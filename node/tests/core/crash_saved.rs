@@ -36,9 +36,9 @@ fn state_folder() -> PathBuf {
 
 fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> AloneSetup {
     let entropy = Arc::new(SeededEntropy::new(31));
-    let seams = alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
+    let deps = alone_deps(Arc::new(disk.clone()), Arc::clone(clock) as _, entropy, Arc::new(Inline));
     let tuning = Tuning { save_entries: SAVE_ENTRIES, ..alone_tuning() };
-    AloneSetup { tuning, ..AloneSetup::new(election, Path::new("/data/node"), seams) }
+    AloneSetup { tuning, ..AloneSetup::new(election, Path::new("/data/node"), deps) }
 }
 
 /// Returns the size of the saved state, according to its head.

@@ -59,8 +59,8 @@ async fn a_device_signs_where_blocking_is_allowed_and_its_failure_is_survived() 
     let own = secrets(1);
     let devices = [own.cosigner.clone(), own.log.clone(), own.promise.clone(), own.batch.clone()].map(Device::new);
     let [cosigner, log, promise, batch] = devices.clone().map(|device| device as Arc<dyn Signer>);
-    let seams = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-    let mut setup = AloneSetup::new(&election, folder.path(), seams);
+    let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    let mut setup = AloneSetup::new(&election, folder.path(), deps);
     setup.secrets = NodeSigners { cosigner, log, promise, batch, other: OtherKeys::default() };
     setup.begin().await.unwrap();
     let alone = setup.start().await.unwrap();

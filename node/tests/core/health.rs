@@ -137,8 +137,8 @@ impl DiskFile for FaultyFile {
 
 /// Sets up a single-node cluster on `disk`.
 async fn setup(election: &TestElection, folder: &Path, disk: &FaultyDisk) -> AloneSetup {
-    let seams = alone_deps(Arc::new(disk.clone()), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-    let mut setup = AloneSetup::new(election, folder, seams);
+    let deps = alone_deps(Arc::new(disk.clone()), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    let mut setup = AloneSetup::new(election, folder, deps);
     setup.tuning.ledger_reserve_bytes = 0;
     setup.begin().await.unwrap();
     setup

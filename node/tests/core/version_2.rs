@@ -27,8 +27,8 @@ const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Sets up a single-node cluster.
 async fn setup(election: &TestElection, folder: &Path) -> AloneSetup {
-    let seams = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-    let mut setup = AloneSetup::new(election, folder, seams);
+    let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+    let mut setup = AloneSetup::new(election, folder, deps);
     setup.tuning.ledger_reserve_bytes = 0;
     setup.begin().await.unwrap();
     setup

@@ -29,8 +29,8 @@ struct TestSite {
 impl TestSite {
     async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
         let election = TestElection::new(1, 20, 1_000, SystemClock.now_ms());
-        let seams = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
-        let mut setup = AloneSetup::new(&election, folder, seams);
+        let deps = alone_deps(Arc::new(OsDisk), Arc::new(SystemClock), Arc::new(OsEntropy), Arc::new(ThreadPool));
+        let mut setup = AloneSetup::new(&election, folder, deps);
         setup.tuning.ledger_reserve_bytes = 0;
         setup.begin().await.unwrap();
         let alone = setup.start().await.unwrap();

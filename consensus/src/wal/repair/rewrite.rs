@@ -186,8 +186,8 @@ fn load(disk: &dyn Disk, scan: &LogScan, files: &mut Opened, slot: &EntrySlot) -
         return Err(gone(format!("segment {segment} of entry {position} is gone")));
     };
     let file = match files.entry(segment) {
-        std::collections::btree_map::WalEntry::Occupied(opened) => opened.into_mut(),
-        std::collections::btree_map::WalEntry::Vacant(absent) => {
+        std::collections::btree_map::Entry::Occupied(opened) => opened.into_mut(),
+        std::collections::btree_map::Entry::Vacant(absent) => {
             absent.insert(disk.open(path, Open::Read).map_err(io("opening", path))?)
         }
     };

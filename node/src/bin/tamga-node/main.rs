@@ -85,8 +85,8 @@ fn translate(text: &str) -> String {
         return text.to_owned();
     }
     let line = |line: &str| {
-        let words = line.trim_start();
-        format!("{}{}", &line[..line.len() - words.len()], language().fault(words))
+        let trimmed = line.trim_start();
+        format!("{}{}", &line[..line.len() - trimmed.len()], language().fault(trimmed))
     };
     text.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }
@@ -121,9 +121,9 @@ fn check_stdout() -> Result<(), Failure> {
 
 /// Parses the command line. Exits if it is invalid or asks for help.
 fn arguments() -> Arguments {
-    let words: Vec<std::ffi::OsString> = std::env::args_os().collect();
+    let raw: Vec<std::ffi::OsString> = std::env::args_os().collect();
     let arguments: Arguments =
-        tamga_words::arguments::parse(&words).unwrap_or_else(|error| tamga_words::arguments::end(&error, &words));
+        tamga_words::arguments::parse(&raw).unwrap_or_else(|error| tamga_words::arguments::end(&error, &raw));
     let _ = LANGUAGE.set(arguments.lang);
     arguments
 }

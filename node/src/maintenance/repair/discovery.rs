@@ -63,9 +63,9 @@ impl KnownNodes {
     pub(super) fn merge_reply(&mut self, reply: &AnnounceReply, trust: &Trust) -> bool {
         let before = (self.roster.clone(), self.addresses.len());
         SignedDecision::walk(&reply.decisions, trust).iter().for_each(|decision| self.roster.adopt_decisions(decision));
-        for told in reply.addresses.iter().take(ADDRESSES_MAX) {
-            if told.node != self.own && self.roster.get(told.node).is_some() {
-                self.addresses.entry(told.node).or_insert_with(|| told.address.clone());
+        for reported in reply.addresses.iter().take(ADDRESSES_MAX) {
+            if reported.node != self.own && self.roster.get(reported.node).is_some() {
+                self.addresses.entry(reported.node).or_insert_with(|| reported.address.clone());
             }
         }
         before != (self.roster.clone(), self.addresses.len())

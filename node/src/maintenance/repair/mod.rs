@@ -244,7 +244,7 @@ impl Repair {
         let job = self.job(&can_apply_again);
         let found = ledger_repair::examine(&job)?;
         report.ledger.record_faults(&found);
-        let done = ledger_repair::repair_segments(&job, &found)?;
+        let done = ledger_repair::mend(&job, &found)?;
         report.ledger.record_repair(&done);
         own.check_no_gap(self.node, &log, done.report.position)?;
         self.refuse_backup(done.report.head.size)?;

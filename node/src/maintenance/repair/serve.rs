@@ -29,7 +29,7 @@ const AT_ONCE: usize = 2;
 
 /// Creates the repair service, to be mounted on the peer listener.
 pub(crate) fn service(core: &Arc<Core>) -> RepairServer<RepairService> {
-    let service = RepairService { core: Arc::clone(core), room: Semaphore::new(AT_ONCE) };
+    let service = RepairService { core: Arc::clone(core), permits: Semaphore::new(AT_ONCE) };
     RepairServer::new(service).max_encoding_message_size(REPLY_BYTES + (1 << 20))
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn service(core: &Arc<Core>) -> RepairServer<RepairService> {
 #[derive(Debug)]
 pub(crate) struct RepairService {
     core: Arc<Core>,
-    room: Semaphore,
+    permits: Semaphore,
 }
 
 impl RepairService {
@@ -50,7 +50,9 @@ impl RepairService {
         if caller.is_none() {
             return Err(Status::permission_denied("the connection does not prove which node it comes from"));
         }
-        let Ok(_permit) = self.room.acquire().await else { return Err(Status::unavailable("this node is stopping")) };
+        let Ok(_permit) = self.permits.acquire().await else {
+            return Err(Status::unavailable("this node is stopping"));
+        };
         let store = Arc::clone(self.core.store());
         match self.core.blocking().run(move || work(&store)).await {
             Ok(found) => Ok(Response::new(found)),

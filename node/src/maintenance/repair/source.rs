@@ -60,15 +60,15 @@ pub(super) async fn connect(config: &Config, deps: &NodeDeps, runtime: Handle) -
     ask_around(&mut known, &trust, &pins, &dialer).await;
     known.check_own(config, &identity)?;
     let mut peers = Vec::new();
-    let mut told = Vec::new();
+    let mut history_clients = Vec::new();
     // Skip removed nodes. They no longer accept connections and would only be reported as failures.
     for (id, address) in known.addresses.iter().filter(|(id, _)| known.roster.get(**id).is_some()) {
         let channel = channel(NodeId(u64::from(*id)), address.clone(), Arc::clone(&dialer));
-        told.push(PeerClient::new(channel.clone()).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024));
+        history_clients.push(PeerClient::new(channel.clone()).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024));
         let client = RepairClient::new(channel).max_decoding_message_size(REPLY_BYTES_MAX);
         peers.push((format!("node {id} ({address})"), client));
     }
-    Ok((learn(trust, told).await, GrpcPeers { runtime, peers }))
+    Ok((learn(trust, history_clients).await, GrpcPeers { runtime, peers }))
 }
 
 /// Asks known nodes for governance decisions and further addresses, until nothing is missing or all have been asked.

@@ -171,7 +171,7 @@ pub fn public_server_by_name(
     readers: &ReloadableCertificate,
     registered: &ReloadableCertificate,
 ) -> Result<TlsAcceptor, TlsError> {
-    let by_name = certificate::ByName { readers: readers.clone(), registered: registered.clone() };
+    let by_name = reloadable::ByName { readers: readers.clone(), registered: registered.clone() };
     let mut config = ServerConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_no_client_auth()

@@ -291,7 +291,7 @@ mod tests {
     const FOLDER: &str = "/outbox";
 
     /// Writes and syncs groups of records with the given lengths, and returns the start of the segment.
-    fn mark_written(groups: &[&[usize]]) -> Vec<u8> {
+    fn written(groups: &[&[usize]]) -> Vec<u8> {
         let disk = MemDisk::default();
         let mut segment = OutboxSegment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();
         for group in groups {
@@ -334,8 +334,8 @@ mod tests {
                     rest.remove(hit);
                     let seems_longer = hit == 3 && place < starts[3] + 4;
                     assert_eq!(found, rest, "byte {place}");
-                    let told = damages.len() == 1 && damages[0] == (starts[hit]..starts[hit + 1]);
-                    assert!(told || seems_longer, "byte {place}: {damages:?}");
+                    let is_reported = damages.len() == 1 && damages[0] == (starts[hit]..starts[hit + 1]);
+                    assert!(is_reported || seems_longer, "byte {place}: {damages:?}");
                 } else {
                     assert!(!damages.is_empty(), "byte {place}");
                 }

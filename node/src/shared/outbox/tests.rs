@@ -3,7 +3,7 @@
 use crate::shared::outbox::*;
 use tamga_ledger::ids::{ElectionId, Nonce};
 use tamga_ledger::kinds::{Seal, Stage};
-use tamga_ledger::record::{LiveRecord, Scope};
+use tamga_ledger::record::{Record, Scope};
 use tamga_platform::blocking::Inline;
 use tamga_platform::disk::{MemDisk, Open};
 use tamga_platform::entropy::SeededEntropy;
@@ -23,7 +23,7 @@ fn submission(number: u64) -> (RecordId, Bytes) {
         admitted_root: tamga_ledger::ids::Maybe(None),
         tally: tamga_ledger::ids::Maybe(None),
     };
-    let record = LiveRecord::draft(ElectionId([1; 32]), Scope::Election, &[&key], number, Nonce([9; 16]), &seal);
+    let record = Record::draft(ElectionId([1; 32]), Scope::Election, &[&key], number, Nonce([9; 16]), &seal);
     let submission = Submission::public(record.sign(&[&key]).unwrap());
     (submission.signed.id(), submission.to_bytes().into())
 }

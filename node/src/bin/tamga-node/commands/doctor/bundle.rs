@@ -140,17 +140,17 @@ fn notations(digits: &str) -> Vec<Zeroizing<String>> {
 
 /// Returns the passphrases given to the running node through an environment variable or a file.
 fn passphrases_of(process: &Path) -> Vec<Zeroizing<String>> {
-    let words = |name: &str| {
+    let read_list = |name: &str| {
         let bytes = std::fs::read(process.join(name)).map(Zeroizing::new).unwrap_or_default();
         bytes.split(|byte| *byte == 0).map(|word| String::from_utf8_lossy(word).into_owned()).collect::<Vec<_>>()
     };
     let variable = format!("{PASSPHRASE_VARIABLE}=");
-    let mut found: Vec<_> = words("environ")
+    let mut found: Vec<_> = read_list("environ")
         .into_iter()
         .map(Zeroizing::new)
         .filter_map(|word| Some(Zeroizing::new(word.strip_prefix(&variable)?.to_owned())))
         .collect();
-    let mut arguments = words("cmdline").into_iter();
+    let mut arguments = read_list("cmdline").into_iter();
     while let Some(word) = arguments.next() {
         let file = match word.strip_prefix("--passphrase-file") {
             Some("") => arguments.next(),
