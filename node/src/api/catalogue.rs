@@ -257,19 +257,15 @@ pub(super) fn list(
         "covered_size": lists.size(),
         "total": lines.len(),
         "left_out": lists.dropped(),
-        "items": here.iter().map(|line| line_json_with(line, lists.remarks_of(line))).collect::<Vec<_>>(),
+        "items": here.iter().map(|line| line_json(line, lists.remarks_of(line))).collect::<Vec<_>>(),
         "next": next,
     });
     Ok(listed(headers, &published, what, lists.size(), answer))
 }
 
-/// Converts one list item to JSON.
-pub(super) fn line_json(line: &Line) -> Value {
-    line_json_with(line, line.remarks())
-}
-
-/// Like [`line_json`], with `remarks` as the codes of the item's flags.
-fn line_json_with(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
+/// Converts one list item to JSON. Take `remarks`, the codes of its flags, from the index: the item itself only holds
+/// codes below 64.
+pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
     let detail = match Kind::from_number(line.kind) {
         Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),
         Some(Kind::Protocol) => json!(line.detail.checked_sub(1).and_then(ProtocolBasis::from_number)),
@@ -336,7 +332,7 @@ mod tests {
         let line = |verdict: u8, refusal: u16, flags: u64| {
             let kind = Kind::Identification as u16;
             let line = Line { leaf: 7, time_ms: 0, kind, verdict, detail: 0, station: 1, unit: 1, refusal, flags };
-            let item = line_json(&line);
+            let item = line_json(&line, line.remarks());
             let flags: Vec<Value> = item["flags"].as_array().unwrap().iter().map(|flag| flag["name"].clone()).collect();
             (item["refusal"]["name"].clone(), flags)
         };

@@ -35,9 +35,12 @@ pub(super) async fn changes(
         }
         None => Arc::clone(&now),
     };
-    let (changes, covered) = {
+    let (changes, corrections, covered) = {
         let lists = site.record_index.now();
-        (Changes::between(&then, &now, &lists), lists.size())
+        let changes = Changes::between(&then, &now, &lists);
+        let corrections: Vec<Value> =
+            changes.corrections.iter().map(|line| line_json(line, lists.remarks_of(line))).collect();
+        (changes, corrections, lists.size())
     };
     let moved = |(then, now): &(Option<&ConstituencyResult>, &ConstituencyResult)| -> Value {
         json!({ "constituency": now.constituency, "before": then, "after": now })
@@ -46,7 +49,7 @@ pub(super) async fn changes(
         "checkpoint": Source::of(&now),
         "since": Source::of(&then),
         "acts": changes.acts,
-        "corrections": changes.corrections.iter().map(line_json).collect::<Vec<_>>(),
+        "corrections": corrections,
         "constituencies": changes.moved.iter().map(moved).collect::<Vec<_>>(),
         "moments": site.moments.all(),
     });

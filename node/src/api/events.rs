@@ -168,7 +168,7 @@ impl Feed {
         };
         self.next_leaf = line.leaf + 1;
         let event = Event::default().event("protocol").id(self.next_leaf.to_string());
-        Some(event.data(catalogue::line_json(line).to_string()))
+        Some(event.data(catalogue::line_json(line, lists.remarks_of(line)).to_string()))
     }
 }
 
