@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tamga_platform::blocking::Blocking;
+use tamga_platform::blocking::BlockingExecutor;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
@@ -161,7 +161,7 @@ pub struct ConsensusDeps {
     /// The source of salts for the log's checksums. Election timeouts use openraft's own randomness.
     pub entropy: Arc<dyn Entropy>,
     /// Runs blocking reads, writes and syncs.
-    pub blocking: Arc<dyn Blocking>,
+    pub blocking: Arc<dyn BlockingExecutor>,
     /// Opens connections to peers.
     pub dialer: Arc<dyn Dialer>,
 }

@@ -22,12 +22,14 @@ use std::time::{Duration, Instant};
 use rayon::prelude::*;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::judge::{Integrated, NewLeaf};
+use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, SignedNote};
 use tamga_ledger::state::State;
 use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
-use tamga_ledger::submission::{Authentic, Chance, Confidential, KeyRing, Submission, authenticate, authenticate_all};
+use tamga_ledger::submission::{
+    Authentic, Confidential, KeyRing, RandomnessSource, Submission, authenticate, authenticate_all,
+};
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_node::core::Answer;
@@ -229,7 +231,7 @@ impl Builder {
             let voters: Vec<u64> = voters.collect();
             let authenticate = |voters: &[u64]| {
                 let due = voters.iter().copied().map(identify);
-                let all = authenticate_all(due, &keys, Confidential::Required, Chance::Public);
+                let all = authenticate_all(due, &keys, Confidential::Required, RandomnessSource::Public);
                 all.into_iter().map(|((), record)| record.unwrap().unwrap())
             };
             let records: Vec<Authentic> = voters.par_chunks(FRAME / 2).flat_map_iter(authenticate).collect();
@@ -246,7 +248,7 @@ impl Builder {
         let leaves: Vec<NewLeaf> = records
             .into_iter()
             .map(|record| match self.state.integrate(now_ms(), record) {
-                Integrated::Leaf(leaf) => *leaf,
+                IntegrationOutcome::Leaf(leaf) => *leaf,
                 other => panic!("{other:?}"),
             })
             .collect();
@@ -262,7 +264,7 @@ impl Builder {
     fn publish(&self) {
         let head = self.state.head();
         let checkpoint = Checkpoint { origin: self.trust.origin().clone(), size: head.size, roots: head.roots };
-        let mut note = SignedNote::unsigned(checkpoint.to_string()).unwrap();
+        let mut note = SignedNote::new_unsigned(checkpoint.to_string()).unwrap();
         for node in 1..=self.election.nodes() {
             let name = KeyName::new(&self.trust.node(node).unwrap().keys.cosigner_name).unwrap();
             let line = CosignerKey::new(name, secrets(node).cosigner).unwrap().cosign(&note, now_ms() / 1_000).unwrap();

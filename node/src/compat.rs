@@ -14,7 +14,7 @@ use crate::server::tls::Pins;
 use crate::witnesses::Witnesses;
 
 pub(crate) mod core {
-    pub use crate::core::{CoreDeps as CoreSeams, DraftReview as Drafted};
+    pub use crate::core::{CoreDeps as CoreSeams, DraftReview as Drafted, PublishedState as Published};
 }
 
 pub(crate) mod run {
@@ -23,6 +23,10 @@ pub(crate) mod run {
 
 pub(crate) mod tls {
     pub use crate::server::tls::ReloadableCertificate as Shown;
+}
+
+pub(crate) mod view {
+    pub use crate::view::DecisionSubject as About;
 }
 
 #[cfg(any(test, feature = "testing"))]

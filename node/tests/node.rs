@@ -33,7 +33,7 @@ use tamga_node::proto::{
 };
 use tamga_node::provision::generate_node;
 use tamga_node::run::{ADDRESSES_FILE, Addresses, NodeDeps, RunError, run};
-use tamga_platform::blocking::{Blocking, BoxFuture, ThreadPool};
+use tamga_platform::blocking::{BlockingExecutor, BoxFuture, ThreadPool};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
@@ -496,7 +496,7 @@ async fn a_whole_node_ends_with_the_name_of_the_task_that_panicked() {
 #[derive(Debug, Default)]
 struct PausablePool(watch::Sender<bool>);
 
-impl Blocking for PausablePool {
+impl BlockingExecutor for PausablePool {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let mut held = self.0.subscribe();
         Box::pin(async move {

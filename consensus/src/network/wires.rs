@@ -9,7 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::stream;
-use tamga_platform::blocking::{Blocking, BoxFuture};
+use tamga_platform::blocking::{BlockingExecutor, BoxFuture};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
@@ -35,7 +35,7 @@ impl DiskGate {
     }
 }
 
-impl Blocking for DiskGate {
+impl BlockingExecutor for DiskGate {
     fn execute(&self, work: Box<dyn FnOnce() + Send + 'static>) -> BoxFuture<()> {
         let gate = self.clone();
         Box::pin(async move {

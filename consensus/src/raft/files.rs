@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::{BufMut, Bytes};
-use tamga_platform::blocking::{Blocking, BlockingExt};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt};
 use tamga_platform::disk::Disk;
 
 use super::{
@@ -46,12 +46,12 @@ pub(super) struct StoredMetadata {
 #[derive(Debug, Clone)]
 pub(crate) struct MetadataFiles {
     disk: Arc<dyn Disk>,
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     folder: PathBuf,
 }
 
 impl MetadataFiles {
-    pub(crate) fn new(disk: Arc<dyn Disk>, blocking: Arc<dyn Blocking>, folder: PathBuf) -> Self {
+    pub(crate) fn new(disk: Arc<dyn Disk>, blocking: Arc<dyn BlockingExecutor>, folder: PathBuf) -> Self {
         Self { disk, blocking, folder }
     }
 

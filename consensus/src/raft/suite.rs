@@ -9,7 +9,7 @@ use openraft::StorageError;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader as _, RaftLogStorage as _, RaftLogStorageExt as _};
 use openraft::testing::log::{StoreBuilder, Suite};
-use tamga_platform::blocking::{Blocking, Inline, ThreadPool};
+use tamga_platform::blocking::{BlockingExecutor, Inline, ThreadPool};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, MemDisk, OsDisk};
 use tamga_platform::entropy::SeededEntropy;
@@ -52,7 +52,7 @@ enum StoreKind {
 
 impl StoreBuilder<TypeConfig, LogStore, StateMachine, Option<tempfile::TempDir>> for StoreKind {
     async fn build(&self) -> Result<(Option<tempfile::TempDir>, LogStore, StateMachine), StorageError<TypeConfig>> {
-        let (guard, disk, blocking, root): (_, Arc<dyn Disk>, Arc<dyn Blocking>, PathBuf) = match self {
+        let (guard, disk, blocking, root): (_, Arc<dyn Disk>, Arc<dyn BlockingExecutor>, PathBuf) = match self {
             Self::Memory => (None, Arc::new(MemDisk::default()), Arc::new(Inline), "/log".into()),
             Self::Folder { .. } => {
                 let folder = tempfile::tempdir().unwrap();

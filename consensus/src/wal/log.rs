@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tamga_platform::blocking::{Blocking, BlockingExt};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
@@ -45,7 +45,7 @@ pub(crate) struct WalDeps {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) entropy: Arc<dyn Entropy>,
-    pub(crate) blocking: Arc<dyn Blocking>,
+    pub(crate) blocking: Arc<dyn BlockingExecutor>,
 }
 
 /// A callback that runs once, when its step is durable or the log has failed.
@@ -117,7 +117,7 @@ impl WalState {
 pub(crate) struct Wal {
     shared: Arc<WalState>,
     queue: mpsc::UnboundedSender<QueuedStep>,
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     /// A weak sender, so that handles do not keep the segment pool running after the writer stops.
     #[cfg(test)]
     pool: mpsc::WeakUnboundedSender<PoolRequest>,

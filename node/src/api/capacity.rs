@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -52,7 +52,7 @@ pub(super) struct Capacity {
 }
 
 impl Capacity {
-    pub(super) fn new(blocking: &Arc<dyn Blocking>, per_address: bool) -> Self {
+    pub(super) fn new(blocking: &Arc<dyn BlockingExecutor>, per_address: bool) -> Self {
         let memory = || Quota::new(QUOTA_BYTES, per_address);
         let threads = |count| Threads { blocking: Arc::clone(blocking), permits: Arc::new(Semaphore::new(count)) };
         Self {
@@ -90,7 +90,7 @@ impl Capacity {
 /// A limited share of the blocking thread pool.
 #[derive(Debug)]
 pub(super) struct Threads {
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     permits: Arc<Semaphore>,
 }
 
@@ -115,7 +115,7 @@ impl Threads {
 /// The right to run one heavy job. Only one exists at a time.
 #[derive(Debug)]
 pub(super) struct HeavyTurn {
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     permit: Option<OwnedSemaphorePermit>,
 }
 
@@ -148,7 +148,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn heavy_jobs_run_one_at_a_time_behind_a_bounded_queue() {
-        let capacity = Capacity::new(&(Arc::new(Inline) as Arc<dyn Blocking>), false);
+        let capacity = Capacity::new(&(Arc::new(Inline) as Arc<dyn BlockingExecutor>), false);
         let running = capacity.heavy_turn(None).await.unwrap();
         let started = Instant::now();
         let wait = async || (capacity.heavy_turn(None).await.is_err(), started.elapsed());
@@ -161,7 +161,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn busy_reader_threads_do_not_delay_devices() {
-        let capacity = Capacity::new(&(Arc::new(Inline) as Arc<dyn Blocking>), true);
+        let capacity = Capacity::new(&(Arc::new(Inline) as Arc<dyn BlockingExecutor>), true);
         let _busy = join_all((0..THREADS_MAX).map(|_| capacity.reader_threads.reserve())).await;
         assert!(timeout(HEAVY_WAIT_MAX, capacity.reader_threads.run(|| ())).await.is_err());
         assert!(timeout(HEAVY_WAIT_MAX, capacity.device_threads.run(|| ())).await.is_ok());

@@ -14,11 +14,11 @@ use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_site::record_index::{self, Line, Lists};
 
 use super::address::OwnAddress;
-use super::checkpoint::Source;
+use super::checkpoint::CheckpointInfo;
 use super::entries::{code_json, verdict_name};
 use super::problem::Problem;
 use super::{Site, SiteState, middleware, number, parameters};
-use crate::core::Published;
+use crate::core::PublishedState;
 use tamga_platform::calendar::iso_utc;
 
 /// The default number of items per page.
@@ -52,14 +52,14 @@ pub(super) fn small(name: &str, text: &str) -> Result<u32, Problem> {
 
 /// Responds with JSON that depends only on the published entries, or with "not modified". The ETag is based on the
 /// published size.
-pub(super) fn figures(headers: &HeaderMap, published: &Published, what: &str, answer: Value) -> Response {
+pub(super) fn figures(headers: &HeaderMap, published: &PublishedState, what: &str, answer: Value) -> Response {
     lazy_figures(headers, published, what, || answer)
 }
 
 /// Like [`figures`], for a large answer: it is only computed if the caller does not have it.
 pub(super) fn lazy_figures(
     headers: &HeaderMap,
-    published: &Published,
+    published: &PublishedState,
     what: &str,
     answer: impl FnOnce() -> Value,
 ) -> Response {
@@ -69,7 +69,13 @@ pub(super) fn lazy_figures(
 
 /// Like `figures`, for lists and the definition. They lag behind the checkpoint, so the ETag also includes their own
 /// size.
-pub(super) fn listed(headers: &HeaderMap, published: &Published, what: &str, covered: u64, answer: Value) -> Response {
+pub(super) fn listed(
+    headers: &HeaderMap,
+    published: &PublishedState,
+    what: &str,
+    covered: u64,
+    answer: Value,
+) -> Response {
     let tag = format!("W/\"{what}-{}-{covered}\"", published.checkpoint.size);
     middleware::conditional(headers, tag, "no-cache", || Json(answer).into_response())
 }
@@ -85,7 +91,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
         .map(|one| json!({ "name": one.name, "title": one.title, "nodes": one.nodes.len() }))
         .collect();
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "election_id": trust.election_id(),
         "real": election.real == 1,
         "title": election.title,
@@ -112,7 +118,7 @@ pub(super) async fn constituencies(State(site): SiteState, uri: Uri, headers: He
     let mut rest = definition.constituencies().iter().filter(|one| u64::from(one.number) >= range.from);
     let items: Vec<&Constituency> = rest.by_ref().take(range.limit).collect();
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "items": items,
         "next": rest.next().map(|one| one.number),
     });
@@ -135,7 +141,7 @@ pub(super) async fn constituency(
     let result = view.results.constituencies.iter().find(|row| row.constituency == wanted);
     let stations = definition.stations().values().filter(|station| station.constituency == wanted);
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "constituency": found,
         "turnout": view.turnout.constituencies.iter().find(|row| row.constituency == wanted),
         "result": result,
@@ -164,7 +170,7 @@ pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMa
     let mut rest = definition.stations().range(from..).map(|(_, station)| station).filter(belongs);
     let items: Vec<&Station> = rest.by_ref().take(range.limit).collect();
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "items": items,
         "next": rest.next().map(|station| station.number),
     });
@@ -187,7 +193,7 @@ pub(super) async fn station(
     let here = published.view.units.iter().map(|unit| &**unit);
     let units = own.units(here.filter(|unit| unit.unit.station == wanted));
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "station": station,
         "territory": definition.territory_of(wanted).map(|territory| territory.number),
         "units": units,
@@ -252,7 +258,7 @@ pub(super) fn list(
     let lines = of(&lists);
     let (here, next) = record_index::page(lines, range.from, range.limit);
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         // Lists are built in the background and cover this many entries so far.
         "covered_size": lists.size(),
         "total": lines.len(),

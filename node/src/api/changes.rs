@@ -11,7 +11,7 @@ use tamga_ledger::tally::ConstituencyResult;
 use tamga_site::moments::Changes;
 
 use super::catalogue::{line_json, listed};
-use super::checkpoint::Source;
+use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use super::{SiteState, parameters};
 use crate::server::Caller;
@@ -46,8 +46,8 @@ pub(super) async fn changes(
         json!({ "constituency": now.constituency, "before": then, "after": now })
     };
     let answer = json!({
-        "checkpoint": Source::of(&now),
-        "since": Source::of(&then),
+        "checkpoint": CheckpointInfo::new(&now),
+        "since": CheckpointInfo::new(&then),
         "acts": changes.acts,
         "corrections": corrections,
         "constituencies": changes.moved.iter().map(moved).collect::<Vec<_>>(),

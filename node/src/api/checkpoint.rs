@@ -11,13 +11,13 @@ use super::problem::Problem;
 use super::{SiteState, middleware};
 use crate::core::Cosigner;
 use tamga_platform::calendar::iso_utc;
-pub(super) use tamga_site::Source;
+pub(super) use tamga_site::CheckpointInfo;
 use tamga_site::tag_of;
 
 #[derive(Debug, Serialize)]
 struct Summary {
     #[serde(flatten)]
-    source: Source,
+    source: CheckpointInfo,
     /// Time since this node published the checkpoint, by its own clock.
     age_ms: u64,
     /// A sentence stating up to which sequenced time the ledger is confirmed, and by how many organisations.
@@ -54,7 +54,7 @@ pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem>
     let summary = Summary {
         confirmed,
         policy_epoch: trust.epoch_at(published.checkpoint.size),
-        source: Source::of(&published),
+        source: CheckpointInfo::new(&published),
         age_ms: site.clock.now_ms().saturating_sub(published.published_ms),
         organisations: published.organisations.clone(),
         organisations_total: of,

@@ -6,7 +6,7 @@ use http::{HeaderMap, Uri};
 use serde_json::json;
 
 use super::catalogue::{figures, list, range};
-use super::checkpoint::Source;
+use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use super::{SiteState, number};
 use crate::view::PieceView;
@@ -22,7 +22,7 @@ pub(super) async fn pieces(State(site): SiteState, uri: Uri, headers: HeaderMap)
     let mut rest = pieces().filter(|piece| piece.entered >= range.from);
     let items: Vec<&PieceView> = rest.by_ref().take(range.limit).collect();
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "total": pieces().count(),
         "items": items,
         "next": rest.next().map(|piece| piece.entered),

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::SiteState;
 use super::catalogue::{figures, range};
-use super::checkpoint::Source;
+use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use crate::view::Decisions;
 
@@ -42,7 +42,7 @@ fn page<T: Serialize>(
     let rest = all.get(all.partition_point(|one| leaf(one) < range.from)..).unwrap_or_default();
     let (here, after) = rest.split_at(range.limit.min(rest.len()));
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "total": all.len(),
         "items": here,
         "next": after.first().map(leaf),

@@ -26,10 +26,10 @@ use tamga_ledger::tree::TreeSize;
 use tamga_site::record_index::{self, MOMENT_ENTRIES};
 use tokio::sync::watch;
 
-use super::checkpoint::Source;
+use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use super::{Site, SiteState, catalogue, figures};
-use crate::core::Published;
+use crate::core::PublishedState;
 
 /// The keep-alive interval. Proxies close connections that are idle for a minute.
 const KEEP_ALIVE: Duration = Duration::from_secs(25);
@@ -57,7 +57,7 @@ pub(super) async fn stream(State(site): SiteState, headers: HeaderMap) -> Result
 /// The state of one reader's event stream.
 struct Feed {
     site: Arc<Site>,
-    published: watch::Receiver<Option<Arc<Published>>>,
+    published: watch::Receiver<Option<Arc<PublishedState>>>,
     covered: watch::Receiver<u64>,
     /// Every protocol before this leaf has been sent.
     next_leaf: u64,
@@ -138,7 +138,7 @@ impl Feed {
         let view = &published.view;
         let nation = figures::cumulative(&view.turnout, published.sequenced_ms);
         let assign_request_id = nation.last().map_or(0, |row| row.total);
-        let source = Source::of(&published);
+        let source = CheckpointInfo::new(&published);
         self.ready.push_back((
             "checkpoint",
             json!({

@@ -11,7 +11,7 @@ use tamga_ledger::tally::share;
 
 use super::address::OwnAddress;
 use super::catalogue::{figures, lazy_figures};
-use super::checkpoint::Source;
+use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use super::{SiteState, number};
 use crate::view::Turnout;
@@ -39,7 +39,7 @@ pub(super) async fn turnout(State(site): SiteState, headers: HeaderMap) -> Resul
     let published = site.latest_published()?;
     let turnout = &published.view.turnout;
     let answer = json!({
-        "checkpoint": Source::of(&published),
+        "checkpoint": CheckpointInfo::new(&published),
         "turnout": turnout,
         "nation_cumulative": cumulative(turnout, published.sequenced_ms),
         "counts": published.view.counts,
@@ -85,7 +85,7 @@ pub(super) async fn units(
     }
     let supplement = site.pages.supplement(&published);
     let details = supplement.units_of(u32::try_from(station).unwrap_or(u32::MAX));
-    let answer = json!({ "checkpoint": Source::of(&published), "units": units, "details": details });
+    let answer = json!({ "checkpoint": CheckpointInfo::new(&published), "units": units, "details": details });
     Ok(own.restrict_caching(figures(&headers, &published, &format!("units-{station}"), answer)))
 }
 

@@ -88,7 +88,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tamga_platform::clock::Clock;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -101,7 +101,7 @@ use tower_http::compression::predicate::{DefaultPredicate, NotForContentType, Pr
 use tower_http::cors::{Any, CorsLayer, Vary};
 
 use crate::config::{Limits, PublicAddress};
-use crate::core::{Core, Published, ReceiptError};
+use crate::core::{Core, PublishedState, ReceiptError};
 use crate::proto::DESCRIPTORS;
 use crate::proto::reading_server::ReadingServer;
 use crate::proto::receipts_server::ReceiptsServer;
@@ -124,7 +124,7 @@ const HEALTH_EVERY: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub struct Site {
     pub(crate) core: Arc<Core>,
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     pub(crate) clock: Arc<dyn Clock>,
     limits: Limits,
     stop: Stop,
@@ -154,7 +154,7 @@ impl Site {
     #[must_use]
     pub fn new(
         core: Arc<Core>,
-        blocking: Arc<dyn Blocking>,
+        blocking: Arc<dyn BlockingExecutor>,
         clock: Arc<dyn Clock>,
         limits: Limits,
         stop: Stop,
@@ -167,7 +167,7 @@ impl Site {
     #[must_use]
     pub fn with_address(
         core: Arc<Core>,
-        blocking: Arc<dyn Blocking>,
+        blocking: Arc<dyn BlockingExecutor>,
         clock: Arc<dyn Clock>,
         limits: Limits,
         stop: Stop,
@@ -225,7 +225,7 @@ impl Site {
     }
 
     /// The latest published checkpoint.
-    pub(crate) fn latest_published(&self) -> Result<Arc<Published>, Problem> {
+    pub(crate) fn latest_published(&self) -> Result<Arc<PublishedState>, Problem> {
         self.serves()?;
         self.core.published().borrow().clone().ok_or_else(Problem::nothing_published)
     }
@@ -235,7 +235,7 @@ impl Site {
     }
 
     /// Returns whether the lists have caught up with a checkpoint. Call this before searching them.
-    fn has_read(&self, published: &Published) -> bool {
+    fn has_read(&self, published: &PublishedState) -> bool {
         self.record_index.now().has_read(published.checkpoint.size)
     }
 
@@ -258,7 +258,11 @@ impl Site {
     }
 
     /// Returns the saved past state with this ledger size, if there is one. Loading one from disk is a heavy job.
-    pub(crate) async fn moment(&self, size: u64, caller: Option<Caller>) -> Result<Option<Arc<Published>>, Problem> {
+    pub(crate) async fn moment(
+        &self,
+        size: u64,
+        caller: Option<Caller>,
+    ) -> Result<Option<Arc<PublishedState>>, Problem> {
         if let Some(loaded) = self.moments.loaded(size) {
             return Ok(Some(loaded));
         }

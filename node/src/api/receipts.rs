@@ -15,7 +15,7 @@ use super::Site;
 use super::grpc::RECEIPT_COST;
 use super::problem::Problem;
 use super::tile_cache::{ProofTiles, TileCache};
-use crate::core::Published;
+use crate::core::PublishedState;
 use crate::proto::receipts_server::Receipts;
 use crate::proto::{GetReceiptsReply, GetReceiptsRequest};
 
@@ -80,7 +80,7 @@ fn many(
     cache: &TileCache,
     store: &Store,
     leaves: Vec<(RecordId, LeafIndex)>,
-    published: &Published,
+    published: &PublishedState,
 ) -> Result<Vec<Bytes>, ProveError<StoreError>> {
     let mut receipts = Vec::with_capacity(leaves.len());
     let mut total = 0;

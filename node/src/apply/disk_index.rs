@@ -1,10 +1,11 @@
-//! Moves old entries and whole rolls from memory to the on-disk index ([`tamga_ledger::shelf`]), so that neither memory
-//! use nor startup time grows with the ledger. This changes where the judging state keeps data, never its contents.
+//! Moves old entries and whole rolls from memory to the on-disk index ([`tamga_ledger::disk_index`]), so that neither
+//! memory use nor startup time grows with the ledger. This changes where the judging state keeps data, never its
+//! contents.
 
 use std::io;
 use std::sync::Arc;
 
-use tamga_ledger::shelf::Folder;
+use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::state::State;
 
 use crate::shared::lock::Lock;
@@ -16,7 +17,7 @@ const ENTRIES_MAX: u32 = 1 << 18;
 /// Maintains a state's on-disk index and deletes obsolete files. All methods block and must not run concurrently.
 #[derive(Debug, Clone)]
 pub(crate) struct DiskIndexWriter {
-    pub(crate) folder: Arc<Folder>,
+    pub(crate) folder: Arc<StateFolder>,
     /// Files that the head file on disk may refer to, which must not be deleted.
     pub(crate) named: Vec<String>,
     entries: u32,
@@ -25,7 +26,7 @@ pub(crate) struct DiskIndexWriter {
 }
 
 impl DiskIndexWriter {
-    pub(crate) fn new(folder: Arc<Folder>, named: Vec<String>, tuning: &Tuning) -> Self {
+    pub(crate) fn new(folder: Arc<StateFolder>, named: Vec<String>, tuning: &Tuning) -> Self {
         // A node that saves every few entries, as in tests and the simulator, also moves data to disk every few saves.
         let entries = tuning.save_entries.saturating_mul(tuning.save_entries);
         let entries = u32::try_from(entries).map_or(ENTRIES_MAX, |entries| entries.min(ENTRIES_MAX));
@@ -34,15 +35,15 @@ impl DiskIndexWriter {
 
     /// Moves data to disk if the state holds too much, and returns whether it did. On error the state is unchanged.
     pub(crate) fn move_to_disk(&self, state: &Lock<State>) -> io::Result<bool> {
-        let Some(packing) = state.read().packing(self.entries) else { return Ok(false) };
+        let Some(flush) = state.read().prepare_flush(self.entries) else { return Ok(false) };
         let disk = self.folder.disk();
         let path = self.folder.path();
         disk.create_dir_all(path)?;
-        let due = packing.bytes().saturating_add(self.reserve_bytes);
+        let due = flush.bytes().saturating_add(self.reserve_bytes);
         if disk.free_bytes(path)? < due {
             return Err(io::Error::new(io::ErrorKind::StorageFull, format!("fewer than {due} bytes are free")));
         }
-        let moved = packing.write(&self.folder).map(|packed| state.write().shelve(packed));
+        let moved = flush.write(&self.folder).map(|completed| state.write().finish_flush(completed));
         self.sweep(state);
         moved.map(|()| true)
     }

@@ -19,10 +19,10 @@ use futures::StreamExt as _;
 use tamga_consensus::{Application, CommittedEntry, EntryKind, Fatal, InstallError, LogPosition};
 use tamga_ledger::batch::{Batch, BatchError, Item};
 use tamga_ledger::ids::{ElectionId, RecordId};
-use tamga_ledger::judge::{CandidateHead, Integrated, NewLeaf};
+use tamga_ledger::judge::{CandidateHead, IntegrationOutcome, NewLeaf};
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{LogPosition as StorePosition, NewEntry};
 use tamga_ledger::submission::{Authentic, Content, Rejection, Submission, authenticate};
@@ -243,7 +243,8 @@ impl Apply {
             }
         }
         if batch.cut == 1 {
-            // Keep this a separate statement, so that the write lock is released before `repeat_pending_checkpoint` reads.
+            // Keep this a separate statement, so that the write lock is released before `repeat_pending_checkpoint`
+            // reads.
             let new = self.state.write().checkpoint_candidate();
             let candidate = new.or_else(|| self.repeat_pending_checkpoint());
             if let Some(candidate) = &candidate {
@@ -280,14 +281,14 @@ impl Apply {
         let id = *authentic.id();
         let author = authentic.record().author_key();
         match state.integrate(batch.time_ms, *authentic) {
-            Integrated::Leaf(leaf) => {
+            IntegrationOutcome::Leaf(leaf) => {
                 if let Verdict::Refused(refusal) = leaf.verdict {
                     self.evidence.accuse_holder(author, refusal, &item.0);
                 }
                 outcome.leaves.push((*leaf, state.time_ms()));
             }
-            Integrated::Duplicate { .. } => outcome.duplicates.push(id),
-            Integrated::Full => return Err(Fatal::new("the ledger is full")),
+            IntegrationOutcome::Duplicate { .. } => outcome.duplicates.push(id),
+            IntegrationOutcome::Full => return Err(Fatal::new("the ledger is full")),
         }
         Ok(())
     }
@@ -349,7 +350,7 @@ impl Apply {
     fn report_outcome(&self, outcome: BatchOutcome) {
         for (leaf, time_ms) in &outcome.leaves {
             metrics::counter!("tamga_leaves_total", "verdict" => verdict_name(leaf)).increment(1);
-            let judged = Judged { leaf: leaf.index, time_ms: *time_ms, verdict: leaf.verdict.clone() };
+            let judged = Judgement { leaf: leaf.index, time_ms: *time_ms, verdict: leaf.verdict.clone() };
             self.waiters.deliver_verdict(&leaf.id, &judged);
         }
         let applied = outcome.leaves.iter().map(|(leaf, _)| &leaf.id);

@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::saved::Mark;
-use tamga_ledger::shelf::Folder;
 use tamga_ledger::state::State;
+use tamga_ledger::state_cache::Mark;
 use tamga_ledger::store::{ArchivedCheckpoint, Options, Store};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
@@ -18,7 +18,7 @@ use super::replay::{Replay, ReplayOutcome};
 use super::state_cache::{self, Saver, Unusable};
 use super::view_cache::{load_view, open_index};
 use crate::publish::Publisher;
-use crate::shared::answer::{CoreError, Published};
+use crate::shared::answer::{CoreError, PublishedState};
 use crate::shared::lock::Lock;
 use crate::shared::settings::{CoreDeps, CoreSetup};
 use crate::view::{ViewStore, Views};
@@ -30,7 +30,7 @@ pub(crate) struct OpenLedger {
     pub(crate) views: Views,
     pub(crate) view_store: Arc<dyn ViewStore>,
     pub(crate) replayed: ReplayOutcome,
-    pub(crate) published: Option<Arc<Published>>,
+    pub(crate) published: Option<Arc<PublishedState>>,
     /// Saves the judging state from now on.
     pub(crate) saver: Saver,
     /// The latest published checkpoint and its log position.
@@ -114,10 +114,10 @@ pub(crate) async fn open_ledger(
 }
 
 /// A saved state, together with the folder that holds its on-disk index.
-type Saved = Result<(State, Mark, Arc<Folder>), Unusable>;
+type Saved = Result<(State, Mark, Arc<StateFolder>), Unusable>;
 
-fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<Folder> {
-    Folder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
+fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<StateFolder> {
+    StateFolder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
 }
 
 /// Loads the saved state. `view_from` is the size at which the published view must be recomputed; a state saved beyond

@@ -14,7 +14,7 @@ use tamga_ledger::submission::{
 };
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 
 use crate::shared::key_cache::KeyCache;
 use crate::shared::proofs::is_cell_proof;
@@ -65,7 +65,7 @@ pub(crate) type VerifiedEntry = (ParsedEntry, Option<Result<Box<Authentic>, Reje
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rejudge<'a> {
     pub(crate) election: ElectionId,
-    pub(crate) blocking: &'a Arc<dyn Blocking>,
+    pub(crate) blocking: &'a Arc<dyn BlockingExecutor>,
 }
 
 /// An entry that judging failed to reproduce.

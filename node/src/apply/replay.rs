@@ -11,9 +11,9 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{Confidential as Body, Store};
-use tamga_ledger::submission::Chance;
+use tamga_ledger::submission::RandomnessSource;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tokio::time::Instant;
 
 use super::disk_index::DiskIndexWriter;
@@ -47,7 +47,7 @@ pub(crate) struct Replay<'a> {
     pub(crate) election: ElectionId,
     /// The rules version of the election.
     pub(crate) rules: u32,
-    pub(crate) blocking: &'a Arc<dyn Blocking>,
+    pub(crate) blocking: &'a Arc<dyn BlockingExecutor>,
     pub(crate) views: &'a Views,
     pub(super) index_writer: &'a DiskIndexWriter,
     /// The ledger size at which to compute a view, if any.
@@ -62,7 +62,7 @@ impl Replay<'_> {
         if self.view_at == Some(begun) && !begun.is_empty() {
             replayed.view = Some(self.views.compute(&state.read()));
         }
-        let keys = KeyCache::new(Arc::clone(state), self.rules, Chance::Public);
+        let keys = KeyCache::new(Arc::clone(state), self.rules, RandomnessSource::Public);
         let rejudge = self.rejudge();
         let mut progress = ReplayProgress::new(begun.get(), self.store.size().get());
         // Pipeline three rounds: other threads read one and verify one while this thread judges the third.

@@ -1,9 +1,9 @@
 //! Saves the judging state next to the ledger, so that startup only replays newer entries: O(tail), not O(ledger).
 //!
 //! Each save appends its changes to `state/journal`. `state/head` is replaced atomically and records how much of the
-//! journal is valid (see [`tamga_ledger::saved`] for the format). This is a private cache: any mismatch in version,
-//! checksum, election or ledger only costs a full replay. The store is authoritative, so the saved size and roots must
-//! match the store's.
+//! journal is valid (see [`tamga_ledger::state_cache`] for the format). This is a private cache: any mismatch in
+//! version, checksum, election or ledger only costs a full replay. The store is authoritative, so the saved size and
+//! roots must match the store's.
 //!
 //! A save writes the journal, syncs the **store**, syncs the journal and then replaces the head. After a crash before
 //! the last step, the old head still refers to a valid prefix of the journal. The head can never be ahead of the store
@@ -17,12 +17,12 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::saved::{self, Mark, SavedError, Step};
-use tamga_ledger::shelf::Folder;
 use tamga_ledger::state::State;
+use tamga_ledger::state_cache::{self, Mark, SaveStep, SavedError};
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
@@ -76,7 +76,7 @@ impl Saver {
         Self { index_writer, mark }
     }
 
-    pub(crate) const fn folder(&self) -> &Arc<Folder> {
+    pub(crate) const fn folder(&self) -> &Arc<StateFolder> {
         &self.index_writer.folder
     }
 
@@ -91,8 +91,8 @@ impl Saver {
 }
 
 /// Loads the saved state and checks that it matches `store`. Blocks.
-pub(crate) fn load(folder: &Arc<Folder>, election: &ElectionId, store: &Store) -> Result<(State, Mark), Unusable> {
-    let loaded = saved::load_from(folder, election).map_err(|error| match error {
+pub(crate) fn load(folder: &Arc<StateFolder>, election: &ElectionId, store: &Store) -> Result<(State, Mark), Unusable> {
+    let loaded = state_cache::load_from(folder, election).map_err(|error| match error {
         SavedError::Io(error) if error.kind() == io::ErrorKind::NotFound => Unusable::Absent,
         error => Unusable::Saved(error),
     })?;
@@ -110,8 +110,8 @@ pub(crate) fn load(folder: &Arc<Folder>, election: &ElectionId, store: &Store) -
 ///
 /// Repair uses the list only to find peers to ask; it proves nothing.
 pub(crate) fn nodes(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Option<Arc<Nodes>> {
-    let head = disk.read(&folder.join("head"), saved::HEAD_BYTES_MAX).ok()?;
-    let nodes = saved::nodes(&head, election);
+    let head = disk.read(&folder.join("head"), state_cache::HEAD_BYTES_MAX).ok()?;
+    let nodes = state_cache::nodes(&head, election);
     nodes.inspect_err(|why| tracing::info!(%why, "the saved state does not tell who the nodes are")).ok()
 }
 
@@ -217,7 +217,7 @@ impl StateSaver {
             let this = Arc::clone(self);
             let file = Arc::clone(&journal);
             let from = mark.clone();
-            let step = self.context.deps.blocking.run(move || -> io::Result<Step> {
+            let step = self.context.deps.blocking.run(move || -> io::Result<SaveStep> {
                 let step = this.ledger.state.read().save(&from, this.ledger.store.position());
                 file.write_all_at(&step.append, step.at)?;
                 Ok(step)

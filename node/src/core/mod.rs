@@ -39,15 +39,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::Stream;
 use tamga_consensus::{RaftServer, Service};
+use tamga_ledger::disk_index::AdmittedList;
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
-use tamga_ledger::shelf::AdmittedList;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
-use tamga_platform::blocking::Blocking;
+use tamga_platform::blocking::BlockingExecutor;
 use tamga_platform::disk::Disk;
 use tamga_site::admitted::Buckets;
 use tokio::sync::watch;
@@ -63,7 +63,7 @@ use crate::proto::{
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
 pub use crate::shared::answer::{
-    Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, Published, ReceiptError,
+    Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, PublishedState, ReceiptError,
 };
 pub use crate::shared::damage::LedgerDamage;
 pub use crate::shared::settings::{
@@ -75,7 +75,7 @@ use crate::shared::supervisor::Supervisor;
 pub use tamga_consensus::{Member, NodeId};
 
 #[doc(hidden)]
-pub use crate::compat::core::{CoreSeams, Drafted};
+pub use crate::compat::core::{CoreSeams, Drafted, Published};
 
 /// The handle to a running core, which the listeners, the site and the programs use.
 pub struct Core {
@@ -190,13 +190,13 @@ impl Core {
     }
 
     /// Returns the executor for blocking reads of the ledger.
-    pub(crate) fn blocking(&self) -> &Arc<dyn Blocking> {
+    pub(crate) fn blocking(&self) -> &Arc<dyn BlockingExecutor> {
         &self.parts.context.deps.blocking
     }
 
     /// Subscribes to the latest published checkpoint. Late cosignatures also trigger an update.
     #[must_use]
-    pub fn published(&self) -> watch::Receiver<Option<Arc<Published>>> {
+    pub fn published(&self) -> watch::Receiver<Option<Arc<PublishedState>>> {
         self.parts.ledger.published.subscribe()
     }
 
@@ -228,7 +228,7 @@ impl Core {
         &self,
         leaf: LeafIndex,
         wait: Duration,
-    ) -> Result<Option<Arc<Published>>, ReceiptError> {
+    ) -> Result<Option<Arc<PublishedState>>, ReceiptError> {
         self.parts.ledger.covering(leaf, wait).await
     }
 
@@ -246,10 +246,10 @@ impl Core {
         let index = &ledger.disk_index;
         // Keep the list in memory if it is short or there is no disk space for it.
         let needed = context.tuning.disk_reserve_bytes.saturating_add(state.counts().roll.saturating_mul(21));
-        let in_file = state.has_shelf() && index.disk().free_bytes(index.path()).is_ok_and(|free| free >= needed);
+        let in_file = state.has_disk_index() && index.disk().free_bytes(index.path()).is_ok_and(|free| free >= needed);
         let list = in_file.then(|| AdmittedList::write(&state, index).ok()).flatten().ok_or_else(|| state.admitted());
         drop(state);
-        list.map_or_else(Buckets::of, Buckets::of_file).filter(|_| ledger.check_disk_index().is_ok())
+        list.map_or_else(Buckets::from_rows, Buckets::from_file).filter(|_| ledger.check_disk_index().is_ok())
     }
 
     /// Returns the file for the site's lists, and the number of new entries after which it is rewritten.

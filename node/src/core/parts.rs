@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::sign::Signer as _;
 use tamga_ledger::state::State;
-use tamga_ledger::submission::Chance;
+use tamga_ledger::submission::RandomnessSource;
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
@@ -123,7 +123,7 @@ pub(super) async fn assemble(
     let OpenLedger { store, state, views, view_store, replayed, published, saver, snapshot } = opened;
     // Do not use a simulation's seeded source. No result depends on this value, and drawing it would change all later
     // draws.
-    let randomness = Chance::Secret(random_bytes(&OsEntropy));
+    let randomness = RandomnessSource::Secret(random_bytes(&OsEntropy));
     let last_batch_ms = state.read().time_ms();
     let ledger = Arc::new(Ledger {
         genesis_nodes: Nodes::of_genesis(context.trust.election()),

@@ -22,7 +22,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tamga_consensus::Role;
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::promise::{Judged, NodeRefusal, Promise};
+use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
 use tamga_ledger::record::Scope;
 use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::{
@@ -162,13 +162,13 @@ impl Intake {
     }
 
     /// Predicts the verdict, assuming that no other record comes first. Only used by a planted bug.
-    fn foreseen_verdict(&self, bytes: &[u8]) -> Option<Judged> {
+    fn foreseen_verdict(&self, bytes: &[u8]) -> Option<Judgement> {
         let authentic = authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()).ok()?;
         let (verdict, leaf) = {
             let state = self.ledger.state.read();
             (state.review(self.context.now_ms(), &authentic)?, state.head().size.next_index().ok()?)
         };
-        Some(Judged { leaf, time_ms: self.context.now_ms(), verdict })
+        Some(Judgement { leaf, time_ms: self.context.now_ms(), verdict })
     }
 
     fn unavailable(&self) -> Option<Answer> {
@@ -468,7 +468,7 @@ impl Intake {
     }
 
     /// Signs a promise. The deadline depends only on the record, so a repeated submission gets the same bytes.
-    async fn promise(&self, record: RecordId, judged: Option<Judged>, accepted_ms: u64) -> Answer {
+    async fn promise(&self, record: RecordId, judged: Option<Judgement>, accepted_ms: u64) -> Answer {
         let since_ms = judged.as_ref().map_or(accepted_ms, |judged| judged.time_ms);
         let allowed_ms = u64::try_from(self.context.tuning.promise_deadline.as_millis()).unwrap_or(u64::MAX);
         let promise = Promise {

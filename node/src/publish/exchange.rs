@@ -105,7 +105,7 @@ impl Checkpoints {
         known: Option<&SignedNote>,
     ) -> Option<UnverifiedCheckpoint> {
         let trust = self.members.trust_now();
-        let mut cleaned = UnverifiedCheckpoint::unsigned(theirs.claimed().clone()).ok()?;
+        let mut cleaned = UnverifiedCheckpoint::new_unsigned(theirs.claimed().clone()).ok()?;
         let text = theirs.note().text();
         let is_known = |line: &&NoteSignature| {
             let mut known = known.iter().flat_map(|known| known.signatures());

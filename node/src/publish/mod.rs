@@ -245,7 +245,7 @@ impl Checkpoints {
 
     async fn add_pending(self: &Arc<Self>, pending: &PendingCheckpoint, view: Arc<View>, permission: Permission) {
         let size = pending.head.size.get();
-        let note = match UnverifiedCheckpoint::unsigned(self.checkpoint(pending.head)) {
+        let note = match UnverifiedCheckpoint::new_unsigned(self.checkpoint(pending.head)) {
             Ok(note) => note,
             Err(error) => return self.context.fail(&format!("no note can be made for size {size}: {error}")),
         };

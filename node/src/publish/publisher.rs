@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::{CheckpointSigner, CosignerState, SigningState};
 use crate::roster::members::Members;
-use crate::shared::answer::Published;
+use crate::shared::answer::PublishedState;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
@@ -179,12 +179,12 @@ impl Publisher {
     }
 
     /// Builds the published form of a verified checkpoint.
-    pub(crate) fn published_from(verified: &VerifiedCheckpoint, view: Arc<View>, published_ms: u64) -> Published {
-        Published { published_ms, ..Published::new(verified, view) }
+    pub(crate) fn published_from(verified: &VerifiedCheckpoint, view: Arc<View>, published_ms: u64) -> PublishedState {
+        PublishedState { published_ms, ..PublishedState::new(verified, view) }
     }
 
     /// Makes the entries, tiles and checkpoint durable, in that order, and then serves `published` if it is given.
-    pub(super) async fn archive(self: &Arc<Self>, verified: VerifiedCheckpoint, published: Option<Published>) {
+    pub(super) async fn archive(self: &Arc<Self>, verified: VerifiedCheckpoint, published: Option<PublishedState>) {
         self.cosigning.wait_for_clocks(&self.time).await;
         // Readers look checkpoints up by this time, so a wrong clock must not set it.
         let now_ms = self.time.corrected_ms(self.context.now_ms());
@@ -208,7 +208,7 @@ impl Publisher {
         };
         metrics::histogram!("tamga_publish_sync_seconds").record(started.elapsed().as_secs_f64());
         if let Some(published) = published {
-            let published = Published { note, ..published };
+            let published = PublishedState { note, ..published };
             self.ledger.published.send_replace(Some(Arc::new(published)));
         }
     }

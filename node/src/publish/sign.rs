@@ -286,7 +286,7 @@ mod tests {
         let size = TreeSize::new(7).unwrap();
         let zero = Hash::from([0; 32]);
         let checkpoint = Checkpoint { origin: origin.clone(), size, roots: Roots { sha256: zero, blake3: zero } };
-        let mut ours = UnverifiedCheckpoint::unsigned(checkpoint).unwrap();
+        let mut ours = UnverifiedCheckpoint::new_unsigned(checkpoint).unwrap();
         let mut theirs = ours.note().clone();
         for seed in 1..=40 {
             let log = LogKey::new(origin.clone(), SigningKey::from_bytes(&[seed; 32])).unwrap();

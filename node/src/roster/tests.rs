@@ -1,7 +1,7 @@
 //! Tests the roster against unsigned decisions, reused ids and keys, and a ledger that lags or decides differently.
 
 use tamga_ledger::ids::Signature;
-use tamga_ledger::judge::Integrated;
+use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::{NodeKeys, RemovalReason, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign;
@@ -58,7 +58,7 @@ fn ledger(election: &TestElection, changes: &[Governance]) -> State {
         let keys = state.clone();
         let authentic = authenticate_submission(submission, &id, &keys, Confidential::Required).unwrap();
         state.advance_time(NOW_MS);
-        let Integrated::Leaf(leaf) = state.integrate(NOW_MS, authentic) else { panic!("no leaf") };
+        let IntegrationOutcome::Leaf(leaf) = state.integrate(NOW_MS, authentic) else { panic!("no leaf") };
         assert!(leaf.verdict.is_accepted(), "{}", leaf.verdict);
     }
     state

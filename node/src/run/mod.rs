@@ -21,7 +21,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use serde::{Deserialize, Serialize};
 use tamga_consensus::Dialer;
 use tamga_ledger::trust::TrustError;
-use tamga_platform::blocking::Blocking;
+use tamga_platform::blocking::BlockingExecutor;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
@@ -62,7 +62,7 @@ pub struct NodeDeps {
     /// Randomness.
     pub entropy: Arc<dyn Entropy>,
     /// The executor for blocking or long-running work.
-    pub blocking: Arc<dyn Blocking>,
+    pub blocking: Arc<dyn BlockingExecutor>,
     /// Opens plain connections to peers. The node adds TLS on top.
     pub dialer: Arc<dyn Dialer>,
     /// Listening sockets.

@@ -18,7 +18,7 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use tamga_keys::{KeyFileError, read_text};
 use tamga_ledger::ids::Digest;
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tokio::sync::watch;
@@ -80,7 +80,7 @@ struct CertificateStore {
 struct CertificateDeps {
     disk: Arc<dyn Disk>,
     clock: Arc<dyn Clock>,
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     passphrases: Passphrases,
 }
 

@@ -8,7 +8,7 @@ use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::TrustError;
 
-pub use tamga_site::{Cosigner, Published};
+pub use tamga_site::{Cosigner, PublishedState};
 
 /// The answer to a submission.
 #[derive(Debug, Clone, PartialEq, Eq)]

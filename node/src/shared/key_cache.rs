@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::state::State;
-use tamga_ledger::submission::{Chance, KeyRing, KeySource};
+use tamga_ledger::submission::{KeyRing, KeySource, RandomnessSource};
 
 use super::lock::Lock;
 
@@ -22,12 +22,12 @@ pub(crate) struct KeyCache {
     /// it.
     rules: u32,
     /// The randomness for batch verification of signatures.
-    pub(crate) randomness: Chance,
+    pub(crate) randomness: RandomnessSource,
 }
 
 impl KeyCache {
     /// Creates an empty cache for a ledger that is judged by this version of the rules.
-    pub(crate) fn new(state: Arc<Lock<State>>, rules: u32, randomness: Chance) -> Self {
+    pub(crate) fn new(state: Arc<Lock<State>>, rules: u32, randomness: RandomnessSource) -> Self {
         Self { state, found: Arc::default(), rules, randomness }
     }
 }

@@ -6,19 +6,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use tamga_consensus::{Role, Status};
+use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::promise::Judged;
-use tamga_ledger::shelf::Folder;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::state::State;
 use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::watch;
 
-use super::answer::Published;
+use super::answer::PublishedState;
 use super::context::Context;
 use super::damage::Damage;
 use super::key_cache::KeyCache;
@@ -34,13 +34,13 @@ pub(crate) struct Ledger {
     /// A read-only handle to the judging state. Only apply and catch-up have write access.
     pub(crate) state: ReadOnly<State>,
     /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_disk_index`].
-    pub(crate) disk_index: Arc<Folder>,
+    pub(crate) disk_index: Arc<StateFolder>,
     /// The nodes listed in the genesis record, which apply until leaf 0 exists.
     pub(crate) genesis_nodes: Nodes,
     /// The registered keys, for authentication.
     pub(crate) keys: KeyCache,
     pub(crate) views: Views,
-    pub(crate) published: watch::Sender<Option<Arc<Published>>>,
+    pub(crate) published: watch::Sender<Option<Arc<PublishedState>>>,
     /// The size of the latest pending checkpoint.
     pub(crate) last_pending_size: AtomicU64,
     /// The time of the latest batch, whether or not it produced leaves.
@@ -61,7 +61,7 @@ impl std::fmt::Debug for Ledger {
 #[derive(Debug)]
 pub(crate) enum RecordStatus {
     Absent,
-    Judged(Judged),
+    Judged(Judgement),
     /// Another record has an id with the same first half. The rules treat this one as its duplicate, so it can never be
     /// in the ledger.
     Collides,
@@ -97,7 +97,7 @@ impl Ledger {
         // caught.
         Ok(match Entry::from_bytes(&self.store.entry(leaf)?) {
             Ok(entry) if entry.record_id() == *id => {
-                RecordStatus::Judged(Judged { leaf, time_ms: entry.time_ms, verdict: entry.verdict })
+                RecordStatus::Judged(Judgement { leaf, time_ms: entry.time_ms, verdict: entry.verdict })
             }
             Ok(_) => RecordStatus::Collides,
             Err(_) => RecordStatus::Absent,

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tamga_ledger::submission::{Authentic, Content};
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until};
 
@@ -39,7 +39,7 @@ pub(crate) const fn is_cell_proof(authentic: &Authentic) -> bool {
 /// The threads that verify cell proofs, and their recent results.
 #[derive(Debug)]
 pub(crate) struct ProofVerifier {
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     /// Clones of an [`Authentic`] share the result of its verification.
     recent: Mutex<VecDeque<(SubmissionDigest, Arc<Authentic>)>>,
     /// The end of the rest after the last unsequenced proof. The lock is held during a verification.
@@ -49,7 +49,7 @@ pub(crate) struct ProofVerifier {
 }
 
 impl ProofVerifier {
-    pub(crate) fn new(blocking: Arc<dyn Blocking>) -> Self {
+    pub(crate) fn new(blocking: Arc<dyn BlockingExecutor>) -> Self {
         Self {
             blocking,
             recent: Mutex::default(),

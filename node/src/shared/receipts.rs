@@ -9,7 +9,7 @@ use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TreeSize, TwinInclus
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::time::{Instant, timeout_at};
 
-use super::answer::{Published, ReceiptError};
+use super::answer::{PublishedState, ReceiptError};
 use super::ledger::Ledger;
 
 impl Ledger {
@@ -29,10 +29,10 @@ impl Ledger {
         &self,
         leaf: LeafIndex,
         wait: Duration,
-    ) -> Result<Option<Arc<Published>>, ReceiptError> {
+    ) -> Result<Option<Arc<PublishedState>>, ReceiptError> {
         let deadline = Instant::now() + wait.min(self.context.tuning.wait_max);
         let mut watched = self.published.subscribe();
-        let covers = |published: &Option<Arc<Published>>| {
+        let covers = |published: &Option<Arc<PublishedState>>| {
             published.as_ref().is_some_and(|published| leaf.within(published.checkpoint.size).is_ok())
         };
         let covering = async { watched.wait_for(covers).await.ok().and_then(|published| published.clone()) };
@@ -43,7 +43,7 @@ impl Ledger {
     }
 
     /// Builds the receipt for a leaf that the checkpoint covers. Blocks.
-    fn prove(&self, leaf: LeafIndex, published: &Published) -> Result<Receipt, StoreError> {
+    fn prove(&self, leaf: LeafIndex, published: &PublishedState) -> Result<Receipt, StoreError> {
         let size = published.checkpoint.size;
         let proof = TwinInclusionProof {
             sha256: self.store.inclusion_proof::<Sha256Tree>(leaf, size)?,

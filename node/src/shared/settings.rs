@@ -9,7 +9,7 @@ use tamga_consensus::{Dialer, Member};
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_ledger::submission::Submission;
-use tamga_platform::blocking::Blocking;
+use tamga_platform::blocking::BlockingExecutor;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
@@ -270,7 +270,7 @@ pub struct CoreDeps {
     /// Randomness.
     pub entropy: Arc<dyn Entropy>,
     /// Runs blocking or CPU-heavy work.
-    pub blocking: Arc<dyn Blocking>,
+    pub blocking: Arc<dyn BlockingExecutor>,
     /// Connections to peers, for consensus and for this crate's own peer service.
     pub dialer: Arc<dyn Dialer>,
 }

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 
 use parking_lot::Mutex;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tokio::sync::oneshot;
 
 /// Waiting submissions by record id.
 #[derive(Debug, Default)]
-pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judged>>>>);
+pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>>>>);
 
 /// A registration for one record's verdict.
 ///
@@ -19,12 +19,12 @@ pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judged>>>>
 pub(crate) struct VerdictWaiter<'a> {
     waiters: &'a Waiters,
     id: RecordId,
-    verdict: oneshot::Receiver<Judged>,
+    verdict: oneshot::Receiver<Judgement>,
 }
 
 impl VerdictWaiter<'_> {
     /// Waits until this node has applied the record, and returns the verdict. Fails if it has already been delivered.
-    pub(crate) async fn verdict(&mut self) -> Result<Judged, oneshot::error::RecvError> {
+    pub(crate) async fn verdict(&mut self) -> Result<Judgement, oneshot::error::RecvError> {
         (&mut self.verdict).await
     }
 }
@@ -46,7 +46,7 @@ impl Waiters {
     }
 
     /// Sends the verdict to everyone waiting for this record.
-    pub(crate) fn deliver_verdict(&self, id: &RecordId, judged: &Judged) {
+    pub(crate) fn deliver_verdict(&self, id: &RecordId, judged: &Judgement) {
         let Some(waiting) = self.0.lock().remove(id) else { return };
         for waiter in waiting {
             // A caller that has given up gets its answer by submitting again.

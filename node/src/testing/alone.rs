@@ -24,7 +24,7 @@ use tamga_platform::disk::Disk;
 
 use super::{TestElection, cosigner_name, secrets};
 use crate::core::{
-    Answer, Core, CoreDeps, CoreError, CoreSetup, Index, Member, NodeId, NodeSigners, Published, Tuning,
+    Answer, Core, CoreDeps, CoreError, CoreSetup, Index, Member, NodeId, NodeSigners, PublishedState, Tuning,
 };
 
 /// The id of the only running node.
@@ -109,7 +109,7 @@ pub fn alone_deps(
     disk: Arc<dyn Disk>,
     clock: Arc<dyn tamga_platform::clock::Clock>,
     entropy: Arc<dyn tamga_platform::entropy::Entropy>,
-    blocking: Arc<dyn tamga_platform::blocking::Blocking>,
+    blocking: Arc<dyn tamga_platform::blocking::BlockingExecutor>,
 ) -> ConsensusDeps {
     ConsensusDeps { disk, clock, entropy, blocking, dialer: Arc::new(Nobody) }
 }
@@ -240,10 +240,10 @@ impl Alone {
 
     /// Adds cosignatures from `others`, dated `time_s`, to the newest pending checkpoint and waits until it is
     /// published.
-    pub async fn publish(&self, others: &[CosignerKey], time_s: u64) -> Option<Arc<Published>> {
+    pub async fn publish(&self, others: &[CosignerKey], time_s: u64) -> Option<Arc<PublishedState>> {
         let own = self.cosigned().await?;
         let size = self.core.status().cosigned_size;
-        let mut note = SignedNote::unsigned(own.text().to_owned()).ok()?;
+        let mut note = SignedNote::new_unsigned(own.text().to_owned()).ok()?;
         for other in others {
             let line = other.cosign(&note, time_s).ok()?;
             note.add(line).ok()?;

@@ -18,7 +18,7 @@ use tamga_ledger::sign;
 use tamga_ledger::submission::{Submission, confidential_digest};
 use tamga_ledger::tree::TreeHead;
 use tamga_test_election::bodies::{self, unit};
-use tamga_test_election::founding::{Founding, Role, cosigner_name, sign_by, standby_name};
+use tamga_test_election::founding::{ElectionSettings, Role, cosigner_name, sign_by, standby_name};
 
 pub use tamga_test_election::founding::organisation_name;
 
@@ -31,7 +31,7 @@ pub use crate::compat::testing::alone_seams;
 /// The election and the authors' sequence numbers.
 #[derive(Debug)]
 pub struct TestElection {
-    founding: Founding,
+    founding: ElectionSettings,
     voters: u32,
     now_ms: u64,
     id: ElectionId,
@@ -143,11 +143,11 @@ impl TestElection {
     /// Panics if the numbers do not form a valid election.
     #[must_use]
     pub fn in_a_hurry(stations: u32, voters: u32, now_ms: u64) -> Self {
-        let founding = Founding { attestation_validity_ms: 30_000, ..founding(1, 1, stations, now_ms) };
+        let founding = ElectionSettings { attestation_validity_ms: 30_000, ..founding(1, 1, stations, now_ms) };
         Self::from_founding(founding, voters, now_ms)
     }
 
-    fn from_founding(founding: Founding, voters: u32, now_ms: u64) -> Self {
+    fn from_founding(founding: ElectionSettings, voters: u32, now_ms: u64) -> Self {
         let nodes = founding.organisations;
         let keys: Vec<SigningKey> = (1..=nodes).map(record_key).collect();
         let genesis = sign_by(&founding.election(), &keys);
@@ -293,8 +293,8 @@ impl TestElection {
 }
 
 /// Odd stations belong to constituency 1, even ones to constituency 2.
-fn founding(rules: u32, organisations: u32, stations: u32, now_ms: u64) -> Founding {
-    Founding {
+fn founding(rules: u32, organisations: u32, stations: u32, now_ms: u64) -> ElectionSettings {
+    ElectionSettings {
         organisations,
         rules,
         stations: (1..=stations).map(|number| (number, 0, 2 - number % 2)).collect(),

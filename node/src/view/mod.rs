@@ -7,7 +7,10 @@ mod store;
 pub(crate) use store::caught;
 pub use store::{MemViews, SledViews, ViewStore, ViewStoreError};
 pub use tamga_site::view::{
-    About, ActView, CaseView, ConstituencyTurnout, CountersignedView, Decisions, Hour, PieceView, ProtocolView,
-    TableView, Turnout, Unequal, UnitEquipment, UnitView, View,
+    ActView, CaseView, ConstituencyTurnout, CountersignedView, DecisionSubject, Decisions, Hour, PieceView,
+    ProtocolView, TableView, Turnout, Unequal, UnitEquipment, UnitView, View,
 };
-pub(crate) use tamga_site::view::{Supplement, UnitDetails, Views};
+pub(crate) use tamga_site::view::{Supplement, UnitDetailsView, Views};
+
+#[doc(hidden)]
+pub use crate::compat::view::About;

@@ -19,7 +19,7 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::panic_text;
 
-use super::{Decisions, PieceView, Supplement, Turnout, UnitDetails, UnitView, View};
+use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the key layout. A cache with a different version is rebuilt.
 const LAYOUT: u32 = 6;
@@ -370,7 +370,9 @@ impl ViewStore for SledViews {
 
     fn load_supplement(&self, head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
         let stored = self.read::<StoredSupplement>("supplement")?.filter(|stored| stored.head == *head);
-        let (Some(stored), Some(units)) = (stored, self.read_all::<UnitDetails>("details/")?) else { return Ok(None) };
+        let (Some(stored), Some(units)) = (stored, self.read_all::<UnitDetailsView>("details/")?) else {
+            return Ok(None);
+        };
         let mut supplement = stored.rest;
         supplement.units = units.into_iter().map(Arc::new).collect();
         Ok((supplement.units.len() as u64 == stored.units).then(|| Arc::new(supplement)))

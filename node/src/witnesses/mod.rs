@@ -40,7 +40,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use self::http::{Caller, SubmissionPrefix};
 use self::protocol::WitnessReply;
 use crate::config;
-use crate::core::{Core, Published};
+use crate::core::{Core, PublishedState};
 use crate::server::Stop;
 use crate::view::View;
 
@@ -247,7 +247,7 @@ impl WitnessSet {
     }
 
     /// Submits one checkpoint to one witness, records the outcome, and returns whether it cosigned.
-    async fn cosigned_by(&self, core: &Arc<Core>, place: usize, latest: &Published, known: &mut TreeSize) -> bool {
+    async fn cosigned_by(&self, core: &Arc<Core>, place: usize, latest: &PublishedState, known: &mut TreeSize) -> bool {
         let Some(witness) = self.list.get(place) else { return false };
         let size = latest.checkpoint.size;
         let answer = self.exchange(core, witness, latest, known).await;
@@ -317,7 +317,7 @@ impl WitnessSet {
         &self,
         core: &Arc<Core>,
         witness: &Witness,
-        latest: &Published,
+        latest: &PublishedState,
         known: &mut TreeSize,
     ) -> Result<WitnessReply, String> {
         let size = latest.checkpoint.size;
@@ -347,8 +347,11 @@ fn longer(pause: Duration, interval: Duration) -> Duration {
 
 /// Waits briefly for all of the log's keys to sign the latest checkpoint, then returns it either way. A witness may
 /// know only one of those keys.
-async fn signed_by_all(core: &Core, published: &mut watch::Receiver<Option<Arc<Published>>>) -> Option<Arc<Published>> {
-    let whole = |latest: &Published| {
+async fn signed_by_all(
+    core: &Core,
+    published: &mut watch::Receiver<Option<Arc<PublishedState>>>,
+) -> Option<Arc<PublishedState>> {
+    let whole = |latest: &PublishedState| {
         let note = SignedNote::from_bytes(latest.note.as_bytes());
         let signed = |key: &VerifierKey| note.iter().flat_map(SignedNote::signatures).any(|line| line.claims(key));
         core.log_keys(latest.checkpoint.size).iter().all(signed)

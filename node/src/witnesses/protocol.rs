@@ -148,7 +148,7 @@ mod tests {
     }
 
     fn note() -> SignedNote {
-        SignedNote::unsigned(TEXT.to_owned()).unwrap()
+        SignedNote::new_unsigned(TEXT.to_owned()).unwrap()
     }
 
     fn answer(status: u16, content_type: &str, body: &str) -> WitnessReply {
@@ -200,7 +200,7 @@ mod tests {
     fn only_verified_cosignatures_of_the_witness_are_taken() {
         let own = cosigner(1).cosign(&note(), 7).unwrap();
         let other = cosigner(2).cosign(&note(), 7).unwrap();
-        let elsewhere = SignedNote::unsigned(TEXT.replace("163", "164")).unwrap();
+        let elsewhere = SignedNote::new_unsigned(TEXT.replace("163", "164")).unwrap();
         let stale = cosigner(1).cosign(&elsewhere, 7).unwrap();
         assert_eq!(answer(200, "", &format!("{other}\n{own}\n{own}\n")), WitnessReply::Cosigned(vec![own]));
         for body in [format!("{other}\n"), format!("{stale}\n"), String::new()] {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Basis, TotalOpening};
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
 use tamga_node::core::{Answer, NodeStatus};
 use tamga_node::testing::{TestElection, record_key};
@@ -31,7 +31,7 @@ fn status(cluster: &Cluster, node: u32) -> NodeStatus {
 }
 
 /// Admits a voter through `node`, waits for the verdict, and returns it with its leaf and time.
-async fn admitted(cluster: &Cluster, node: u32, voter: u32) -> Judged {
+async fn admitted(cluster: &Cluster, node: u32, voter: u32) -> Judgement {
     let record = cluster.election.identification(1, 1, voter, now_ms());
     cluster.submit(node, record.clone()).await;
     eventually("the record is in the ledger", || cluster.core(node).lookup(&id_of(&record)).is_some()).await;

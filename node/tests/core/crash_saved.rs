@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Phase;
-use tamga_ledger::saved::{self, HEAD_BYTES_MAX};
-use tamga_ledger::shelf::Folder;
+use tamga_ledger::state_cache::{self, HEAD_BYTES_MAX};
 use tamga_node::core::Tuning;
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners};
 use tamga_platform::blocking::Inline;
@@ -44,16 +44,16 @@ fn setup(election: &TestElection, disk: &SimDisk, clock: &Arc<ManualClock>) -> A
 /// Returns the size of the saved state, according to its head.
 fn saved_size(election: &TestElection, disk: &SimDisk) -> u64 {
     let head = disk.read(&state_folder().join("head"), HEAD_BYTES_MAX).unwrap_or_default();
-    saved::peek(&head, &election.id()).map_or(0, |peek| peek.head.size.get())
+    state_cache::peek(&head, &election.id()).map_or(0, |peek| peek.head.size.get())
 }
 
 /// Returns the whole saved state. It moves everything to the on-disk index first, so that states with different indexes
 /// can be compared.
 fn dump(story: &Story, disk: &SimDisk) -> (Vec<u8>, String) {
-    let folder = Folder::new(Arc::new(disk.clone()), state_folder());
-    let mut state = saved::load_from(&folder, &story.election.id()).unwrap().state;
-    if let Some(packing) = state.packing(1) {
-        state.shelve(packing.write(&folder).unwrap());
+    let folder = StateFolder::new(Arc::new(disk.clone()), state_folder());
+    let mut state = state_cache::load_from(&folder, &story.election.id()).unwrap().state;
+    if let Some(flush) = state.prepare_flush(1) {
+        state.finish_flush(flush.write(&folder).unwrap());
     }
     let leaves: Vec<_> = story.records.iter().map(|id| state.leaf_of(id)).collect();
     let shelved = format!("{leaves:?} {:?}", state.admitted());

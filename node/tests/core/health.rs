@@ -408,7 +408,7 @@ async fn a_peer_that_gives_up_gets_no_cosignature_before_the_memory_of_it_is_wri
     // The node loses its last-signed state. It then signs the end of its ledger if a peer presents that checkpoint.
     std::fs::remove_file(folder.path().join("cosigning")).unwrap();
     let alone = setup.start().await.unwrap();
-    let mut shown = SignedNote::unsigned(text).unwrap();
+    let mut shown = SignedNote::new_unsigned(text).unwrap();
     let line = other_cosigners(&election)[0].cosign(&shown, now_ms() / 1_000).unwrap();
     shown.add(line).unwrap();
     let shown = shown.to_string();

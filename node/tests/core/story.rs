@@ -270,7 +270,7 @@ async fn a_node_that_differs_from_a_quorum_halts_and_keeps_the_evidence() {
 
     let mut other = published.checkpoint.clone();
     other.roots.blake3 = Hash::new([9; 32]);
-    let mut note = SignedNote::unsigned(other.to_string()).unwrap();
+    let mut note = SignedNote::new_unsigned(other.to_string()).unwrap();
     let sign = |note: &mut SignedNote, node: u32| {
         let name = KeyName::new(&core.trust().node(node).unwrap().keys.cosigner_name).unwrap();
         let line = CosignerKey::new(name, secrets(node).cosigner).unwrap().cosign(note, 1).unwrap();

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::promise::Judged;
+use tamga_ledger::promise::Judgement;
 use tamga_ledger::store::{LogPosition, NewEntry};
 use tamga_ledger::time::cosigned_ms;
 use tamga_ledger::tree::{TreeHead, TwinFrontier};
@@ -193,7 +193,7 @@ impl CatchUp {
         for ((read, _), id) in taken.iter().zip(&ids) {
             let time_ms = read.entry.time_ms;
             let verdict = read.entry.verdict.clone();
-            self.waiters.deliver_verdict(id, &Judged { leaf: read.leaf, time_ms, verdict });
+            self.waiters.deliver_verdict(id, &Judgement { leaf: read.leaf, time_ms, verdict });
         }
         self.outbox.remove(ids.iter(), self.context.now_ms());
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::judge::Integrated;
+use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::Governance;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, SignedNote};
@@ -35,7 +35,7 @@ struct TestSource {
 
 fn note(trust: &Trust, head: TreeHead) -> String {
     let checkpoint = Checkpoint { origin: trust.origin().clone(), size: head.size, roots: head.roots };
-    let mut note = SignedNote::unsigned(checkpoint.to_string()).unwrap();
+    let mut note = SignedNote::new_unsigned(checkpoint.to_string()).unwrap();
     for node in 1..=3 {
         let name = KeyName::new(&trust.node(node).unwrap().keys.cosigner_name).unwrap();
         note.add(CosignerKey::new(name, secrets(node).cosigner).unwrap().cosign(&note, 1).unwrap()).unwrap();
@@ -65,7 +65,7 @@ fn ledger_of(election: &TestElection, records: &[Bytes], published: &[u64]) -> T
         let id = if index == 1 { ElectionId::ZERO } else { election.id() };
         let authentic = authenticate(record, &id, &state).unwrap();
         frontiers.push(state.frontier().clone());
-        let Integrated::Leaf(leaf) = state.integrate(NOW_MS + index, authentic) else { panic!("no leaf") };
+        let IntegrationOutcome::Leaf(leaf) = state.integrate(NOW_MS + index, authentic) else { panic!("no leaf") };
         let class = leaf.kind.confidential_class().map_or(0, |class| class as u8);
         let entry = NewEntry { entry: &leaf.entry, confidential: &leaf.confidential, class };
         store.append(LogPosition { term: 1, leader: 1, index }, &[entry]).unwrap();

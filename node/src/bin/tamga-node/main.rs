@@ -42,7 +42,7 @@ use tamga_consensus::TcpDialer;
 use tamga_keys::PASSPHRASE_VARIABLE;
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_ledger::store::fsck;
-use tamga_ledger::store::repair::Step;
+use tamga_ledger::store::repair::RepairStep;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_ledger::trust::Trust;
 use tamga_node::config::{Config, Log, LogFormat};
@@ -371,13 +371,13 @@ fn repair_progress(json: bool) -> ProgressBar {
     bar
 }
 
-fn show_step(bar: &ProgressBar, step: Step) {
+fn show_step(bar: &ProgressBar, step: RepairStep) {
     let (what, done, all) = match step {
-        Step::Checking => ("checking every byte", 0, 0),
-        Step::Segment(done, all) => ("segments", u64::from(done), u64::from(all)),
-        Step::Fetched(leaves) => ("entries from peers", leaves, leaves),
-        Step::Trees(leaves) => ("computing both trees", leaves, leaves),
-        Step::CheckingAgain => ("checking every byte once more", 0, 0),
+        RepairStep::Checking => ("checking every byte", 0, 0),
+        RepairStep::Segment(done, all) => ("segments", u64::from(done), u64::from(all)),
+        RepairStep::Fetched(leaves) => ("entries from peers", leaves, leaves),
+        RepairStep::Trees(leaves) => ("computing both trees", leaves, leaves),
+        RepairStep::CheckingAgain => ("checking every byte once more", 0, 0),
     };
     bar.set_message(what);
     bar.set_length(all);

@@ -33,7 +33,9 @@ use tamga_consensus::{
     LogPlace, LogRemedy, LogRepair, LogRepairError, LogReport, NewIdentity, NodeId, WalError, examine_log, repair_log,
 };
 use tamga_ledger::note::UnverifiedCheckpoint;
-use tamga_ledger::store::repair::{self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, Step};
+use tamga_ledger::store::repair::{
+    self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, RepairStep,
+};
 use tamga_ledger::store::{LogPosition, Options, Store, StoreError, fsck};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
@@ -98,7 +100,7 @@ struct Repair {
     disk: Arc<dyn Disk>,
     entropy: Arc<dyn Entropy>,
     now_ms: u64,
-    progress: Box<dyn Fn(Step) + Send>,
+    progress: Box<dyn Fn(RepairStep) + Send>,
     _lock: LockGuard,
 }
 
@@ -110,7 +112,7 @@ pub async fn repair(
     config: Config,
     deps: NodeDeps,
     options: RepairOptions,
-    progress: Box<dyn Fn(Step) + Send>,
+    progress: Box<dyn Fn(RepairStep) + Send>,
 ) -> Result<Report, RepairCommandError> {
     let (trust, peers) = source::connect(&config, &deps, Handle::current()).await?;
     let lock = lock(deps.disk.as_ref(), &config.data_dir)?;
@@ -219,7 +221,7 @@ impl Repair {
 
     /// Performs a dry run: reports the damage and the planned repair.
     fn dry_run(&self, report: &mut Report) -> Result<(), RepairFailure> {
-        (self.progress)(Step::Checking);
+        (self.progress)(RepairStep::Checking);
         let (own, log) = self.examine_own_files()?;
         report.log.record_faults(&log);
         let found = fsck(&self.disk, &self.ledger)?;
@@ -244,7 +246,7 @@ impl Repair {
         let job = self.job(&can_apply_again);
         let found = ledger_repair::examine(&job)?;
         report.ledger.record_faults(&found);
-        let done = ledger_repair::mend(&job, &found)?;
+        let done = ledger_repair::repair_faults(&job, &found)?;
         report.ledger.record_repair(&done);
         own.check_no_gap(self.node, &log, done.report.position)?;
         self.refuse_backup(done.report.head.size)?;

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use tamga_consensus::{LogRemedy, LogReport};
-use tamga_ledger::store::repair::{Refusal, Repaired};
-use tamga_ledger::store::{Fault, Report as Fsck};
+use tamga_ledger::store::repair::{Refusal, RepairSummary};
+use tamga_ledger::store::{Fault, FsckReport};
 use tamga_ledger::tree::TreeHead;
 
 use super::RepairFailure;
@@ -173,7 +173,7 @@ fn fault_view(fault: &Fault) -> FaultView {
 }
 
 impl LedgerView {
-    pub(super) fn record_faults(&mut self, report: &Fsck) {
+    pub(super) fn record_faults(&mut self, report: &FsckReport) {
         self.faults = report.faults.iter().map(fault_view).collect();
         self.faults_total = report.faults_total;
     }
@@ -184,7 +184,7 @@ impl LedgerView {
         self.refusals = refusals.iter().map(ToString::to_string).collect();
     }
 
-    pub(super) fn record_repair(&mut self, done: &Repaired) {
+    pub(super) fn record_repair(&mut self, done: &RepairSummary) {
         self.proof(done.proven_by, &done.refusals);
         let file = |(path, done): &(PathBuf, String)| FileView { path: path.clone(), done: done.clone() };
         self.files = done.files.iter().map(file).collect();

@@ -31,7 +31,7 @@ use parking_lot::Mutex;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::TreeSize;
-use tamga_platform::blocking::{Blocking, BlockingExt as _};
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tamga_platform::disk::{Disk, lacks_room};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::planted;
@@ -55,7 +55,7 @@ const WRITE_BYTES_MAX: usize = 1 << 20;
 #[derive(Debug)]
 pub(crate) struct Outbox {
     disk: Arc<dyn Disk>,
-    blocking: Arc<dyn Blocking>,
+    blocking: Arc<dyn BlockingExecutor>,
     entropy: Arc<dyn Entropy>,
     folder: PathBuf,
     bytes_max: u64,
@@ -123,7 +123,7 @@ impl Outbox {
     /// Opening fails if a promised record is unreadable, rather than skipping it. See [`repair`].
     pub(crate) fn open(
         disk: Arc<dyn Disk>,
-        blocking: Arc<dyn Blocking>,
+        blocking: Arc<dyn BlockingExecutor>,
         entropy: Arc<dyn Entropy>,
         folder: &Path,
         bytes_max: u64,

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use tamga_ledger::submission::LARGE_SUBMISSION_BYTES_MAX;
 use tamga_node::core::Answer;
-use tamga_platform::blocking::{Blocking, BoxFuture, Inline};
+use tamga_platform::blocking::{BlockingExecutor, BoxFuture, Inline};
 use tamga_platform::disk::Disk as _;
 use tamga_platform::sim_disk::SimDisk;
 use tokio::sync::Notify;
@@ -64,7 +64,7 @@ struct HeldJob {
     released: Arc<Notify>,
 }
 
-impl Blocking for HeldJob {
+impl BlockingExecutor for HeldJob {
     fn execute(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<()> {
         let released = (self.jobs_until_held.fetch_sub(1, Ordering::SeqCst) == 1).then(|| Arc::clone(&self.released));
         Box::pin(async move {

@@ -21,7 +21,7 @@ use tamga_ledger::store::Confidential;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
 use tamga_node::testing::{Alone, AloneSetup, alone_deps, alone_tuning};
-use tamga_platform::blocking::{Blocking, Inline};
+use tamga_platform::blocking::{BlockingExecutor, Inline};
 use tamga_platform::clock::ManualClock;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::SimDisk;
@@ -172,7 +172,7 @@ pub(super) fn history() -> impl Iterator<Item = (u64, Bytes)> {
 }
 
 /// Returns the setup of a lone node on simulated time.
-pub(super) fn lone_setup(disk: &SimDisk, clock: &Arc<ManualClock>, blocking: Arc<dyn Blocking>) -> AloneSetup {
+pub(super) fn lone_setup(disk: &SimDisk, clock: &Arc<ManualClock>, blocking: Arc<dyn BlockingExecutor>) -> AloneSetup {
     let entropy = Arc::new(SeededEntropy::new(disk.changes() + 1));
     AloneSetup {
         genesis: EVENING.genesis.clone(),
@@ -185,11 +185,15 @@ pub(super) fn lone_setup(disk: &SimDisk, clock: &Arc<ManualClock>, blocking: Arc
 }
 
 /// Starts a lone node whose ledger has reached the evening.
-pub(super) async fn start_lone(disk: &SimDisk, blocking: Arc<dyn Blocking>) -> (Alone, AloneSetup) {
+pub(super) async fn start_lone(disk: &SimDisk, blocking: Arc<dyn BlockingExecutor>) -> (Alone, AloneSetup) {
     start_on_clock(disk, &Arc::new(ManualClock::at(kit::NOON_MS)), blocking).await
 }
 
-async fn start_on_clock(disk: &SimDisk, clock: &Arc<ManualClock>, blocking: Arc<dyn Blocking>) -> (Alone, AloneSetup) {
+async fn start_on_clock(
+    disk: &SimDisk,
+    clock: &Arc<ManualClock>,
+    blocking: Arc<dyn BlockingExecutor>,
+) -> (Alone, AloneSetup) {
     let setup = lone_setup(disk, clock, blocking);
     setup.begin().await.unwrap();
     let alone = setup.start().await.unwrap();

@@ -10,7 +10,7 @@ use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::share_request::sign_share_request;
-use tamga_ledger::sign::{Domain, Signed};
+use tamga_ledger::sign::{Domain, SignedMessage};
 use tamga_node::config::Limits;
 use tamga_node::listeners::Stopper;
 use tamga_node::proto::reading_client::ReadingClient;
@@ -66,12 +66,12 @@ async fn a_holder_gets_only_its_own_ciphertexts_and_nobody_else_gets_any() {
         assert!(fetched == [ciphertext, &[], &[], &[]], "holder {holder}");
     }
 
-    let of_holder_1: Signed = codec::decode(&sign(&holder_key(1), 1, CLOSES_MS, &records), 4_096).unwrap();
+    let of_holder_1: SignedMessage = codec::decode(&sign(&holder_key(1), 1, CLOSES_MS, &records), 4_096).unwrap();
     for (what, request) in [
         ("a stranger", sign(&holder_key(9), 1, CLOSES_MS, &records)),
         ("the commission", sign(&record_key(1), 1, CLOSES_MS, &records)),
         ("the station", sign(&member_key(1, 1), 1, CLOSES_MS, &records)),
-        ("another holder's name", Signed::seal(&holder_key(2), Domain::Inquiry, of_holder_1.message)),
+        ("another holder's name", SignedMessage::seal(&holder_key(2), Domain::Inquiry, of_holder_1.message)),
         ("replayed by another node", sign(&holder_key(1), 2, CLOSES_MS, &records)),
         ("replayed later", sign(&holder_key(1), 1, CLOSES_MS - 60_001, &records)),
     ] {
