@@ -226,8 +226,10 @@ fn forbidden_imports(imports: &Imports, is_forbidden: impl Fn(&str, &str) -> boo
     forbidden.map(|(from, to)| format!("{} -> {}", from.join("::"), to.join("::"))).collect()
 }
 
+/// Any layer may re-export its former names from `compat`. The modules that those aliases lead to are still checked.
 fn breaks_node_layers(from: &str, to: &str) -> bool {
-    NODE_LAYERS.iter().position(|layer| *layer == from).is_some_and(|rank| !NODE_LAYERS[..=rank].contains(&to))
+    let rank = NODE_LAYERS.iter().position(|layer| *layer == from);
+    to != "compat" && rank.is_some_and(|rank| !NODE_LAYERS[..=rank].contains(&to))
 }
 
 /// Lists the imports that are part of a cycle.
