@@ -1,1 +1,33 @@
 //! The rules for drafting records, shared by every front end.
+//!
+//! [`author`](crate::author) encodes whatever it is given. This module decides what may be drafted: it catches mistakes
+//! that the ledger would record permanently, and keeps counts secret until they may be shown. It never writes a file or
+//! prints, and the caller supplies the time.
+//!
+//! | task | start with |
+//! |---|---|
+//! | ask a node for a sequence number and the expected verdict | [`preview_draft`] |
+//! | commit a scanner's next batch | [`NextBatch`] |
+//! | open a unit's count or a national total | [`open_unit_count`], [`TotalBuilder`] |
+//! | check the numbers typed in for a protocol | [`order_lines`], [`counts_to_show`], [`collect_hidden_counts`] |
+//! | record a legal act | [`acts_to_record`], [`extension_end_ms`], [`act_effective_ms`] |
+//! | seal a stage | [`check_seal_allowed`] |
+//! | amend the voter rolls | [`diff_rolls`], [`check_voters_on_one_roll`] |
+
+mod acts;
+mod batch;
+mod error;
+mod opening;
+mod preview;
+mod protocol;
+mod roll;
+mod seal;
+
+pub use acts::{act_effective_ms, acts_to_record, check_act_is_new, extension_end_ms};
+pub use batch::{BatchInput, NextBatch};
+pub use error::{DraftError, PartProblem};
+pub use opening::{TotalBuilder, check_embargo_ended, open_unit_count};
+pub use preview::{PreviewRequest, discloses_counts, is_permanent_refusal, preview_draft};
+pub use protocol::{check_member_roles, collect_hidden_counts, counts_to_show, order_lines};
+pub use roll::{check_voters_on_one_roll, diff_rolls};
+pub use seal::check_seal_allowed;

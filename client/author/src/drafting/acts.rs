@@ -1,0 +1,75 @@
+//! Checks a legal act's times, and stops an act from being recorded twice.
+//!
+//! Each draft gets a new sequence number, so the ledger treats a repeated act as a new one. The second copy would stay
+//! in force after the first was cancelled.
+
+use super::DraftError;
+use crate::author::TypedTime;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::{ActEffect, Election, LegalAct};
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::RecordedAct;
+use tamga_verify::report::{copies_left_by, earlier_copy};
+
+/// How long voting can be extended beyond the station's closing time: docs/reference/RULES.md §16.
+const EXTENSION_MS_MAX: u64 = 604_800_000;
+/// How far from election day an act may take effect. Appeals end long before this.
+const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;
+
+/// Returns the records that an act still needs: one, or one for each copy of the act that it cancels or suspends.
+///
+/// # Errors
+/// Returns [`DraftError::ActRecorded`] if all of them are already `recorded`.
+pub fn acts_to_record(recorded: &[RecordedAct], scope: Scope, act: LegalAct) -> Result<Vec<LegalAct>, DraftError> {
+    let for_copy = |copy: &RecordedAct| {
+        let effect = match act.effect {
+            ActEffect::Suspend { .. } => ActEffect::Suspend { act: copy.id },
+            _ => ActEffect::Cancel { act: copy.id },
+        };
+        LegalAct { effect, ..act.clone() }
+    };
+    let mut needed: Vec<LegalAct> = copies_left_by(recorded, &act.effect).into_iter().map(for_copy).collect();
+    needed.retain(|one| earlier_copy(recorded, scope, one).is_none());
+    match check_act_is_new(recorded, scope, &act) {
+        Ok(()) => needed.insert(0, act),
+        Err(duplicate) if needed.is_empty() => return Err(duplicate),
+        Err(_) => {}
+    }
+    Ok(needed)
+}
+
+/// Checks that no copy of this act is among the `recorded` acts.
+///
+/// # Errors
+/// Returns [`DraftError::ActRecorded`], which identifies the copy.
+pub fn check_act_is_new(recorded: &[RecordedAct], scope: Scope, act: &LegalAct) -> Result<(), DraftError> {
+    match earlier_copy(recorded, scope, act) {
+        Some(copy) => Err(DraftError::ActRecorded { number: act.number.clone(), leaf: copy.leaf, id: copy.id }),
+        None => Ok(()),
+    }
+}
+
+/// Resolves the end of extended voting at a station. A bare time of day refers to the station's day of voting.
+///
+/// # Errors
+/// Fails if the station does not exist, or if the time is not within the week after its closing time.
+pub fn extension_end_ms(definition: &Definition, station: u32, until: TypedTime) -> Result<u64, DraftError> {
+    let closes_ms = definition.station(station).ok_or(DraftError::UnknownStation { number: station })?.closes_ms;
+    let until_ms = until.on_day_of(closes_ms);
+    if until_ms > closes_ms && until_ms - closes_ms <= EXTENSION_MS_MAX {
+        return Ok(until_ms);
+    }
+    Err(DraftError::ExtensionOutOfRange { station, closes_ms, until_ms })
+}
+
+/// Resolves when an act takes effect; 0 means as soon as it is recorded. A bare time of day refers to today.
+///
+/// # Errors
+/// Returns [`DraftError::ImplausibleDate`] if the time is more than 400 days from election day.
+pub fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Result<u64, DraftError> {
+    let effective_ms = time.on_day_of(now_ms);
+    if effective_ms == 0 || effective_ms.abs_diff(election.embargo_ms) <= EFFECTIVE_WITHIN_MS {
+        return Ok(effective_ms);
+    }
+    Err(DraftError::ImplausibleDate { effective_ms, voting_ends_ms: election.embargo_ms })
+}

@@ -1,0 +1,101 @@
+//! Commits a ballot scanner's batches, using the unit's seed as the election's rules version requires.
+
+use super::DraftError;
+use crate::counting::{CountingError, CountsByConstituency, Part, PartError, UnitSeed};
+use std::collections::BTreeMap;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::BallotBatch;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::trust::Trust;
+use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_verify::source::DraftAnswer;
+
+/// The data from which a unit's next batch is built.
+pub struct BatchInput<'a> {
+    /// The unit that counted the ballots.
+    pub unit: UnitId,
+    /// The batch's number, starting at 1.
+    pub number: u32,
+    /// Whether no other batch follows.
+    pub last: bool,
+    /// The counts of all batches so far, by batch number.
+    pub counts: &'a BTreeMap<u32, CountsByConstituency>,
+    /// The unit's secret seed, as it is stored.
+    pub seed: UnitSeed,
+    /// The part that was saved with the previous batch, if there is one.
+    pub earlier: Option<Part>,
+}
+
+/// A unit's next batch, together with the updated part that opens it.
+///
+/// Preview the batch, call [`check_resumed`](Self::check_resumed), save the part, and then call
+/// [`check_not_recorded`](Self::check_not_recorded). In this order a lost part can be recreated.
+pub struct NextBatch {
+    /// The secret that opens the unit's cells. Save it before anyone signs: the batch cannot be opened without it.
+    pub part: Part,
+    /// The record's body.
+    pub body: BallotBatch,
+    /// Whether the caller must make sure that no other unit or election uses this seed. Before rules version 3, equal
+    /// seeds give equal blindings, which reveal how single ballots were filled in.
+    pub needs_unique_seed: bool,
+    number: u32,
+    /// Whether this batch follows one that was marked as the last.
+    follows_last: bool,
+}
+
+impl NextBatch {
+    /// Commits the batch's counts.
+    ///
+    /// # Errors
+    /// Fails if the counts or the seed do not match the earlier part.
+    pub fn new(trust: &Trust, definition: &Definition, input: BatchInput<'_>) -> Result<Self, PartError> {
+        let BatchInput { unit, number, last, counts, seed, mut earlier } = input;
+        let election = *trust.election_id();
+        let rules = trust.election().rules_version;
+        // From rules version 2, a unit closed by mistake can resume voting, so more batches may follow its "last" one.
+        let mut follows_last = false;
+        if let Some(part) = earlier.as_mut().filter(|part| rules > 1 && part.complete && number > part.batches) {
+            part.complete = false;
+            follows_last = true;
+        }
+        // Programs that predate rules version 3 use the seed directly. Do the same, so that a unit that started with
+        // such a program can continue.
+        let needs_unique_seed = rules < 3;
+        let seed = if needs_unique_seed { seed } else { seed.of_unit(&election, unit) };
+        let (part, body) =
+            Part::with_batch((election, unit), earlier.as_ref(), seed, definition, counts, (number, last))?;
+        Ok(Self { part, body, needs_unique_seed, number, follows_last })
+    }
+
+    /// Checks that the unit has really resumed voting, if this batch follows its last one. Only the ledger knows that,
+    /// so the check needs a node's `preview` of the batch.
+    ///
+    /// # Errors
+    /// Returns [`CountingError::AfterLast`] if the unit is still closed, or if no node was asked.
+    pub fn check_resumed(&self, preview: Option<&DraftAnswer>) -> Result<(), CountingError> {
+        if self.follows_last && preview.is_none_or(is_after_last) { Err(CountingError::AfterLast) } else { Ok(()) }
+    }
+
+    /// Checks in a node's `preview` that the ledger does not have this batch yet. It can have it if the connection
+    /// dropped before the verdict, or if a lost part is being recreated.
+    ///
+    /// A second record would count the ballots twice, and no part could open the unit's totals any more. If its counts
+    /// differed, the two commitments would also reveal the difference.
+    ///
+    /// # Errors
+    /// Returns [`DraftError::BatchRecorded`] or [`DraftError::LastBatchRecorded`] if the batch must not be signed.
+    pub fn check_not_recorded(&self, preview: &DraftAnswer) -> Result<(), DraftError> {
+        if is_after_last(preview) {
+            return Err(DraftError::LastBatchRecorded);
+        }
+        let gap = preview.flags.iter().find(|flag| flag.code == FlagCode::BatchNumberGap.number());
+        match gap.and_then(|gap| gap.detail).filter(|latest| *latest >= u64::from(self.number)) {
+            Some(latest) => Err(DraftError::BatchRecorded { number: self.number, next: latest.saturating_add(1) }),
+            None => Ok(()),
+        }
+    }
+}
+
+fn is_after_last(preview: &DraftAnswer) -> bool {
+    preview.refusal.as_ref().is_some_and(|refusal| refusal.code == Refusal::BatchAfterLast.number())
+}

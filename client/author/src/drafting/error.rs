@@ -1,0 +1,345 @@
+//! The reasons why a record should not be drafted, with their messages in all three languages.
+
+use crate::author::time_in_words;
+use crate::counting::CountingError;
+use std::fmt::{self, Display};
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::Title;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::verdict::Refusal;
+use tamga_verify::verify::VerifyError;
+use tamga_words::{Language, say};
+
+/// The reason why a record should not be drafted. `Display` gives the English message.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum DraftError {
+    /// The ledger could not be read or verified.
+    Verify(Box<VerifyError>),
+    /// A record could not be decoded or signed. Holds the underlying error's English message.
+    Record(String),
+    /// The ledger would reject the record.
+    WouldBeRejected {
+        /// The ledger's reason.
+        refusal: Refusal,
+        /// The units whose counts the record has to wait for, if that is the reason.
+        waiting_for: Vec<UnitId>,
+    },
+    /// The ledger does not have all parts of the election's definition yet.
+    DefinitionMissing,
+    /// Counts may not be shown yet.
+    Embargo {
+        /// When the embargo ends, in milliseconds since the Unix epoch.
+        ends_ms: u64,
+    },
+    /// The unit's last batch is already in the ledger.
+    LastBatchRecorded,
+    /// This batch is already in the ledger.
+    BatchRecorded {
+        /// The batch's number.
+        number: u32,
+        /// The number of the unit's next batch.
+        next: u64,
+    },
+    /// A part, the secret file that opens a unit's cells, cannot be used.
+    UnusablePart {
+        /// The caller's name for the part, usually its path.
+        path: String,
+        /// The reason why it cannot be used.
+        problem: PartProblem,
+    },
+    /// A total needs the parts of more units.
+    PartsMissing {
+        /// The units whose parts are missing.
+        units: Vec<UnitId>,
+    },
+    /// No unit has a hidden cell for this total.
+    NothingToSum,
+    /// The code does not belong to any line of the form.
+    UnknownLine {
+        /// The code that was given.
+        code: String,
+    },
+    /// A line of the form was given twice.
+    RepeatedLine {
+        /// The line's code.
+        code: String,
+    },
+    /// A line of the form was not given.
+    MissingLine {
+        /// The line's code.
+        code: String,
+        /// The line's title.
+        title: Box<Title>,
+    },
+    /// The counts for a constituency were given twice.
+    RepeatedConstituency {
+        /// The constituency's number.
+        number: u32,
+    },
+    /// There are so few ballots that their counts could reveal how individuals voted.
+    TooFewBallots {
+        /// The number of ballots.
+        ballots: u64,
+        /// The smallest number of ballots whose counts may be shown.
+        minimum: u64,
+        /// The unit's own constituency, or 0 if it has none.
+        constituency: u32,
+    },
+    /// A member is listed twice.
+    RepeatedMember {
+        /// The member's key.
+        key: KeyId,
+    },
+    /// Two members are listed as chair, or two as secretary.
+    RepeatedRole {
+        /// The role's name.
+        name: &'static str,
+    },
+    /// The ledger already has this act.
+    ActRecorded {
+        /// The act's number, as its issuer gave it.
+        number: String,
+        /// The entry number of the recorded copy.
+        leaf: u64,
+        /// The id of the recorded copy.
+        id: RecordId,
+    },
+    /// The election has no station with this number.
+    UnknownStation {
+        /// The number that was given.
+        number: u32,
+    },
+    /// An extension does not end within the week after the station's closing time.
+    ExtensionOutOfRange {
+        /// The station's number.
+        station: u32,
+        /// The station's closing time, in milliseconds since the Unix epoch.
+        closes_ms: u64,
+        /// The requested end of voting, in milliseconds since the Unix epoch.
+        until_ms: u64,
+    },
+    /// An act would take effect so far from election day that its date must be mistyped.
+    ImplausibleDate {
+        /// When the act would take effect, in milliseconds since the Unix epoch.
+        effective_ms: u64,
+        /// When voting ends, in milliseconds since the Unix epoch.
+        voting_ends_ms: u64,
+    },
+    /// The Roll seal was requested before the holders were named.
+    HoldersMissing,
+    /// The Roll seal was requested before every holder had passed the key test.
+    HoldersUntested {
+        /// The organisations whose holders have not passed it.
+        organisations: Vec<String>,
+    },
+    /// A quorum wants to seal a stage without the commission before the commission's deadline.
+    QuorumTooEarly {
+        /// The deadline, in milliseconds since the Unix epoch.
+        deadline_ms: u64,
+    },
+    /// An added voter would remain on another station's roll.
+    VoterOnTwoRolls {
+        /// The station that adds the voter.
+        station: u32,
+        /// The station that still lists the voter.
+        other: u32,
+    },
+}
+
+impl DraftError {
+    pub(super) fn from_verify(error: impl Into<VerifyError>) -> Self {
+        Self::Verify(Box::new(error.into()))
+    }
+
+    pub(super) fn from_record(error: impl Display) -> Self {
+        Self::Record(error.to_string())
+    }
+
+    /// Returns the message in the given language.
+    #[must_use]
+    pub fn message(&self, language: Language) -> String {
+        let translate = |value: &dyn Display| language.fault(&value.to_string());
+        let time = |time_ms: &u64| translate(&time_in_words(*time_ms));
+        match self {
+            Self::Verify(error) => translate(error),
+            Self::Record(error) => translate(error),
+            Self::WouldBeRejected { refusal, waiting_for } => describe_rejection(*refusal, waiting_for, language),
+            Self::DefinitionMissing => {
+                language.say("the ledger does not have the election's whole definition").to_owned()
+            }
+            Self::Embargo { ends_ms } => {
+                say!(language, "counts are not shown before the embargo ends: {ends}", ends = time(ends_ms))
+            }
+            Self::LastBatchRecorded => language
+                .say(
+                    "the unit's last batch is in the ledger already: nothing was drafted, only the part was made again",
+                )
+                .to_owned(),
+            Self::BatchRecorded { number, next } => say!(
+                language,
+                "batch {number} of this unit is in the ledger already, and its papers would count twice: nothing was \
+                 drafted, only the part was made again. Papers that were counted since are batch {next}",
+                number,
+                next
+            ),
+            Self::UnusablePart { path, problem } => problem.message(&translate(path), language),
+            Self::PartsMissing { units } => {
+                say!(language, "the parts of these units are missing: {units}", units = join(units))
+            }
+            Self::NothingToSum => language.say("no unit has a cell that is to be summed").to_owned(),
+            Self::UnknownLine { code } => say!(language, "the form has no line \"{code}\"", code = translate(code)),
+            Self::RepeatedLine { code } => say!(language, "line \"{code}\" is given twice", code = translate(code)),
+            Self::MissingLine { code, title } => say!(
+                language,
+                "line \"{code}\" ({title}) is missing",
+                code,
+                title = language.of(&title.ky, &title.ru, &title.en)
+            ),
+            Self::RepeatedConstituency { number } => {
+                say!(language, "votes for constituency {number} are given twice, and would count once", number)
+            }
+            Self::TooFewBallots { ballots, minimum, constituency } => say!(
+                language,
+                "counts of {papers} papers may not be shown, only of {least} or more: give --remote {own}=… for \
+                 --counts, and 0 in the lines that tell how papers were filled in",
+                papers = ballots,
+                least = minimum,
+                own = constituency
+            ),
+            Self::RepeatedMember { key } => say!(language, "member {key} is named twice", key),
+            Self::RepeatedRole { name } => {
+                say!(language, "a unit has one {name}: --role {name} is given twice", name = translate(name))
+            }
+            Self::ActRecorded { number, leaf, id } => say!(
+                language,
+                "act {number} is already in the ledger at leaf {leaf} (record {id}). To record it again on purpose, \
+                 add --allow-duplicate",
+                number = translate(number),
+                leaf,
+                id
+            ),
+            Self::UnknownStation { number } => say!(language, "there is no station {number}", number),
+            Self::ExtensionOutOfRange { station, closes_ms, until_ms } => say!(
+                language,
+                "station {number} closes at {closes}: voting can be extended to a later time, by a week at most, not to \
+                 {until}",
+                number = station,
+                closes = time(closes_ms),
+                until = time(until_ms)
+            ),
+            Self::ImplausibleDate { effective_ms, voting_ends_ms } => say!(
+                language,
+                "the act would hold from {at}, and voting ends at {voting}: check the date",
+                at = time(effective_ms),
+                voting = time(voting_ends_ms)
+            ),
+            Self::HoldersMissing => language
+                .say("the Roll seal needs holders: name them with tamga record draft holders (docs/HOLDERS.md)")
+                .to_owned(),
+            Self::HoldersUntested { organisations } => say!(
+                language,
+                "the holders of these organisations must first run tamga holders test: {names}",
+                names = translate(&abbreviate(organisations))
+            ),
+            Self::QuorumTooEarly { deadline_ms } => {
+                say!(language, "a quorum can only seal without the commission from {time} on", time = time(deadline_ms))
+            }
+            Self::VoterOnTwoRolls { station, other } => say!(
+                language,
+                "a voter to be added at station {station} stands on the roll of station {other}, and has to be struck \
+                 off there first",
+                station,
+                other
+            ),
+        }
+    }
+}
+
+impl Display for DraftError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.message(Language::En))
+    }
+}
+
+impl std::error::Error for DraftError {}
+
+/// The reason why a part does not open the cells that the ledger has.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum PartProblem {
+    /// The part belongs to another unit or count, or lacks some batches. Holds a description without its secrets.
+    Incomplete(String),
+    /// A part of the machine count was given for the hand total, or the other way round.
+    OtherBasis,
+    /// The ledger has no cell for this unit.
+    CellNotRecorded(UnitId),
+    /// The part has no opening for the constituency with this number.
+    CellMissing(u32),
+    /// The counts do not match the commitment in the ledger.
+    Mismatch {
+        /// The constituency's number.
+        constituency: u32,
+        /// The number of ballots according to the ledger.
+        recorded: u64,
+        /// The number of ballots according to the part.
+        found: u64,
+    },
+    /// The part's counts cannot be added to the total.
+    Unsummable(CountingError),
+}
+
+impl PartProblem {
+    pub(super) fn at(self, path: &str) -> DraftError {
+        DraftError::UnusablePart { path: path.to_owned(), problem: self }
+    }
+
+    fn message(&self, path: &str, language: Language) -> String {
+        match self {
+            Self::Incomplete(summary) => say!(
+                language,
+                "{path}: it is not the part of this unit's batches with the last one: {part}",
+                path,
+                part = language.fault(summary)
+            ),
+            Self::OtherBasis => {
+                say!(language, "{file}: it is of the other count: machine and hand are summed apart", file = path)
+            }
+            Self::CellNotRecorded(unit) => {
+                say!(language, "{file}: unit {unit} has no cell in the ledger", file = path, unit)
+            }
+            Self::CellMissing(number) => say!(language, "{path}: no cell {number}", path, number),
+            Self::Mismatch { constituency, recorded, found } => say!(
+                language,
+                "{path}: it does not open what the ledger holds of constituency {number} ({papers} papers in the \
+                 ledger, {here} here)",
+                path,
+                number = constituency,
+                papers = recorded,
+                here = found
+            ),
+            Self::Unsummable(error) => {
+                say!(language, "{path}: {error}", path, error = language.fault(&error.to_string()))
+            }
+        }
+    }
+}
+
+fn describe_rejection(refusal: Refusal, waiting_for: &[UnitId], language: Language) -> String {
+    let code = refusal.slug();
+    let text = language.say(refusal.text());
+    let message = say!(language, "the ledger would refuse it ({code}): {text}", code, text);
+    if waiting_for.is_empty() {
+        return message;
+    }
+    message + &say!(language, " Waiting for units {units}.", units = abbreviate(waiting_for))
+}
+
+fn join<T: ToString>(items: &[T]) -> String {
+    items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// Lists the first ten items, followed by the total if there are more.
+fn abbreviate<T: ToString>(items: &[T]) -> String {
+    if items.len() > 10 { format!("{}, … ({})", join(&items[..10]), items.len()) } else { join(items) }
+}

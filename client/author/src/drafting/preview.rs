@@ -1,0 +1,134 @@
+//! Asks a node about a draft without revealing anything that must stay secret.
+
+use super::DraftError;
+use std::borrow::Cow;
+use tamga_ledger::ids::{Maybe, Nonce, RecordId};
+use tamga_ledger::kinds::{
+    BallotBatch, Body as _, Countersign, IdentificationVoid, Kind, Protocol, SummaryTable, TerritorialTable,
+};
+use tamga_ledger::record::Record;
+use tamga_ledger::sign::Signer;
+use tamga_ledger::verdict::Refusal;
+use tamga_ledger::{commitment, reservation};
+use tamga_verify::source::{DraftAnswer, DraftQuestion, Objection};
+use tamga_verify::verify::{Opened, definition};
+use tamga_words::Language;
+
+/// A request for a draft's sequence number and expected verdict.
+pub struct PreviewRequest<'a> {
+    /// The unsigned record.
+    pub record: &'a Record,
+    /// How many consecutive sequence numbers to reserve, or 0 if the record is already numbered.
+    pub numbers: u32,
+    /// One of the record's signers, who signs the request. Unsigned requests share a smaller supply of numbers.
+    pub signer: Option<&'a dyn Signer>,
+    /// The current time, in milliseconds since the Unix epoch.
+    pub now_ms: u64,
+    /// Whether the record [discloses counts](discloses_counts) that are still under embargo. If so, its body is not
+    /// sent, because the node's operator could read it.
+    pub is_embargoed: bool,
+    /// The language of the node's explanations.
+    pub language: Language,
+}
+
+/// Asks a node for a draft's sequence number and expected verdict. The answer is not verified. Returns `None` if the
+/// source is a copy, a mirror or an older node.
+///
+/// # Errors
+/// Returns [`DraftError::Verify`] if the node does not answer, and [`DraftError::Record`] if the record is malformed or
+/// the request cannot be signed.
+pub fn preview_draft(opened: &Opened<'_>, request: &PreviewRequest<'_>) -> Result<Option<DraftAnswer>, DraftError> {
+    let PreviewRequest { record, numbers, signer, now_ms, is_embargoed, language } = *request;
+    // A node cannot judge a proof before it has the protocol, so only ask for a number.
+    let is_proof = record.kind == Kind::CellProof as u16;
+    let record = if is_embargoed || is_proof { Cow::Owned(placeholder(record)) } else { redact_for_preview(record)? };
+    let reservation = signer.map(|signer| reservation::sign(&record, numbers, now_ms, signer));
+    let reservation = reservation.transpose().map_err(DraftError::from_record)?;
+    let question = DraftQuestion { record: &record, numbers, reservation: reservation.as_deref(), language };
+    let answer = opened.files.source().draft(&question).map_err(DraftError::from_verify)?;
+    Ok(answer.map(|answer| match (is_embargoed, is_proof) {
+        (true, _) => with_embargo_refusal(answer),
+        (_, true) => DraftAnswer { refusal: None, flags: Vec::new(), ..answer },
+        _ => answer,
+    }))
+}
+
+/// Returns whether a record shows how ballots were filled in. It may have to read the election's definition.
+///
+/// # Errors
+/// Fails if the record's body is malformed, or if the definition is needed and cannot be read.
+pub fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<bool, DraftError> {
+    let body = &record.body;
+    let figures = match Kind::from_number(record.kind) {
+        Some(Kind::Protocol) => Protocol::from_bytes(body).map(|body| (body.lines, body.counts)),
+        Some(Kind::Countersign) => Countersign::from_bytes(body).map(|body| (body.lines, body.counts)),
+        Some(Kind::SummaryTable) if record.kind_version == TerritorialTable::VERSION => {
+            TerritorialTable::from_bytes(body).map(|body| (body.table.lines, body.table.counts))
+        }
+        Some(Kind::SummaryTable) => SummaryTable::from_bytes(body).map(|body| (body.lines, body.counts)),
+        kind => return Ok(kind == Some(Kind::TotalOpening)),
+    };
+    let (lines, counts) = figures.map_err(DraftError::from_record)?;
+    if !counts.is_empty() {
+        return Ok(true);
+    }
+    let definition = definition(opened).map_err(DraftError::from_verify)?.ok_or(DraftError::DefinitionMissing)?;
+    let mut disclosing = definition.forms().values().flat_map(|form| &form.lines).filter(|line| line.discloses == 1);
+    Ok(disclosing.any(|secret| lines.iter().any(|line| line.code == secret.code && line.value > 0)))
+}
+
+/// Returns whether a refusal is permanent: neither a later record nor waiting can make the ledger accept the record.
+#[must_use]
+pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
+    matches!(
+        refusal,
+        Refusal::SequenceUsed
+            | Refusal::SequenceTooOld
+            | Refusal::Expired
+            | Refusal::StageClosed
+            | Refusal::ScopeInvalid
+            | Refusal::ContentInvalid
+            | Refusal::KeyAlreadyRegistered
+            | Refusal::PossessionInvalid
+            | Refusal::KeyUnacceptable
+            | Refusal::KeyRevoked
+            | Refusal::CellsInvalid
+            | Refusal::FormUnknown
+            | Refusal::LinesMissing
+    )
+}
+
+/// Returns a record with the same signers and no content, which is enough to reserve a number.
+fn placeholder(record: &Record) -> Record {
+    let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
+    Record {
+        kind: Kind::IdentificationVoid as u16,
+        kind_version: IdentificationVoid::VERSION,
+        nonce: Nonce([0; 16]),
+        body: empty.to_bytes(),
+        confidential: Maybe(None),
+        ..record.clone()
+    }
+}
+
+/// Keeps the number reserved for a placeholder, and substitutes the embargo refusal that the real record would get.
+fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
+    let code = Refusal::Embargo.number();
+    let name = Some(Refusal::Embargo.slug().to_owned());
+    DraftAnswer { refusal: Some(Objection { code, name, text: None, detail: None }), flags: Vec::new(), ..answer }
+}
+
+/// Returns the version of a draft that may be sent to a node, with a batch's commitments blanked out.
+///
+/// A batch that is already in the ledger may be rebuilt from different counts. Two commitments with the same blinding
+/// factor reveal the difference between their counts, down to a single vote.
+fn redact_for_preview(record: &Record) -> Result<Cow<'_, Record>, DraftError> {
+    if record.kind != Kind::BallotBatch as u16 {
+        return Ok(Cow::Borrowed(record));
+    }
+    let mut batch = BallotBatch::from_bytes(&record.body).map_err(DraftError::from_record)?;
+    for cell in &mut batch.cells {
+        cell.commitment = commitment::sum(&[]);
+    }
+    Ok(Cow::Owned(Record { body: batch.to_bytes(), ..record.clone() }))
+}

@@ -1,0 +1,92 @@
+//! Works out the amendments that turn the rolls in the ledger into a corrected roll.
+
+use super::DraftError;
+use crate::author::RollChange;
+use crate::registry::ImportedRoll;
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::ids::RollLeaf;
+use tamga_verify::verify::RecordedRoll;
+
+/// Returns the change for each station whose `recorded` roll differs from `roll`. With `add_only`, nobody is removed.
+#[must_use]
+pub fn diff_rolls(
+    roll: &ImportedRoll,
+    recorded: &BTreeMap<u32, RecordedRoll>,
+    add_only: bool,
+) -> BTreeMap<u32, RollChange> {
+    let mut changes = BTreeMap::new();
+    for (station, before) in recorded {
+        let after: BTreeSet<RollLeaf> = roll.stations().get(station).into_iter().flatten().copied().collect();
+        let removed = if add_only { Vec::new() } else { before.leaves.difference(&after).copied().collect() };
+        let change = RollChange {
+            list_version: before.list_version,
+            before: before.leaves.len(),
+            removed,
+            added: after.difference(&before.leaves).copied().collect(),
+        };
+        if !change.removed.is_empty() || !change.added.is_empty() {
+            changes.insert(*station, change);
+        }
+    }
+    changes
+}
+
+/// Checks that no added voter remains on another roll. The ledger would reject that only after other voters had been
+/// removed. Each change's `removed` must be sorted, as [`diff_rolls`] returns it.
+///
+/// # Errors
+/// Returns [`DraftError::VoterOnTwoRolls`] for the first such voter.
+pub fn check_voters_on_one_roll(
+    changes: &BTreeMap<u32, RollChange>,
+    recorded: &BTreeMap<u32, RecordedRoll>,
+) -> Result<(), DraftError> {
+    // A national roll has millions of voters and thousands of stations, so look each recorded voter up only once.
+    let mut added: Vec<(RollLeaf, u32)> = Vec::new();
+    for (station, change) in changes {
+        added.extend(change.added.iter().map(|leaf| (*leaf, *station)));
+    }
+    added.sort_unstable();
+    for (other, roll) in recorded {
+        let is_removed =
+            |leaf: &RollLeaf| changes.get(other).is_some_and(|one| one.removed.binary_search(leaf).is_ok());
+        for leaf in &roll.leaves {
+            if let Ok(index) = added.binary_search_by_key(leaf, |(leaf, _)| *leaf)
+                && !is_removed(leaf)
+            {
+                return Err(DraftError::VoterOnTwoRolls { station: added[index].1, other: *other });
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Some voters from each station move to the next one.
+    #[test]
+    fn who_moves_has_to_be_struck_off_where_they_stood() {
+        const STATIONS: u32 = 20;
+        let leaf = |station: u32, voter: u8| {
+            let mut bytes = [voter; 16];
+            bytes[..4].copy_from_slice(&station.to_be_bytes());
+            RollLeaf(bytes)
+        };
+        let voters = |station: u32, count: u8| (0..count).map(move |voter| leaf(station, voter));
+        let mut changes = BTreeMap::new();
+        let mut recorded = BTreeMap::new();
+        for station in 0..STATIONS {
+            let removed = voters(station, 40).collect();
+            let added = voters((station + 1) % STATIONS, 40).collect();
+            changes.insert(station, RollChange { list_version: 1, before: 80, removed, added });
+            let leaves = voters(station, 80).collect();
+            recorded.insert(station, RecordedRoll { list_version: 1, amendments: 0, leaves });
+        }
+        assert!(check_voters_on_one_roll(&changes, &recorded).is_ok());
+        // One of them is not struck off at station 8.
+        changes.entry(8).or_default().removed.pop();
+        let message = check_voters_on_one_roll(&changes, &recorded).unwrap_err().to_string();
+        assert!(message.contains("station 7 stands on the roll of station 8"), "{message}");
+    }
+}
