@@ -1,35 +1,23 @@
-//! The command line.
+//! The top-level arguments and the list of commands.
 
-mod ceremony;
-mod day;
-mod election;
-mod governance;
-mod holders;
-mod legal;
-mod mirror;
-mod read;
-mod record;
-mod registry;
-mod signing;
-mod station;
-
-use clap::{Args, Parser, Subcommand};
-use tamga_ledger::ids::ElectionId;
+use super::holders::args::HoldersCommand;
+use super::monitor::args::{DownloadArgs, MirrorArgs, WatchArgs};
+use super::prepare::ceremony::args::CeremonyArgs;
+use super::prepare::election::args::ElectionCommand;
+use super::prepare::key_args::KeyCommand;
+use super::record::args::RecordCommand;
+use super::record::day_args::DayCommand;
+use super::record::governance_args::GovernanceCommand;
+use super::record::legal_args::{ActCommand, CaseCommand};
+use super::registry::args::{RegistryCommand, RollCommand};
+use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
+use super::results::protocols::args::ProtocolsCommand;
+use super::station::args::StationCommand;
+use super::verify::args::{
+    AuditArgs, BundleArgs, CheckpointArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
+};
+use clap::{Parser, Subcommand};
 use tamga_words::Language;
-
-pub(crate) use self::ceremony::*;
-pub(crate) use self::day::*;
-pub(crate) use self::election::*;
-pub(crate) use self::governance::*;
-pub(crate) use self::holders::*;
-pub(crate) use self::legal::*;
-pub(crate) use self::mirror::*;
-pub(crate) use self::read::*;
-pub(crate) use self::record::*;
-pub(crate) use self::registry::*;
-pub(crate) use self::signing::*;
-pub(crate) use self::station::*;
-pub(crate) use tamga_words::arguments::{end, language, parse};
 
 /// Checks an election ledger against its genesis digest, and writes records for it. Trusts no server.
 ///
@@ -53,48 +41,48 @@ pub(crate) struct Arguments {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Show the latest published checkpoint, or an earlier one, and who cosigned it.
-    Checkpoint(Checkpoint),
+    Checkpoint(CheckpointArgs),
     /// Make a receipt for one entry that verifies offline, in one file.
-    Prove(Prove),
+    Prove(ProveArgs),
     /// Write everything about a station, a constituency or some records into one file for a court, which verifies offline.
-    Bundle(Bundle),
+    Bundle(BundleArgs),
     /// Verify a file, offline: a receipt, a court's bundle, evidence, the genesis record, a checkpoint.
-    Verify(Verify),
+    Verify(VerifyArgs),
     /// Re-derive everything in a ledger and say what does not hold.
-    Audit(Audit),
+    Audit(AuditArgs),
     /// Show turnout and results, computed from the audited ledger.
-    Results(Results),
+    Results(ResultsArgs),
     /// Show one unit: its balance, its protocols with every version and what each changed, what observers say.
-    Unit(Unit),
+    Unit(UnitArgs),
     /// Check every summary table in force line by line against what it sums.
-    Tables(Tables),
+    Tables(TablesArgs),
     /// List what was refused, flagged or is missing, each with its entries.
-    Anomalies(Anomalies),
+    Anomalies(AnomaliesArgs),
     /// Write the results as tables (.xlsx, CSV) and as a NIST file (docs/EXPORTS.md).
-    Export(Export),
+    Export(ExportArgs),
     /// Copy a ledger into a folder.
-    Download(Download),
+    Download(DownloadArgs),
     /// Make or update a verified copy, with pages, that any web server can publish.
-    Mirror(Mirror),
+    Mirror(MirrorArgs),
     /// Found an election, as organisations: cards, a draft, signatures made apart, the genesis record. Needs no network.
-    Ceremony(CeremonyCommand),
+    Ceremony(CeremonyArgs),
     /// Write records of every kind: of the day, seals, acts, complaints, keys, decisions. Draft, sign apart, merge, submit.
     #[command(subcommand)]
     Record(RecordCommand),
     /// An older name of `record`, for decisions on nodes, keys and the trust policy.
     #[command(subcommand, hide = true)]
-    Governance(Governance),
+    Governance(GovernanceCommand),
     /// An older name of `record`, for legal acts.
     #[command(subcommand, hide = true)]
-    Act(Act),
+    Act(ActCommand),
     /// An older name of `record`, for complaints and incidents.
     #[command(subcommand, hide = true)]
     Case(CaseCommand),
     /// Show the inventory of equipment against what units use, or the history of one serial number.
-    Custody(CustodyShow),
+    Custody(CustodyArgs),
     /// An older name of `record`, for a commission's day.
     #[command(subcommand, hide = true)]
-    Day(Day),
+    Day(DayCommand),
     /// Open the totals of hidden counts, as a holder (docs/HOLDERS.md). The commands from `card` on are for rules
     /// versions 1 to 3.
     #[command(subcommand)]
@@ -104,22 +92,22 @@ pub(crate) enum Command {
     Key(KeyCommand),
     /// Pin elections by name, once: then `tamga audit NAME` knows the digest and the address.
     #[command(subcommand)]
-    Trust(Trust),
+    Trust(TrustCommand),
     /// Read evidence files.
     #[command(subcommand)]
-    Evidence(Evidence),
+    Evidence(EvidenceCommand),
     /// Check tables of protocols, also of elections held elsewhere, with a form's control relations; compare paper copies with the
     /// ledger.
     #[command(subcommand)]
-    Protocols(Protocols),
+    Protocols(ProtocolsCommand),
     /// Watch all nodes and mirrors: compare what they show, judge every entry, alarm, keep evidence.
-    Watch(Watch),
+    Watch(WatchArgs),
     /// Make, check, show and submit the definition of an election (docs/ELECTION.md).
     #[command(subcommand)]
     Election(ElectionCommand),
     /// Import the voters' roll, put it into the ledger, correct it, and look voters up: the registry's tool (docs/ROLL.md).
     #[command(subcommand)]
-    Roll(Roll),
+    Roll(RollCommand),
     /// Run a polling station's desk: identify voters, report the unit's day, with a line and without (docs/STATION.md).
     #[command(subcommand)]
     Station(StationCommand),
@@ -169,25 +157,6 @@ impl Command {
             Self::Pages { .. } => "pages",
         }
     }
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct Pinned {
-    /// The election's genesis digest: 64 hexadecimal digits, from a source you trust (a newspaper, a gazette), in groups of four
-    /// or not. Or the name under which it is pinned (tamga trust add). Without it: the election whose name stands in place of an
-    /// address, or that in TAMGA_GENESIS, or the only one that is pinned.
-    #[arg(long, value_name = "DIGEST")]
-    pub(crate) genesis: ElectionId,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct Place {
-    /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name; audit also
-    /// takes a court's bundle. https://host:port#KEY insists on a server whose public key has this SHA-256.
-    #[arg(value_name = "URL|DIR")]
-    pub(crate) source: String,
-    #[command(flatten)]
-    pub(crate) pinned: Pinned,
 }
 
 #[cfg(test)]

@@ -5,9 +5,11 @@
 //! can change that folder could change the pinned digest too. If the key is missing or different, or the cache was
 //! modified, the whole ledger is read again.
 
-use crate::args::Going;
-use crate::output::{CheckpointView, FromAudit, Output, advance};
-use crate::trust::{Pins, cache_folder, config_folder};
+use super::args::AuditCacheArgs;
+use super::checkpoint_view::{CheckpointView, EarlierAudit};
+use super::files::{cache_folder, config_folder};
+use super::output::{Output, advance};
+use super::pins::Pins;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -18,45 +20,45 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 
-const KEY: &str = "memory.key";
+const CACHE_KEY_FILE: &str = "memory.key";
 /// The subfolder that caches the state at the most recently requested earlier size.
-const EARLIER: &str = "earlier";
+const EARLIER_FOLDER: &str = "earlier";
 
 /// An election's audit cache, locked for one process.
-struct Held {
+struct LockedCache {
     memory: Memory,
-    /// The state at an earlier size, if one was asked for.
+    /// The cache for the state at an earlier size.
     earlier: Memory,
     _lock: Option<LockGuard>,
 }
 
 /// Opens the audit cache. Returns `None` if the election is not pinned or another process is using the cache.
-fn held(going: &Going, election: &ElectionId) -> Option<Held> {
+fn open_cache(cache: &AuditCacheArgs, election: &ElectionId) -> Option<LockedCache> {
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let now_ms = SystemClock.now_ms();
-    if let Some(folder) = &going.memory {
-        let earlier = Memory::new(Arc::clone(&disk), &folder.join(EARLIER));
-        return Some(Held { memory: Memory::new(disk, folder).at(now_ms), earlier, _lock: None });
+    if let Some(folder) = &cache.memory {
+        let earlier = Memory::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
+        return Some(LockedCache { memory: Memory::new(disk, folder).at(now_ms), earlier, _lock: None });
     }
     if !Pins::read(&*disk).ok()?.has(election) {
         return None;
     }
     let folder: PathBuf = cache_folder()?.join("audits").join(election.to_string());
-    let key = key(&*disk).ok()?;
+    let key = load_cache_key(&*disk).ok()?;
     disk.create_dir_all(&folder).ok()?;
     let lock = match disk.lock(&folder.join("lock")) {
         Ok(lock) => Some(lock),
         Err(error) if error.kind() == io::ErrorKind::Unsupported => None,
         Err(_) => return None,
     };
-    let earlier = Memory::new(Arc::clone(&disk), &folder.join(EARLIER)).sealed(key);
-    Some(Held { memory: Memory::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
+    let earlier = Memory::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER)).sealed(key);
+    Some(LockedCache { memory: Memory::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
 }
 
 /// Returns this user's cache key, creating it on first use.
-fn key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
+fn load_cache_key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
     let folder = config_folder().ok_or(io::ErrorKind::NotFound)?;
-    let path = folder.join(KEY);
+    let path = folder.join(CACHE_KEY_FILE);
     match disk.read(&path, 32) {
         Ok(bytes) => return bytes.try_into().map_err(|_| io::ErrorKind::InvalidData.into()),
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -69,62 +71,62 @@ fn key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
 }
 
 /// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
-pub(crate) fn go_on(
+pub(super) fn resume_audit(
     opened: &Opened<'_>,
-    going: &Going,
+    cache: &AuditCacheArgs,
     output: &Output,
 ) -> Result<(Audited, CheckpointView), VerifyError> {
-    go_on_to(opened, going, None, output)
+    resume_audit_with_earlier(opened, cache, None, output)
 }
 
-/// Like `go_on`, but also returns the state at an earlier size.
-pub(crate) fn go_on_to(
+/// Like [`resume_audit`], but also returns the state at an earlier size.
+pub(crate) fn resume_audit_with_earlier(
     opened: &Opened<'_>,
-    going: &Going,
+    cache: &AuditCacheArgs,
     earlier: Option<TreeSize>,
     output: &Output,
 ) -> Result<(Audited, CheckpointView), VerifyError> {
-    let (audited, checkpoint) = judge_to(opened, going, earlier, output)?;
+    let (audited, checkpoint) = run_audit(opened, cache, earlier, output)?;
     if let Some(why) = &audited.memory_unused {
-        output.remark(&output.language().fault(why));
+        output.print_notice(&output.language().fault(why));
     }
     Ok((audited, checkpoint))
 }
 
 /// Audits the new entries, or all of them. The returned checkpoint view says when the cached ones were audited.
-pub(crate) fn judge(
+pub(crate) fn audit_quietly(
     opened: &Opened<'_>,
-    going: &Going,
+    cache: &AuditCacheArgs,
     output: &Output,
 ) -> Result<(Audited, CheckpointView), VerifyError> {
-    judge_to(opened, going, None, output)
+    run_audit(opened, cache, None, output)
 }
 
-fn judge_to(
+fn run_audit(
     opened: &Opened<'_>,
-    going: &Going,
+    cache: &AuditCacheArgs,
     earlier: Option<TreeSize>,
     output: &Output,
 ) -> Result<(Audited, CheckpointView), VerifyError> {
     let bar = output.progress("auditing entries");
-    let heard = |done, all| advance(&bar, done, all);
-    let (audited, time_ms) = match held(going, opened.trust.election_id()) {
-        Some(Held { memory, earlier: mut kept, _lock }) => {
-            let mut memory = if going.afresh { memory.afresh() } else { memory };
+    let progress = |done, all| advance(&bar, done, all);
+    let (audited, time_ms) = match open_cache(cache, opened.trust.election_id()) {
+        Some(LockedCache { memory, earlier: mut kept, _lock }) => {
+            let mut memory = if cache.afresh { memory.afresh() } else { memory };
             let time_ms = memory.time_ms();
             let audited = match earlier {
-                None => audit_remembering(opened, &mut memory, heard),
-                Some(size) if going.afresh => audit_keeping(opened, Some(size), heard),
-                Some(size) => audit_as_of(opened, &mut memory, &mut kept, size, heard),
+                None => audit_remembering(opened, &mut memory, progress),
+                Some(size) if cache.afresh => audit_keeping(opened, Some(size), progress),
+                Some(size) => audit_as_of(opened, &mut memory, &mut kept, size, progress),
             };
             (audited, time_ms)
         }
-        None => (audit_keeping(opened, earlier, heard), None),
+        None => (audit_keeping(opened, earlier, progress), None),
     };
     bar.finish_and_clear();
     let audited = audited?;
-    let mut checkpoint = CheckpointView::of(&opened.checkpoint, &opened.trust);
+    let mut checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     let entries = audited.report.entries_before;
-    checkpoint.from_audit = (entries > 0).then_some(FromAudit { entries, time_ms });
+    checkpoint.from_audit = (entries > 0).then_some(EarlierAudit { entries, time_ms });
     Ok((audited, checkpoint))
 }

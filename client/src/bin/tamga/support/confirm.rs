@@ -1,14 +1,14 @@
 //! Asks for confirmation before an irreversible action. Scripts pass `--yes` instead.
 
-use crate::failure::{Done, failed, said};
+use super::error::{CliResult, library_error, usage_error};
 use std::io::{self, BufRead as _, IsTerminal as _};
-use tamga_client::evidence::Language;
+use tamga_words::Language;
 
 /// The accepted ways to answer "yes", in all three languages.
 const YES: [&str; 6] = ["yes", "y", "да", "ооба", "oba", "ooba"];
 
 /// Succeeds if the user confirms. `what` is a sentence describing the irreversible effect.
-pub(crate) fn confirmed(yes: bool, what: &str, language: Language) -> Done {
+pub(crate) fn confirm(yes: bool, what: &str, language: Language) -> CliResult {
     if yes {
         return Ok(());
     }
@@ -16,10 +16,10 @@ pub(crate) fn confirmed(yes: bool, what: &str, language: Language) -> Done {
         let question = language.say("This cannot be undone. Go on? (yes / no)");
         eprint!("{what}. {question} ");
         let mut line = String::new();
-        io::stdin().lock().read_line(&mut line).map_err(failed)?;
+        io::stdin().lock().read_line(&mut line).map_err(library_error)?;
         if YES.contains(&line.trim().to_lowercase().as_str()) {
             return Ok(());
         }
     }
-    Err(said!("nothing was done: {what}. If it has to be so, give --yes", what))
+    Err(usage_error!("nothing was done: {what}. If it has to be so, give --yes", what))
 }

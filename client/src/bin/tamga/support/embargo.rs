@@ -1,18 +1,17 @@
 //! Finds out when a record with counts may leave this machine.
 
-use crate::day::known_definition;
-use crate::duplicates::recorded_acts;
-use crate::failure::Failure;
-use crate::output::Output;
-use crate::second_signature::has_rules_4;
+use super::error::{Failure, draft_error};
+use super::ledger::{has_rules_4, read_recorded_acts, require_definition};
+use super::output::Output;
 use std::sync::OnceLock;
 use tamga_client::author;
-use tamga_client::evidence::Language;
+use tamga_client::drafting::discloses_counts;
 use tamga_client::verify::Opened;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_words::Language;
 
 /// The definition and the acts. They are read once, although one command may check a hundred records.
 static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
@@ -33,7 +32,7 @@ pub(crate) fn embargo_end_ms(opened: &Opened<'_>, scope: Scope) -> Result<u64, F
         Some(schedule) => schedule,
         None => {
             let without_progress = Output::new(true, Language::En);
-            let schedule = (known_definition(opened)?, recorded_acts(opened, &without_progress)?);
+            let schedule = (require_definition(opened)?, read_recorded_acts(opened, &without_progress)?);
             SCHEDULE.get_or_init(|| schedule)
         }
     };
@@ -41,6 +40,15 @@ pub(crate) fn embargo_end_ms(opened: &Opened<'_>, scope: Scope) -> Result<u64, F
 }
 
 /// Whether counts about `scope` are still under embargo.
-pub(crate) fn is_embargoed(opened: &Opened<'_>, scope: Scope) -> Result<bool, Failure> {
+fn is_embargoed(opened: &Opened<'_>, scope: Scope) -> Result<bool, Failure> {
     Ok(now_ms(opened) < embargo_end_ms(opened, scope)?)
+}
+
+/// Whether a record shows how ballots were filled in and the embargo is still running. Such a record must not be sent
+/// to a node: the ledger would refuse it, and the node's operator could read the counts.
+pub(crate) fn is_held_by_embargo(opened: &Opened<'_>, record: &Record) -> Result<bool, Failure> {
+    if has_rules_4(opened) {
+        return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);
+    }
+    Ok(is_embargoed(opened, record.scope)? && discloses_counts(opened, record).map_err(draft_error)?)
 }

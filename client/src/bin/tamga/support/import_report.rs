@@ -1,12 +1,18 @@
-//! Reports the rows and columns of a table that were not imported.
+//! Reports the errors in an imported table, and the rows and columns that were skipped.
 
+use super::error::{Failure, invalid_file};
+use super::output::Output;
 use serde::Serialize;
-use tamga_client::evidence::Language;
+use std::path::Path;
+use tamga_client::election::import::{ImportError, RowFault, RowFaults};
+use tamga_client::verify::Weight;
 use tamga_tables::read::{Omissions, UnreadColumn};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// The maximum number of rows listed in a message. JSON output has all of them.
 const ROWS_LISTED_MAX: usize = 100;
+/// The maximum number of invalid rows printed as text. JSON output has all of them.
+const ROW_ERRORS_SHOWN_MAX: usize = 100;
 
 /// The rows and columns that an import skipped, apart from totals, which each command reports under its own key.
 #[derive(Default, Serialize)]
@@ -56,7 +62,47 @@ impl OmittedView {
 }
 
 /// Lists row numbers for a sentence.
-pub(crate) fn list_rows(rows: &[u64]) -> String {
+fn list_rows(rows: &[u64]) -> String {
     let listed = rows.iter().take(ROWS_LISTED_MAX).map(u64::to_string);
     listed.chain((rows.len() > ROWS_LISTED_MAX).then(|| "…".to_owned())).collect::<Vec<_>>().join(", ")
+}
+
+#[derive(Serialize)]
+struct TableErrors<'a> {
+    table: String,
+    #[serde(flatten)]
+    faults: &'a RowFaults,
+}
+
+/// Reports a failed import, either as a list of invalid rows or as one error about the whole table. Nothing has been
+/// written at this point.
+pub(crate) fn report_import_error(command: &str, table: &Path, error: ImportError, output: &Output) -> Failure {
+    let faults = match error {
+        ImportError::Rows(faults) => faults,
+        other => return invalid_file(table, other),
+    };
+    let language = output.language();
+    let table = table.display();
+    let content = TableErrors { table: table.to_string(), faults: &faults };
+    output.print(command, "faults", &content, || {
+        let row = language.say("row");
+        let line =
+            |(line, fault): &(u64, RowFault)| format!("{table}, {row} {line}: {}", language.fault(&fault.to_string()));
+        let mut lines: Vec<String> = faults.list.iter().take(ROW_ERRORS_SHOWN_MAX).map(line).collect();
+        if faults.list.len() > ROW_ERRORS_SHOWN_MAX {
+            lines.push(format!("{} {}", language.say("and more:"), faults.list.len() - ROW_ERRORS_SHOWN_MAX));
+        }
+        let lines = lines.join("\n");
+        format!("{lines}\n{}", language.say("Nothing was written."))
+    });
+    Failure::Reported(Weight::Refuted)
+}
+
+/// Returns a message that lists the rows skipped as totals, or an empty string if there are none.
+pub(crate) fn format_skipped_totals(lines: &[u64], language: Language) -> String {
+    if lines.is_empty() {
+        return String::new();
+    }
+    let rows = list_rows(lines);
+    say!(language, "left out, because they are sums: rows {rows}\n", rows)
 }

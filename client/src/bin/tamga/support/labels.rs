@@ -1,18 +1,16 @@
 //! The terms used in reports, in Kyrgyz, Russian and English. The matches are exhaustive, so a new variant does not
 //! compile until it has a label.
 
-use tamga_client::evidence::Language;
 use tamga_client::monitor::AlarmKind;
-use tamga_client::report::AnomalyKind;
-pub(crate) use tamga_client::report::{about_word, effect_word, issuer_word, withheld_word};
+use tamga_client::report::{AnomalyKind, SurvivingCopy};
 use tamga_ledger::balance::Term;
 use tamga_ledger::kinds::{Finding, HolderClass, ProtocolBasis};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::verdict::{FlagCode, Refusal};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Returns the label for a unit's status.
-pub(crate) const fn status_word(status: UnitStatus, language: Language) -> &'static str {
+pub(crate) const fn unit_status_label(status: UnitStatus, language: Language) -> &'static str {
     match status {
         UnitStatus::NotOpened => language.say("not opened"),
         UnitStatus::Open => language.say("open"),
@@ -22,7 +20,7 @@ pub(crate) const fn status_word(status: UnitStatus, language: Language) -> &'sta
 }
 
 /// Returns the label for a quantity that a balance compares.
-pub(crate) const fn term_word(term: Term, language: Language) -> &'static str {
+pub(crate) const fn term_label(term: Term, language: Language) -> &'static str {
     match term {
         Term::Ballots => language.say("ballots given out"),
         Term::Slips => language.say("slips kept"),
@@ -35,7 +33,7 @@ pub(crate) const fn term_word(term: Term, language: Language) -> &'static str {
 }
 
 /// Returns the label for the kind of count that a protocol is based on.
-pub(crate) const fn basis_word(basis: ProtocolBasis, language: Language) -> &'static str {
+pub(crate) const fn basis_label(basis: ProtocolBasis, language: Language) -> &'static str {
     match basis {
         ProtocolBasis::Machine => language.say_as("tamga", "machine"),
         ProtocolBasis::Hand => language.say("hand"),
@@ -45,7 +43,7 @@ pub(crate) const fn basis_word(basis: ProtocolBasis, language: Language) -> &'st
 }
 
 /// Returns the label for an observer's finding.
-pub(crate) const fn finding_word(finding: Finding, language: Language) -> &'static str {
+pub(crate) const fn finding_label(finding: Finding, language: Language) -> &'static str {
     match finding {
         Finding::Assent => language.say("saw the same figures"),
         Finding::Copy => language.say("has a copy with these figures"),
@@ -55,7 +53,7 @@ pub(crate) const fn finding_word(finding: Finding, language: Language) -> &'stat
 }
 
 /// Returns the label for a class of key holder.
-pub(crate) const fn holder_word(class: HolderClass, language: Language) -> &'static str {
+pub(crate) const fn holder_label(class: HolderClass, language: Language) -> &'static str {
     match class {
         HolderClass::Organisation => language.say("an organisation"),
         HolderClass::Registry => language.say("the registry"),
@@ -71,7 +69,7 @@ pub(crate) const fn holder_word(class: HolderClass, language: Language) -> &'sta
 }
 
 /// Returns the label for the reason why a protocol replaces another (FORMAT.md §5).
-pub(crate) const fn reason_word(explanation: u32, language: Language) -> &'static str {
+pub(crate) const fn correction_reason_label(explanation: u32, language: Language) -> &'static str {
     match explanation {
         0 => language.say("none given"),
         1 => language.say("an error of arithmetic"),
@@ -85,7 +83,7 @@ pub(crate) const fn reason_word(explanation: u32, language: Language) -> &'stati
 }
 
 /// Returns the heading for a group of anomalies.
-pub(crate) const fn anomaly_word(kind: AnomalyKind, language: Language) -> &'static str {
+pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'static str {
     match kind {
         AnomalyKind::SecondAttempt => language.say("second attempts, refused"),
         AnomalyKind::OfflineConflict => language.say("conflicts from offline work"),
@@ -118,14 +116,14 @@ pub(crate) const fn anomaly_word(kind: AnomalyKind, language: Language) -> &'sta
 }
 
 /// Names the records that explain why a unit's figure is acceptable although it does not add up.
-pub(crate) fn explained_in_words(leaves: &[u64], language: Language) -> String {
+pub(crate) fn describe_explanation(leaves: &[u64], language: Language) -> String {
     let leaves = leaves.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
     let what = language.say("explained by a voter who was identified elsewhere as well: leaf");
     format!("{what} {leaves}")
 }
 
 /// Returns the label for a kind of alarm. The alarm's own text has the details.
-pub(crate) const fn alarm_word(kind: AlarmKind, language: Language) -> &'static str {
+pub(crate) const fn alarm_label(kind: AlarmKind, language: Language) -> &'static str {
     match kind {
         AlarmKind::SplitView => language.say("two signed checkpoints contradict each other"),
         AlarmKind::Regress => language.say("a smaller checkpoint is shown than before"),
@@ -143,7 +141,7 @@ pub(crate) const fn alarm_word(kind: AlarmKind, language: Language) -> &'static 
 }
 
 /// Translates a node's verdict and explains its codes. In English it is returned unchanged.
-pub(crate) fn verdict_in_words(verdict: &str, language: Language) -> String {
+pub(crate) fn translate_verdict(verdict: &str, language: Language) -> String {
     if language == Language::En {
         return verdict.to_owned();
     }
@@ -163,4 +161,24 @@ pub(crate) fn verdict_in_words(verdict: &str, language: Language) -> String {
         "accepted" => language.say("accepted").to_owned(),
         other => language.fault(other),
     }
+}
+
+/// Lists the first ten items, followed by the total if there are more.
+pub(crate) fn abbreviate_list<T: ToString>(items: &[T]) -> String {
+    let first = items.iter().take(10).map(ToString::to_string).collect::<Vec<_>>().join(", ");
+    if items.len() > 10 { format!("{first}, … ({})", items.len()) } else { first }
+}
+
+/// Formats the warning about an act that is still in force although another copy was cancelled or suspended.
+pub(crate) fn describe_surviving_copy(survivor: &SurvivingCopy, language: Language) -> String {
+    let SurvivingCopy { number, leaf, record, set_aside_leaf, .. } = survivor;
+    say!(
+        language,
+        "WARNING: act {number} was recorded more than once. The copy at leaf {set_aside_leaf} is cancelled or \
+         suspended, but the copy at leaf {leaf} is still in force (record {record})",
+        number,
+        set_aside_leaf,
+        leaf,
+        record
+    )
 }

@@ -1,11 +1,10 @@
-//! The servers of a pinned election, and which of them are the nodes to submit to.
+//! Decides which of a pinned election's servers are the nodes to submit to.
 //!
 //! The ledger registers the nodes' keys but not their addresses. An address and its node id are only hints: the TLS
 //! handshake checks the registered key.
 
-use super::Pins;
-use crate::failure::{Failure, failed, said};
-use serde::{Deserialize, Serialize};
+use super::error::{Failure, library_error, usage_error};
+use super::pins::{Pin, PinnedServer, Pins};
 use std::sync::Arc;
 use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::trust::Trust;
@@ -15,36 +14,11 @@ use tamga_platform::entropy::OsEntropy;
 /// A node's id and its `HOST:PORT`.
 pub(crate) type NodeAddress = (u32, String);
 
-/// A node, a mirror or the folder of a copy.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Server {
-    pub(crate) address: String,
-    /// The id that it reported when it was pinned. `None` if it is not a node or did not answer.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) node: Option<u32>,
-    /// It is known to be a mirror or a copy, which accepts no records.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) read_only: bool,
-}
-
-impl Server {
-    pub(crate) const fn new(address: String) -> Self {
-        Self { address, node: None, read_only: false }
-    }
-
-    /// Whether this is the source with that name, which has neither a `#KEY` nor a trailing slash.
-    pub(crate) fn is_named(&self, name: &str) -> bool {
-        let base = |address: &str| address.split('#').next().unwrap_or_default().trim_end_matches('/').to_owned();
-        base(&self.address) == base(name)
-    }
-}
-
 /// Returns the nodes that are pinned together with the named source, starting with that source. The result is empty if
 /// the source is pinned alone or not at all.
 pub(crate) fn pinned_nodes(trust: &Trust, source: &str, disk: &dyn Disk) -> Vec<NodeAddress> {
     let pins = Pins::read(disk).unwrap_or_default();
-    let mut lists = pins.0.values().filter(|pin| pin.genesis == *trust.election_id()).map(super::Pin::all_servers);
+    let mut lists = pins.0.values().filter(|pin| pin.genesis == *trust.election_id()).map(Pin::all_servers);
     let list = lists.find(|servers| servers.len() > 1 && servers.iter().any(|server| server.is_named(source)));
     let mut servers = list.unwrap_or_default();
     servers.sort_by_key(|server| !server.is_named(source));
@@ -52,14 +26,14 @@ pub(crate) fn pinned_nodes(trust: &Trust, source: &str, disk: &dyn Disk) -> Vec<
 }
 
 /// Pairs the ledger's current nodes with these servers' addresses.
-pub(crate) fn assign_nodes(trust: &Trust, servers: &[Server]) -> Vec<NodeAddress> {
+pub(crate) fn assign_nodes(trust: &Trust, servers: &[PinnedServer]) -> Vec<NodeAddress> {
     let members: Vec<u32> = trust.registry().members().map(|(id, _)| id).collect();
     assign_ids(&members, servers)
 }
 
 /// Assigns node ids to servers. A server with an unknown or removed id was down when it was pinned, or has since been
 /// replaced. It is tried last, once under each node id that has no address.
-fn assign_ids(members: &[u32], servers: &[Server]) -> Vec<NodeAddress> {
+fn assign_ids(members: &[u32], servers: &[PinnedServer]) -> Vec<NodeAddress> {
     let mut nodes = Vec::new();
     let mut unidentified = Vec::new();
     for server in servers.iter().filter(|server| !server.read_only) {
@@ -76,8 +50,8 @@ fn assign_ids(members: &[u32], servers: &[Server]) -> Vec<NodeAddress> {
     nodes
 }
 
-/// `HOST:PORT` of a URL; `None` for a folder.
-pub(crate) fn host_and_port(url: &str) -> Option<String> {
+/// Returns a URL's `HOST:PORT`, or `None` for a folder.
+pub(super) fn host_and_port(url: &str) -> Option<String> {
     let (scheme, rest) = url.split_once("://")?;
     let host = rest.split(['/', '#']).next().unwrap_or_default();
     let has_port = host.rsplit_once(':').is_some_and(|(_, port)| port.bytes().all(|byte| byte.is_ascii_digit()));
@@ -86,8 +60,8 @@ pub(crate) fn host_and_port(url: &str) -> Option<String> {
 }
 
 /// The error for a command that has to submit and knows only a mirror or a copy.
-pub(crate) fn not_a_node() -> Failure {
-    said!("this is no node: say with --node N=HOST:PORT where to submit")
+pub(crate) fn not_a_node_error() -> Failure {
+    usage_error!("this is no node: say with --node N=HOST:PORT where to submit")
 }
 
 /// Creates a client that tries these nodes in order. Call it inside a runtime.
@@ -98,7 +72,8 @@ pub(crate) fn connect(trust: Trust, nodes: &[NodeAddress], options: DeviceOption
         transport: Transport::Tls,
     };
     let endpoints: Vec<NodeEndpoint> = nodes.iter().map(endpoint).collect();
-    DeviceClient::new(Arc::new(trust), &endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy)).map_err(failed)
+    DeviceClient::new(Arc::new(trust), &endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy))
+        .map_err(library_error)
 }
 
 #[cfg(test)]
@@ -107,11 +82,11 @@ mod tests {
 
     #[test]
     fn unidentified_and_replaced_servers_are_tried_as_the_nodes_without_an_address() {
-        let server = |address: &str, node| Server { node, ..Server::new(address.to_owned()) };
+        let server = |address: &str, node| PinnedServer { node, ..PinnedServer::new(address.to_owned()) };
         let servers = [
             server("https://down.example#00", None),
             server("https://[::1]:8001/", Some(1)),
-            Server { read_only: true, ..server("https://mirror.example", None) },
+            PinnedServer { read_only: true, ..server("https://mirror.example", None) },
             server("/copy", None),
             server("http://replaced.example", Some(3)),
         ];

@@ -1,13 +1,14 @@
-//! Resolves names to keys: organisations by their name, and people by a file name.
+//! Converts between signers' names and keys, and checks when rules version 4 needs a second organisation.
 //!
-//! The ledger knows people only by their keys. The drafter has either each holder's registration request (`tamga key
-//! request`) or the holder's key folder.
+//! The ledger knows organisations by name, but people only by their keys. A person is named by a file: either their
+//! registration request (`tamga key request`) or their key folder.
 
-use crate::drafting::signers;
-use crate::failure::{Failure, said};
-use crate::governance::FILE_BYTES_MAX;
+use super::error::{CliResult, Failure, unknown_organisation, usage_error};
+use super::files::SMALL_FILE_BYTES_MAX;
+use super::ledger::has_rules_4;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_client::author::Draft;
 use tamga_client::verify::Opened;
 use tamga_keys::{KeyFile, Purpose};
 use tamga_ledger::codec;
@@ -16,44 +17,111 @@ use tamga_ledger::kinds::KeyGrant;
 use tamga_platform::disk::Disk;
 
 /// The file extension of a key registration request.
-pub(crate) const REQUEST: &str = "request";
+pub(crate) const REQUEST_EXTENSION: &str = "request";
 
 /// Resolves `who` as a literal public key, an organisation's current record key, or a person whose file is present.
-pub(crate) fn key_of(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
+pub(crate) fn resolve_key(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
     if let Ok(key) = who.parse() {
         return Ok(key);
     }
-    if let Ok(keys) = signers(opened, &[who.to_owned()]) {
-        return keys.first().copied().ok_or_else(|| nobody(opened, who));
+    if let Ok(keys) = organisation_record_keys(opened, &[who.to_owned()]) {
+        return keys.first().copied().ok_or_else(|| unknown_signer(opened, who));
     }
-    key_in_files(who, disk).ok_or_else(|| nobody(opened, who))
+    find_key_in_files(who, disk).ok_or_else(|| unknown_signer(opened, who))
 }
 
-/// Resolves `who` as a literal key id, or as in `key_of`.
-pub(crate) fn id_of(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
-    who.parse().or_else(|_| key_of(opened, who, disk).map(|key| key.id()))
+/// Resolves `who` as a literal key id, or as in [`resolve_key`].
+pub(crate) fn resolve_key_id(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
+    who.parse().or_else(|_| resolve_key(opened, who, disk).map(|key| key.id()))
 }
 
-fn key_in_files(who: &str, disk: &Arc<dyn Disk>) -> Option<PublicKey> {
-    let asked = |path: &Path| {
-        let bytes = disk.read(path, FILE_BYTES_MAX).ok()?;
+fn find_key_in_files(who: &str, disk: &Arc<dyn Disk>) -> Option<PublicKey> {
+    let from_request = |path: &Path| {
+        let bytes = disk.read(path, SMALL_FILE_BYTES_MAX).ok()?;
         codec::decode::<KeyGrant>(&bytes, bytes.len()).ok().map(|grant| grant.key)
     };
-    let own = |path: &Path| KeyFile::read_path(&**disk, path, Purpose::Record).ok().map(|file| file.public_key());
-    let named = Path::new(who);
-    asked(named)
-        .or_else(|| asked(&PathBuf::from(format!("{who}.{REQUEST}"))))
-        .or_else(|| own(&named.join(Purpose::Record.file())))
+    let from_key_file =
+        |path: &Path| KeyFile::read_path(&**disk, path, Purpose::Record).ok().map(|file| file.public_key());
+    let location = Path::new(who);
+    from_request(location)
+        .or_else(|| from_request(&PathBuf::from(format!("{who}.{REQUEST_EXTENSION}"))))
+        .or_else(|| from_key_file(&location.join(Purpose::Record.file())))
 }
 
-fn nobody(opened: &Opened<'_>, who: &str) -> Failure {
+fn unknown_signer(opened: &Opened<'_>, who: &str) -> Failure {
     let known: Vec<&str> = opened.trust.election().organisations.iter().map(|one| one.name.as_str()).collect();
     let known = known.join(", ");
-    said!(
+    usage_error!(
         "“{who}” is no organisation ({known}), neither a public key nor the id of one, and there is no file \
          {who}.{REQUEST} here",
         who,
         known,
-        REQUEST
+        REQUEST = REQUEST_EXTENSION
     )
+}
+
+/// Returns the keys of the signers named with `--by`, or the commission's key if there are none.
+pub(crate) fn signers_or_commission(
+    opened: &Opened<'_>,
+    by: &[String],
+    disk: &Arc<dyn Disk>,
+) -> Result<Vec<PublicKey>, Failure> {
+    if by.is_empty() {
+        return organisation_record_keys(opened, &commission_names(opened));
+    }
+    by.iter().map(|name| resolve_key(opened, name, disk)).collect()
+}
+
+/// Fails if the election has rules version 4 and the record has only one signer. The node checks who the signers are.
+pub(crate) fn require_second_signer(opened: &Opened<'_>, keys: &[PublicKey]) -> CliResult {
+    if !has_rules_4(opened) || keys.len() > 1 {
+        return Ok(());
+    }
+    let mut names = opened.trust.election().organisations.iter().map(|organisation| organisation.name.as_str());
+    let commission = names.next().unwrap_or_default();
+    let others = names.collect::<Vec<_>>().join(", ");
+    Err(usage_error!(
+        "a second organisation must sign this record. Name both signers, for example --by {commission} --by NAME, \
+         where NAME is one of: {others}",
+        commission,
+        others
+    ))
+}
+
+pub(crate) fn resolve_key_ids(
+    people: &[String],
+    opened: &Opened<'_>,
+    disk: &Arc<dyn Disk>,
+) -> Result<Vec<KeyId>, Failure> {
+    people.iter().map(|who| resolve_key_id(opened, who, disk)).collect()
+}
+
+/// Returns the current record keys of the named organisations.
+pub(crate) fn organisation_record_keys(opened: &Opened<'_>, names: &[String]) -> Result<Vec<PublicKey>, Failure> {
+    let key = |name: &String| {
+        let found = opened.trust.registry().organisation(name);
+        found.map(|own| own.record_key).ok_or_else(|| unknown_organisation(name))
+    };
+    names.iter().map(key).collect()
+}
+
+/// Returns the commission's name, as the list of one that [`organisation_record_keys`] takes.
+pub(crate) fn commission_names(opened: &Opened<'_>) -> Vec<String> {
+    opened.trust.election().organisations.first().map(|one| one.name.clone()).into_iter().collect()
+}
+
+/// Returns a display name for each signer: the label that the drafter used, its organisation, or its key id.
+pub(crate) fn signer_names(opened: &Opened<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
+    let name = |key: &KeyId| {
+        let own = labels.iter().find(|(id, _)| id == key).map(|(_, name)| name.clone());
+        own.unwrap_or_else(|| signer_name(opened, key))
+    };
+    draft.record().signers.iter().map(name).collect()
+}
+
+pub(super) fn signer_name(opened: &Opened<'_>, key: &KeyId) -> String {
+    let registry = opened.trust.registry();
+    let mut names = opened.trust.election().organisations.iter().map(|one| &one.name);
+    let own = names.find(|name| registry.organisation(name).is_some_and(|own| own.record_key.id() == *key));
+    own.map_or_else(|| key.to_string(), Clone::clone)
 }

@@ -1,12 +1,10 @@
-//! Who opens what units have counted.
+//! Arguments of `tamga holders` and `tamga record draft holders`.
 
-use std::path::PathBuf;
-
+use crate::commands::record::signing_args::NumberingArgs;
+use crate::support::args::{GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand};
-
+use std::path::PathBuf;
 use tamga_ledger::ids::RecordId;
-
-use super::{NodeAddresses, Numbering, PassphraseArguments, Pinned, Place};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HoldersCommand {
@@ -18,7 +16,7 @@ pub(crate) enum HoldersCommand {
         #[arg(long)]
         name: String,
         #[command(flatten)]
-        key: HolderKey,
+        key: HolderKeyArgs,
         /// Where to write the card.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
@@ -37,7 +35,7 @@ pub(crate) enum HoldersCommand {
         /// The list of the holders.
         holders: PathBuf,
         #[command(flatten)]
-        key: HolderKey,
+        key: HolderKeyArgs,
         /// Where to write the signed answer.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
@@ -54,7 +52,7 @@ pub(crate) enum HoldersCommand {
         /// What `tamga record draft batch` or `protocol` has written.
         part: PathBuf,
         #[command(flatten)]
-        place: Place,
+        place: SourceArgs,
         /// The list of the holders.
         #[arg(long, value_name = "FILE")]
         holders: PathBuf,
@@ -67,7 +65,7 @@ pub(crate) enum HoldersCommand {
         /// The list of the holders.
         holders: PathBuf,
         #[command(flatten)]
-        place: Place,
+        place: SourceArgs,
         /// The station's folder.
         #[arg(long, value_name = "DIR")]
         folder: PathBuf,
@@ -78,7 +76,7 @@ pub(crate) enum HoldersCommand {
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
-        key: HolderKey,
+        key: HolderKeyArgs,
     },
     /// After the embargo, contribute to opening sealed parts. With this file the second holder can read every part.
     Unlock {
@@ -86,7 +84,7 @@ pub(crate) enum HoldersCommand {
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
-        key: HolderKey,
+        key: HolderKeyArgs,
         /// Where to write the contribution. Hand it to the other holder only.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
@@ -97,7 +95,7 @@ pub(crate) enum HoldersCommand {
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
-        key: HolderKey,
+        key: HolderKeyArgs,
         /// What the other holder has contributed.
         #[arg(long, value_name = "FILE")]
         with: PathBuf,
@@ -108,12 +106,12 @@ pub(crate) enum HoldersCommand {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct HolderKey {
+pub(crate) struct HolderKeyArgs {
     /// The holder's record.key.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
+    pub(crate) passphrase: PassphraseArgs,
 }
 
 #[derive(Debug, Subcommand)]
@@ -124,7 +122,7 @@ pub(crate) enum ShareHolderCommand {
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
         #[command(flatten)]
-        request: HolderRequest,
+        request: HolderRequestArgs,
         /// Without a passphrase: rehearsals only.
         #[arg(long)]
         clear: bool,
@@ -135,16 +133,16 @@ pub(crate) enum ShareHolderCommand {
         #[arg(long, value_name = "DIR")]
         folder: PathBuf,
         #[command(flatten)]
-        request: HolderRequest,
+        request: HolderRequestArgs,
     },
     /// Decrypt a test share and record the result. The Roll seal needs this from every holder.
-    Test(HolderArguments),
+    Test(HolderArgs),
     /// Show the holders, their key tests and the progress of the totals. Exit code 1 if a key test is missing.
-    Status(Place),
+    Status(SourceArgs),
     /// Fetch and check this holder's shares. Submits nothing. Exit code 1 if a unit has sent an invalid share.
     Verify {
         #[command(flatten)]
-        holder: HolderArguments,
+        holder: HolderArgs,
         /// Keep checking new shares as they arrive, until the program is stopped.
         #[arg(long)]
         follow: bool,
@@ -152,7 +150,7 @@ pub(crate) enum ShareHolderCommand {
     /// Prove to the ledger that a unit has sent an invalid share. This publishes the share.
     Complain {
         #[command(flatten)]
-        holder: HolderArguments,
+        holder: HolderArgs,
         /// The record with the invalid share, as `tamga holders verify` names it.
         #[arg(long, value_name = "RECORD")]
         record: RecordId,
@@ -163,7 +161,7 @@ pub(crate) enum ShareHolderCommand {
     /// Open all totals together with the other holders. Exit code 2 if it is not finished; it can be run again.
     Release {
         #[command(flatten)]
-        holder: HolderArguments,
+        holder: HolderArgs,
         /// Agree without asking, even to a second release or while protocols are missing.
         #[arg(long)]
         yes: bool,
@@ -174,7 +172,7 @@ pub(crate) enum ShareHolderCommand {
     /// Destroy this holder's share key after the Archive seal.
     Destroy {
         #[command(flatten)]
-        holder: HolderArguments,
+        holder: HolderArgs,
         /// Do not ask before what cannot be undone.
         #[arg(long)]
         yes: bool,
@@ -182,33 +180,33 @@ pub(crate) enum ShareHolderCommand {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct HolderRequest {
+pub(crate) struct HolderRequestArgs {
     /// The holder's organisation, by its name in the genesis record.
     #[arg(long, value_name = "ORGANISATION")]
     pub(crate) organisation: String,
     #[command(flatten)]
-    pub(crate) pinned: Pinned,
+    pub(crate) pinned: GenesisArgs,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
+    pub(crate) passphrase: PassphraseArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct HolderArguments {
+pub(crate) struct HolderArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// The holder's folder.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
     #[command(flatten)]
-    pub(crate) nodes: NodeAddresses,
+    pub(crate) nodes: NodeArgs,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
+    pub(crate) passphrase: PassphraseArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct HoldersDraft {
+pub(crate) struct HoldersDraftArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// The holders' requests, from different organisations.
     #[arg(required = true, value_name = "HOLDER")]
     pub(crate) requests: Vec<PathBuf>,
@@ -219,7 +217,7 @@ pub(crate) struct HoldersDraft {
     #[arg(long, value_name = "ORGANISATION")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
-    pub(crate) numbering: Numbering,
+    pub(crate) numbering: NumberingArgs,
     /// Where to write the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,

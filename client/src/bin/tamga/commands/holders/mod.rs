@@ -1,62 +1,60 @@
-//! `tamga holders` under rules version 4 (docs/guides/holders.md). The logic is in [`tamga_client::holder`].
+//! `tamga holders` opens the totals of hidden counts (docs/guides/holders.md). The logic of rules version 4 is in
+//! [`tamga_client::holder`].
 //!
 //! | module | commands |
 //! |---|---|
-//! | `keys` | `new`, `request`, `destroy`, and `tamga record draft holders` |
+//! | `keys` | `new`, `request`, `destroy` |
 //! | `session` | audits the ledger and fetches shares, for the commands below |
 //! | `shares` | `test`, `verify`, `complain` |
 //! | `release` | `release` |
 //! | `status` | `status` |
+//! | `parts` | all commands for rules versions 1 to 3 |
 
+pub(super) mod args;
 mod keys;
+mod parts;
 mod release;
 mod session;
 mod shares;
 mod status;
 
-pub(crate) use keys::draft_holders;
-
-use crate::args::ShareHolderCommand;
-use crate::failure::{Done, said};
-use crate::output::Output;
-use crate::second_signature::has_rules_4;
+use crate::support::error::CliResult;
+use crate::support::output::Output;
+use args::{HoldersCommand, ShareHolderCommand};
+use keys::{create_holder, destroy_key, renew_request};
+use parts::{
+    answer_drill, check_drill, decrypt_parts, encrypt_part, inspect, install, start_drill, unlock, write_holder_card,
+};
+use shares::{complain, test_key, verify_shares};
 use std::sync::Arc;
-use tamga_client::verify::Opened;
 use tamga_platform::disk::Disk;
 
 const NAME: &str = "holders";
 
-pub(crate) fn run(command: &ShareHolderCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(command: &HoldersCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match command {
-        ShareHolderCommand::New { out, request, clear } => keys::create(out, request, *clear, disk, output),
-        ShareHolderCommand::Request { folder, request } => keys::request(folder, request, disk, output),
-        ShareHolderCommand::Test(holder) => shares::test(holder, disk, output),
+        HoldersCommand::Shares(command) => run_with_shares(command, disk, output),
+        HoldersCommand::Card { name, key, out } => write_holder_card(name, key, out, disk, output),
+        HoldersCommand::Drill { cards, out } => start_drill(cards, out, disk, output),
+        HoldersCommand::Answer { holders, key, out } => answer_drill(holders, key, out, disk, output),
+        HoldersCommand::Check { holders, answers } => check_drill(holders, answers, disk, output),
+        HoldersCommand::Seal { part, place, holders, out } => encrypt_part((part, holders, out), place, disk, output),
+        HoldersCommand::Install { holders, place, folder } => install(holders, place, folder, disk, output),
+        HoldersCommand::Inspect { parts, key } => inspect(parts, key, disk, output),
+        HoldersCommand::Unlock { parts, key, out } => unlock(parts, key, out, disk, output),
+        HoldersCommand::Open { parts, key, with, out } => decrypt_parts(parts, key, with, out.as_deref(), disk, output),
+    }
+}
+
+fn run_with_shares(command: &ShareHolderCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match command {
+        ShareHolderCommand::New { out, request, clear } => create_holder(out, request, *clear, disk, output),
+        ShareHolderCommand::Request { folder, request } => renew_request(folder, request, disk, output),
+        ShareHolderCommand::Test(holder) => test_key(holder, disk, output),
         ShareHolderCommand::Status(place) => status::run(place, disk, output),
-        ShareHolderCommand::Verify { holder, follow } => shares::verify(holder, *follow, disk, output),
-        ShareHolderCommand::Complain { holder, record, yes } => shares::complain(holder, record, *yes, disk, output),
+        ShareHolderCommand::Verify { holder, follow } => verify_shares(holder, *follow, disk, output),
+        ShareHolderCommand::Complain { holder, record, yes } => complain(holder, record, *yes, disk, output),
         ShareHolderCommand::Release { holder, yes, timeout } => release::run(holder, *yes, *timeout, disk, output),
-        ShareHolderCommand::Destroy { holder, yes } => keys::destroy(holder, *yes, disk, output),
+        ShareHolderCommand::Destroy { holder, yes } => destroy_key(holder, *yes, disk, output),
     }
-}
-
-/// Fails for an election whose holders exchange files instead of shares.
-fn require_shares(opened: &Opened<'_>) -> Done {
-    if has_rules_4(opened) {
-        return Ok(());
-    }
-    Err(said!(
-        "this election has rules version {version}, whose holders exchange files: start with tamga holders card",
-        version = opened.trust.election().rules_version
-    ))
-}
-
-/// Fails for an election that has shares instead of parts, and says which command to use.
-pub(crate) fn require_parts(opened: &Opened<'_>) -> Done {
-    if !has_rules_4(opened) {
-        return Ok(());
-    }
-    Err(said!(
-        "this election has rules version 4, so there are no parts to hand over or add up. Encrypted shares travel with \
-         each protocol, and the holders open the totals with tamga holders release"
-    ))
 }

@@ -1,13 +1,18 @@
 //! `tamga holders` up to rules version 3: every unit's counts are encrypted for three key holders, any two of whom can
-//! decrypt them. A drill confirms that their keys work (docs/guides/holders.md). [`share_holder`] has version 4.
+//! decrypt them. A drill confirms that their keys work (docs/guides/holders.md).
 
-use crate::args::{HolderKey, HoldersCommand, Place};
-use crate::counts::embargoed;
-use crate::failure::{Done, Failure, failed, said, said_in, unfit, unwritten};
-use crate::governance::{read, record_key, write, write_json};
-use crate::output::{Output, open_source};
-use crate::report::audited;
-use crate::share_holder::{self, require_parts};
+use super::NAME;
+use super::args::HolderKeyArgs;
+use crate::support::args::SourceArgs;
+use crate::support::audit::require_audit;
+use crate::support::error::{
+    CliResult, Failure, invalid_file, library_error, localized_error, usage_error, write_error,
+};
+use crate::support::files::{read_file, read_text, write_file, write_json};
+use crate::support::keys::load_record_key;
+use crate::support::ledger::require_parts;
+use crate::support::output::Output;
+use crate::support::source::open_source;
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
@@ -16,81 +21,82 @@ use tamga_client::counting::{
     Answer, ConfirmedHolders, Contribution, HolderCard, Holders, OpeningKey, PART_BYTES_MAX, Part, SEALED_BYTES_MAX,
     SealedPart,
 };
-use tamga_client::evidence::Language;
+use tamga_client::drafting::DraftError;
 use tamga_client::verify::{Opened, Weight};
 use tamga_keys::Key;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_words::say;
+use tamga_words::{Language, say};
 use zeroize::Zeroizing;
 
-const NAME: &str = "holders";
 /// The maximum size of a card, holder list or drill answer.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 /// The maximum size of a contributions file, which fits one contribution for each of 50,000 units.
 const CONTRIBUTIONS_BYTES_MAX: u64 = 64 << 20;
 
-pub(crate) fn run(command: &HoldersCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let language = output.language();
-    match command {
-        HoldersCommand::Shares(command) => return share_holder::run(command, disk, output),
-        HoldersCommand::Card { name, key, out } => {
-            let card = HolderCard::make(name, &*signing_key(key, disk)?).map_err(failed)?;
-            write_json(disk, out, &card)?;
-            wrote(out, output, language.say("hand it to the commission"));
-        }
-        HoldersCommand::Drill { cards, out } => {
-            let card = |path: &PathBuf| -> Result<HolderCard, Failure> { json(path, disk) };
-            let cards = cards.iter().map(card).collect::<Result<_, _>>()?;
-            write_json(disk, out, &Holders::make(cards, &OsEntropy).map_err(failed)?)?;
-            let next = language.say("each holder runs: tamga holders answer");
-            wrote(out, output, next);
-        }
-        HoldersCommand::Answer { holders, key, out } => {
-            let answer =
-                list(holders, disk)?.answer(&*signing_key(key, disk)?).map_err(|error| unfit(holders, error))?;
-            write_json(disk, out, &answer)?;
-            let next = language.say("this key opens; hand the file to the commission");
-            wrote(out, output, next);
-        }
-        HoldersCommand::Check { holders, answers } => return check(holders, answers, disk, output),
-        HoldersCommand::Seal { part, place, holders, out } => return seal((part, holders, out), place, disk, output),
-        HoldersCommand::Install { holders, place, folder } => return install(holders, place, folder, disk, output),
-        HoldersCommand::Inspect { parts, key } => return inspect(parts, key, disk, output),
-        HoldersCommand::Unlock { parts, key, out } => return unlock(parts, key, out, disk, output),
-        HoldersCommand::Open { parts, key, with, out } => return open(parts, key, with, out.as_deref(), disk, output),
-    }
+pub(super) fn write_holder_card(
+    name: &str,
+    key: &HolderKeyArgs,
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let card = HolderCard::make(name, &*load_signing_key(key, disk)?).map_err(library_error)?;
+    write_json(disk, out, &card)?;
+    print_written(out, output, output.language().say("hand it to the commission"));
+    Ok(())
+}
+
+/// Writes the list of holders, with a fresh probe for each of them to decrypt.
+pub(super) fn start_drill(cards: &[PathBuf], out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let cards = cards.iter().map(|path| read_json::<HolderCard>(path, disk)).collect::<Result<_, _>>()?;
+    write_json(disk, out, &Holders::make(cards, &OsEntropy).map_err(library_error)?)?;
+    print_written(out, output, output.language().say("each holder runs: tamga holders answer"));
+    Ok(())
+}
+
+pub(super) fn answer_drill(
+    holders: &Path,
+    key: &HolderKeyArgs,
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let answer = read_holders(holders, disk)?
+        .answer(&*load_signing_key(key, disk)?)
+        .map_err(|error| invalid_file(holders, error))?;
+    write_json(disk, out, &answer)?;
+    print_written(out, output, output.language().say("this key opens; hand the file to the commission"));
     Ok(())
 }
 
 #[derive(Serialize)]
-struct Written<'a> {
+struct HolderFileOutput<'a> {
     file: &'a Path,
 }
 
-fn wrote(out: &Path, output: &Output, next: &str) {
-    output.print(NAME, "written", &Written { file: out }, || format!("→ {}: {next}", out.display()));
+fn print_written(out: &Path, output: &Output, next: &str) {
+    output.print(NAME, "written", &HolderFileOutput { file: out }, || format!("→ {}: {next}", out.display()));
 }
 
-fn json<T: for<'de> Deserialize<'de>>(path: &Path, disk: &Arc<dyn Disk>) -> Result<T, Failure> {
-    serde_json::from_str(&crate::governance::read_text(&**disk, path, FILE_BYTES_MAX)?)
-        .map_err(|error| unfit(path, error))
+fn read_json<T: for<'de> Deserialize<'de>>(path: &Path, disk: &Arc<dyn Disk>) -> Result<T, Failure> {
+    serde_json::from_str(&read_text(&**disk, path, FILE_BYTES_MAX)?).map_err(|error| invalid_file(path, error))
 }
 
-fn list(path: &Path, disk: &Arc<dyn Disk>) -> Result<Holders, Failure> {
-    let holders: Holders = json(path, disk)?;
-    holders.check().map_err(|error| unfit(path, error))?;
+fn read_holders(path: &Path, disk: &Arc<dyn Disk>) -> Result<Holders, Failure> {
+    let holders: Holders = read_json(path, disk)?;
+    holders.check().map_err(|error| invalid_file(path, error))?;
     Ok(holders)
 }
 
 /// Loads a holder's key. It must be in a file: decryption needs the secret itself, and a hardware device only signs.
-fn signing_key(arguments: &HolderKey, disk: &Arc<dyn Disk>) -> Result<Box<SigningKey>, Failure> {
-    match record_key(disk, &arguments.key, &arguments.passphrase)? {
+fn load_signing_key(arguments: &HolderKeyArgs, disk: &Arc<dyn Disk>) -> Result<Box<SigningKey>, Failure> {
+    match load_record_key(disk, &arguments.key, &arguments.passphrase)? {
         Key::Memory(key) => Ok(key),
         Key::Device(_) => {
             let path = arguments.key.display();
-            Err(said!(
+            Err(usage_error!(
                 "{path}: a device holds this key, and it only signs: a holder needs a key in a file (tamga key new)",
                 path
             ))
@@ -99,100 +105,109 @@ fn signing_key(arguments: &HolderKey, disk: &Arc<dyn Disk>) -> Result<Box<Signin
 }
 
 #[derive(Serialize)]
-struct Drill {
+struct DrillOutput {
     /// Holders whose keys passed the drill.
     open: Vec<String>,
     /// Holders who have not answered.
     missing: Vec<String>,
 }
 
-fn check(holders: &Path, answers: &[PathBuf], disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let list = list(holders, disk)?;
+/// Runs `tamga holders check`, which reports whose keys have passed the drill.
+pub(super) fn check_drill(holders: &Path, answers: &[PathBuf], disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let list = read_holders(holders, disk)?;
     let mut opened = [false; tamga_client::counting::HOLDERS];
     for path in answers {
-        let answer: Answer = json(path, disk)?;
-        opened[list.opened(&answer).map_err(|error| unfit(path, error))?] = true;
+        let answer: Answer = read_json(path, disk)?;
+        opened[list.opened(&answer).map_err(|error| invalid_file(path, error))?] = true;
     }
     let names = |yes: bool| {
         let those = list.holders.iter().zip(opened).filter(|(_, opened)| *opened == yes);
         those.map(|(card, _)| card.name.clone()).collect::<Vec<_>>()
     };
-    let drill = Drill { open: names(true), missing: names(false) };
+    let drill = DrillOutput { open: names(true), missing: names(false) };
     let language = output.language();
     let text = || {
         let lines = list.holders.iter().zip(opened).map(|(card, opened)| {
-            let said = match opened {
+            let description = match opened {
                 true => language.say("opens"),
                 false => language.say("HAS NOT OPENED"),
             };
-            format!("  {:<30} {said}", card.name)
+            format!("  {:<30} {description}", card.name)
         });
         lines.collect::<Vec<_>>().join("\n")
     };
     if drill.missing.is_empty() {
-        output.answer(NAME, &drill, text);
+        output.print_verified(NAME, &drill, text);
         return Ok(());
     }
-    Err(output.refutation(NAME, &drill, text))
+    Err(output.report_refutation(NAME, &drill, text))
 }
 
-fn sealed(path: &Path, disk: &Arc<dyn Disk>) -> Result<SealedPart, Failure> {
-    SealedPart::from_json(&read(disk, path, SEALED_BYTES_MAX as u64)?).map_err(|error| unfit(path, error))
+fn read_encrypted_part(path: &Path, disk: &Arc<dyn Disk>) -> Result<SealedPart, Failure> {
+    SealedPart::from_json(&read_file(disk, path, SEALED_BYTES_MAX as u64)?).map_err(|error| invalid_file(path, error))
 }
 
 /// Makes this holder's contribution, unless the file's embargo is still running.
 fn contribute(sealed: &SealedPart, key: &OpeningKey, path: &Path) -> Result<Contribution, Failure> {
-    let contribution = sealed.contribute(key).map_err(|error| unfit(path, error))?;
+    let contribution = sealed.contribute(key).map_err(|error| invalid_file(path, error))?;
     let Some(embargo_ms) = sealed.embargo_ms().filter(|embargo_ms| SystemClock.now_ms() < *embargo_ms) else {
         return Ok(contribution);
     };
-    match embargoed(embargo_ms) {
-        Failure::Use(why) => Err(said_in(|language| format!("{}: {}", path.display(), why.of(language)))),
-        other => Err(other),
-    }
+    let error = DraftError::Embargo { ends_ms: embargo_ms };
+    Err(localized_error(|language| format!("{}: {}", path.display(), error.message(language))))
 }
 
 /// Lists the holders with their key ids, which staff compare with the published ones.
-fn holders_in_words(holders: &ConfirmedHolders, language: Language) -> String {
+fn describe_holders(holders: &ConfirmedHolders, language: Language) -> String {
     let lines = holders.cards().iter().map(|card| format!("\n  {:<30} {}", card.name, card.record_key.id()));
     language.say("Any two of these holders can read the unit's counts:").to_owned() + &lines.collect::<String>()
 }
 
-fn install(path: &Path, place: &Place, folder: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let holders = list(path, disk)?;
+/// Checks the holders against the ledger, and saves them in a station's folder.
+pub(super) fn install(
+    path: &Path,
+    place: &SourceArgs,
+    folder: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let holders = read_holders(path, disk)?;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?;
     require_parts(&opened)?;
-    let (_, state) = audited(NAME, &opened, output.language(), output)?;
-    let holders = holders.confirm(&state).map_err(|error| unfit(path, error))?;
-    disk.create_dir_all(folder).map_err(|error| unwritten(folder, error))?;
+    let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
+    let holders = holders.confirm(&state).map_err(|error| invalid_file(path, error))?;
+    disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     let out = folder.join(ConfirmedHolders::FILE);
     write_json(disk, &out, &holders)?;
-    output.say(&holders_in_words(&holders, output.language()));
-    wrote(&out, output, output.language().say("the station will encrypt its part for these holders"));
+    output.print_early(&describe_holders(&holders, output.language()));
+    print_written(&out, output, output.language().say("the station will encrypt its part for these holders"));
     Ok(())
 }
 
 #[derive(Serialize)]
-struct Inspection {
+struct InspectionOutput {
     /// Units whose files are intact.
     intact: Vec<String>,
     /// The other files, each with the reason.
     closed: Vec<(String, String)>,
 }
 
-fn inspect(parts: &[PathBuf], key: &HolderKey, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let key = OpeningKey::of(&*signing_key(key, disk)?);
+/// Checks with one holder's key that encrypted parts are intact, without revealing any counts.
+pub(super) fn inspect(parts: &[PathBuf], key: &HolderKeyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let key = OpeningKey::of(&*load_signing_key(key, disk)?);
     let language = output.language();
-    let mut inspection = Inspection { intact: Vec::new(), closed: Vec::new() };
+    let mut inspection = InspectionOutput { intact: Vec::new(), closed: Vec::new() };
     for path in parts {
-        let unit = sealed(path, disk).and_then(|sealed| {
-            sealed.contribute(&key).map_err(|error| unfit(path, error))?;
+        let unit = read_encrypted_part(path, disk).and_then(|sealed| {
+            sealed.contribute(&key).map_err(|error| invalid_file(path, error))?;
             Ok(sealed.unit_id())
         });
         match unit {
             Ok(unit) => inspection.intact.push(unit.to_string()),
-            Err(Failure::Use(why)) => inspection.closed.push((path.display().to_string(), why.of(language).to_owned())),
+            Err(Failure::Usage(why)) => {
+                inspection.closed.push((path.display().to_string(), why.get(language).to_owned()))
+            }
             Err(other) => return Err(other),
         }
     }
@@ -202,34 +217,40 @@ fn inspect(parts: &[PathBuf], key: &HolderKey, disk: &Arc<dyn Disk>, output: &Ou
             + &say!(language, "{intact} of {all} files are intact", intact = inspection.intact.len(), all = parts.len())
     };
     if inspection.closed.is_empty() {
-        output.answer(NAME, &inspection, text);
+        output.print_verified(NAME, &inspection, text);
         return Ok(());
     }
-    Err(output.refutation(NAME, &inspection, text))
+    Err(output.report_refutation(NAME, &inspection, text))
 }
 
 #[derive(Serialize)]
-struct Sealed<'a> {
+struct EncryptedPartOutput<'a> {
     file: &'a Path,
     unit: String,
     /// The number of cells whose commitments in the ledger this part opens.
     cells: usize,
 }
 
-fn seal((path, list_path, out): (&Path, &Path, &Path), place: &Place, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let holders = list(list_path, disk)?;
-    let part = Zeroizing::new(read(disk, path, PART_BYTES_MAX as u64)?);
-    let part = Part::from_json(&part).map_err(|error| unfit(path, error))?;
+/// Runs `tamga holders seal`, which checks a unit's part against the ledger and encrypts it for the holders.
+pub(super) fn encrypt_part(
+    (path, list_path, out): (&Path, &Path, &Path),
+    place: &SourceArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let holders = read_holders(list_path, disk)?;
+    let part = Zeroizing::new(read_file(disk, path, PART_BYTES_MAX as u64)?);
+    let part = Part::from_json(&part).map_err(|error| invalid_file(path, error))?;
     let source = open_source(&place.source, disk)?;
     let opened = Opened::open(&*source, &place.pinned.genesis)?;
     require_parts(&opened)?;
-    let (_, state) = audited(NAME, &opened, output.language(), output)?;
-    let holders = holders.confirm(&state).map_err(|error| unfit(list_path, error))?;
-    let cells = part.check(&state).map_err(|error| unfit(path, error))?;
-    write_json(disk, out, &SealedPart::for_holders(&part, &holders, &OsEntropy).map_err(failed)?)?;
-    output.say(&holders_in_words(&holders, output.language()));
-    let sealed = Sealed { file: out, unit: part.unit.to_string(), cells };
-    output.answer(NAME, &sealed, || {
+    let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
+    let holders = holders.confirm(&state).map_err(|error| invalid_file(list_path, error))?;
+    let cells = part.check(&state).map_err(|error| invalid_file(path, error))?;
+    write_json(disk, out, &SealedPart::for_holders(&part, &holders, &OsEntropy).map_err(library_error)?)?;
+    output.print_early(&describe_holders(&holders, output.language()));
+    let sealed = EncryptedPartOutput { file: out, unit: part.unit.to_string(), cells };
+    output.print_verified(NAME, &sealed, || {
         let unit = part.unit;
         let out = out.display();
         let path = path.display();
@@ -239,37 +260,44 @@ fn seal((path, list_path, out): (&Path, &Path, &Path), place: &Place, disk: &Arc
 }
 
 #[derive(Serialize)]
-struct Unlocked<'a> {
+struct UnlockOutput<'a> {
     file: &'a Path,
     /// Files that could not be unlocked, each with the reason.
     closed: Vec<(String, String)>,
 }
 
-fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let key = OpeningKey::of(&*signing_key(key, disk)?);
-    let mut given = Vec::<Contribution>::new();
+/// Writes the first holder's contribution to decrypting each part.
+pub(super) fn unlock(
+    parts: &[PathBuf],
+    key: &HolderKeyArgs,
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let key = OpeningKey::of(&*load_signing_key(key, disk)?);
+    let mut contributions = Vec::<Contribution>::new();
     let mut closed = Vec::new();
     let mut lacks_embargo = false;
-    // As in `open`, a damaged file does not block the others.
+    // As in `decrypt_parts`, a damaged file does not block the others.
     for path in parts {
-        let contribution = sealed(path, disk).and_then(|sealed| {
+        let contribution = read_encrypted_part(path, disk).and_then(|sealed| {
             lacks_embargo |= sealed.embargo_ms().is_none();
             contribute(&sealed, &key, path)
         });
         match contribution {
-            Ok(one) => given.push(one),
-            Err(Failure::Use(why)) => closed.push((path.display().to_string(), why)),
+            Ok(one) => contributions.push(one),
+            Err(Failure::Usage(why)) => closed.push((path.display().to_string(), why)),
             Err(other) => return Err(other),
         }
     }
     // If every file failed, the key is probably not a holder's. Report the first error and write nothing.
-    if given.is_empty()
+    if contributions.is_empty()
         && let Some((_, why)) = closed.drain(..).next()
     {
-        return Err(Failure::Use(why));
+        return Err(Failure::Usage(why));
     }
-    let text = Zeroizing::new(serde_json::to_vec(&given).map_err(failed)?);
-    write(disk, out, &text)?;
+    let text = Zeroizing::new(serde_json::to_vec(&contributions).map_err(library_error)?);
+    write_file(disk, out, &text)?;
     let language = output.language();
     if lacks_embargo {
         let warning = language.say(
@@ -280,103 +308,105 @@ fn unlock(parts: &[PathBuf], key: &HolderKey, out: &Path, disk: &Arc<dyn Disk>, 
     }
     let next = language.say("hand it to the second holder only, and destroy it afterwards");
     if closed.is_empty() {
-        wrote(out, output, next);
+        print_written(out, output, next);
         return Ok(());
     }
-    let closed = closed.into_iter().map(|(path, why)| (path, why.of(language).to_owned())).collect();
-    let content = Unlocked { file: out, closed };
-    Err(output.refutation(NAME, &content, || {
-        let told = how_many_open(&content.closed, given.len(), language);
-        format!("{told}\n→ {}: {next}", out.display())
+    let closed = closed.into_iter().map(|(path, why)| (path, why.get(language).to_owned())).collect();
+    let content = UnlockOutput { file: out, closed };
+    Err(output.report_refutation(NAME, &content, || {
+        let summary = format_outcomes(&content.closed, contributions.len(), language);
+        format!("{summary}\n→ {}: {next}", out.display())
     }))
 }
 
 /// Lists the files that failed, each with the reason, and says how many succeeded.
-fn how_many_open(closed: &[(String, String)], open: usize, language: Language) -> String {
+fn format_outcomes(closed: &[(String, String)], open: usize, language: Language) -> String {
     let lines = closed.iter().map(|(_, why)| format!("! {why}\n")).collect::<String>();
     say!(language, "{lines}{open} of {all} open", lines, open, all = open + closed.len())
 }
 
 #[derive(Serialize)]
-struct Units {
+struct DecryptionOutput {
     /// Units whose parts were decrypted.
     open: Vec<String>,
     /// Files that could not be decrypted, each with the reason.
     closed: Vec<(String, String)>,
 }
 
-fn open(
+/// Runs `tamga holders open`, which decrypts parts with this holder's key and the first holder's contributions.
+pub(super) fn decrypt_parts(
     parts: &[PathBuf],
-    key: &HolderKey,
+    key: &HolderKeyArgs,
     with: &Path,
     out: Option<&Path>,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Done {
-    let key = OpeningKey::of(&*signing_key(key, disk)?);
-    let given = Zeroizing::new(crate::governance::read_text(&**disk, with, CONTRIBUTIONS_BYTES_MAX)?);
-    let given: Vec<Contribution> = serde_json::from_str(&given).map_err(|error| unfit(with, error))?;
-    let mut units = Units { open: Vec::new(), closed: Vec::new() };
+) -> CliResult {
+    let key = OpeningKey::of(&*load_signing_key(key, disk)?);
+    let contributions = Zeroizing::new(read_text(&**disk, with, CONTRIBUTIONS_BYTES_MAX)?);
+    let contributions: Vec<Contribution> =
+        serde_json::from_str(&contributions).map_err(|error| invalid_file(with, error))?;
+    let mut units = DecryptionOutput { open: Vec::new(), closed: Vec::new() };
     if let Some(out) = out {
-        disk.create_dir_all(out).map_err(failed)?;
+        disk.create_dir_all(out).map_err(library_error)?;
     }
     // A file that fails does not block the others. Its unit can rebuild it from the seed and the counts.
     for path in parts {
-        let opened = sealed(path, disk).and_then(|sealed| {
+        let opened = read_encrypted_part(path, disk).and_then(|sealed| {
             let digest = sealed.digest();
-            let other = given.iter().find(|one| one.sealed == digest).ok_or_else(|| {
+            let other = contributions.iter().find(|one| one.sealed == digest).ok_or_else(|| {
                 let path = path.display();
                 let with = with.display();
-                said!("{path}: {with} has no contribution to it", path, with)
+                usage_error!("{path}: {with} has no contribution to it", path, with)
             })?;
             let own = contribute(&sealed, &key, path)?;
-            sealed.open(other, &own).map_err(|error| unfit(path, error))
+            sealed.open(other, &own).map_err(|error| invalid_file(path, error))
         });
         match opened {
             Ok(part) => {
                 if let Some(out) = out {
-                    keep(&part, out, disk, output.language())?;
+                    save_decrypted_part(&part, out, disk, output.language())?;
                 }
                 units.open.push(part.unit.to_string());
             }
-            Err(Failure::Use(why)) => {
-                units.closed.push((path.display().to_string(), why.of(output.language()).to_owned()));
+            Err(Failure::Usage(why)) => {
+                units.closed.push((path.display().to_string(), why.get(output.language()).to_owned()));
             }
             Err(other) => return Err(other),
         }
     }
-    let text = || how_many_open(&units.closed, units.open.len(), output.language());
+    let text = || format_outcomes(&units.closed, units.open.len(), output.language());
     if units.closed.is_empty() {
-        output.answer(NAME, &units, text);
+        output.print_verified(NAME, &units, text);
         return Ok(());
     }
     output.print(NAME, "refuted", &units, text);
-    Err(Failure::Shown(Weight::Refuted))
+    Err(Failure::Reported(Weight::Refuted))
 }
 
 /// Writes a decrypted part without overwriting a different one.
 ///
 /// A unit may have encrypted two different parts, for example if it was closed by mistake and voting continued. Only
 /// the ledger can tell which is right, so the second gets a separate file name.
-fn keep(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: Language) -> Done {
+fn save_decrypted_part(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: Language) -> CliResult {
     let text = part.to_json();
     let unit = part.unit;
     let kind = if part.batches == 0 { "hand" } else { "part" };
-    let named = |number: u32| match number {
+    let numbered_path = |number: u32| match number {
         1 => out.join(format!("{}-{}.{kind}", unit.station, unit.unit)),
         _ => out.join(format!("{}-{}.{number}.{kind}", unit.station, unit.unit)),
     };
     let is_free = |path: &Path| match disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new) {
         // Rerunning the command produces the same files.
-        Ok(there) => there.as_slice() == text.as_bytes(),
+        Ok(existing) => existing.as_slice() == text.as_bytes(),
         // In an unreadable folder, treat the name as free so that the loop ends and the write reports the error.
         Err(_) => !path.exists(),
     };
     let mut number = 1;
-    while !is_free(&named(number)) {
+    while !is_free(&numbered_path(number)) {
         number += 1;
     }
-    let path = named(number);
+    let path = numbered_path(number);
     if number > 1 {
         eprintln!(
             "tamga: {}",
@@ -389,5 +419,5 @@ fn keep(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: Language) -> Do
             )
         );
     }
-    write(disk, &path, text.as_bytes())
+    write_file(disk, &path, text.as_bytes())
 }

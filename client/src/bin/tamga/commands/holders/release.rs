@@ -1,23 +1,22 @@
 //! `tamga holders release`: one holder's whole part in opening the totals.
 
 use super::NAME;
-use super::session::{POLL_EVERY, Session, rejected, unpublished};
+use super::args::HolderArgs;
+use super::session::{HolderSession, POLL_EVERY, rejection_error, unpublished_error};
 use super::shares::ShareReport;
-use crate::args::HolderArguments;
-use crate::confirm::confirmed;
-use crate::drafting::listed;
-use crate::failure::{Done, Failure, failed};
-use crate::output::Output;
+use crate::support::confirm::confirm;
+use crate::support::error::{CliResult, Failure, library_error};
+use crate::support::labels::abbreviate_list;
+use crate::support::output::Output;
 use serde::Serialize;
 use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use tamga_client::evidence::Language;
 use tamga_client::holder::{Concern, Round, TotalStage, TotalStatus};
 use tamga_client::verify::Weight;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// How many rounds in a row may be rejected. Holders work at the same time, so a record can be out of date on arrival.
 const REJECTED_ROUNDS_MAX: u32 = 5;
@@ -32,14 +31,14 @@ struct ReleaseReport<'a> {
 }
 
 pub(super) fn run(
-    arguments: &HolderArguments,
+    arguments: &HolderArgs,
     yes: bool,
     timeout_s: u64,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Done {
+) -> CliResult {
     let language = output.language();
-    let mut session = Session::open(arguments, disk, output)?;
+    let mut session = HolderSession::open(arguments, disk, output)?;
     let round = run_rounds(&mut session, yes, Duration::from_secs(timeout_s), output)?;
     let outstanding = round.outstanding.as_ref();
     let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&session) };
@@ -54,28 +53,33 @@ pub(super) fn run(
         lines.join("\n")
     };
     if round.is_complete() {
-        output.answer(NAME, &report, text);
+        output.print_verified(NAME, &report, text);
         return Ok(());
     }
     output.print(NAME, "unchecked", &report, text);
-    Err(Failure::Shown(Weight::Unchecked))
+    Err(Failure::Reported(Weight::Unchecked))
 }
 
 /// Takes steps until there are none left, or the other holders have kept this one waiting for `timeout`.
-fn run_rounds(session: &mut Session<'_>, yes: bool, timeout: Duration, output: &Output) -> Result<Round, Failure> {
+fn run_rounds(
+    session: &mut HolderSession<'_>,
+    yes: bool,
+    timeout: Duration,
+    output: &Output,
+) -> Result<Round, Failure> {
     let mut confirm = |concerns: &[Concern]| ask_operator(concerns, yes, output);
     let mut rejected_rounds = 0;
     let mut waiting_since = None;
     session.refresh()?;
     loop {
-        let round = session.holder.next_round(&session.scribe, &session.state, SystemClock.now_ms(), &mut confirm);
-        let round = round.map_err(failed)?;
+        let round = session.holder.next_round(&session.builder, &session.state, SystemClock.now_ms(), &mut confirm);
+        let round = round.map_err(library_error)?;
         if round.is_finished() {
             return Ok(round);
         }
         if round.records.is_empty() {
             let since = waiting_since.get_or_insert_with(|| {
-                output.remark(output.language().say("Waiting for the other holders."));
+                output.print_notice(output.language().say("Waiting for the other holders."));
                 Instant::now()
             });
             if since.elapsed() >= timeout {
@@ -88,7 +92,9 @@ fn run_rounds(session: &mut Session<'_>, yes: bool, timeout: Duration, output: &
                     rejected_rounds = 0;
                     continue;
                 }
-                Some(verdict) if rejected_rounds == REJECTED_ROUNDS_MAX => return Err(rejected(&verdict, output)),
+                Some(verdict) if rejected_rounds == REJECTED_ROUNDS_MAX => {
+                    return Err(rejection_error(&verdict, output));
+                }
                 Some(_) => rejected_rounds += 1,
             }
         }
@@ -98,9 +104,9 @@ fn run_rounds(session: &mut Session<'_>, yes: bool, timeout: Duration, output: &
 }
 
 /// Submits a round's records, and audits up to a checkpoint that covers them. Returns the last rejection, if any.
-fn submit_round(session: &mut Session<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
+fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
-    output.remark(&say!(output.language(), "Submitting this holder's next step. Constituencies: {count}", count));
+    output.print_notice(&say!(output.language(), "Submitting this holder's next step. Constituencies: {count}", count));
     let mut rejection = None;
     let mut size = 0;
     for record in &round.records {
@@ -113,7 +119,7 @@ fn submit_round(session: &mut Session<'_>, round: &Round, output: &Output) -> Re
     let began = Instant::now();
     while session.state.size().get() < size {
         if began.elapsed() > PUBLISHED_WITHIN {
-            return Err(unpublished());
+            return Err(unpublished_error());
         }
         sleep(POLL_EVERY / 2);
         session.refresh()?;
@@ -124,10 +130,10 @@ fn submit_round(session: &mut Session<'_>, round: &Round, output: &Output) -> Re
 fn ask_operator(concerns: &[Concern], yes: bool, output: &Output) -> bool {
     let language = output.language();
     for concern in concerns {
-        output.remark(&describe_concern(concern, language));
+        output.print_notice(&describe_concern(concern, language));
     }
     let effect = language.say("A total can be released at most twice, and later changes may never be counted");
-    confirmed(yes, effect, language).is_ok()
+    confirm(yes, effect, language).is_ok()
 }
 
 /// Formats a heading and the lists below it that are not empty.
@@ -137,7 +143,7 @@ fn with_lists(heading: String, lists: &[(&str, String)]) -> String {
 }
 
 /// Lists every item, because the operator has to judge all of them.
-fn all<T: ToString>(items: &[T]) -> String {
+fn join_all<T: ToString>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
@@ -147,9 +153,9 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
         Concern::Outstanding { protocols, recounts, proofs } => with_lists(
             language.say("Some units may still add or change hidden counts.").to_owned(),
             &[
-                (language.say("protocol missing or blocked"), listed(protocols)),
-                (language.say("units that wait for a recount"), listed(recounts)),
-                (language.say("proof missing"), listed(proofs)),
+                (language.say("protocol missing or blocked"), abbreviate_list(protocols)),
+                (language.say("units that wait for a recount"), abbreviate_list(recounts)),
+                (language.say("proof missing"), abbreviate_list(proofs)),
             ],
         ),
         Concern::Annulments { constituency, annulled_ballots, hidden_ballots, units, acts } => with_lists(
@@ -160,7 +166,7 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
                 annulled_ballots,
                 hidden_ballots
             ),
-            &[(language.say("units removed"), all(units)), (acts_label, all(acts))],
+            &[(language.say("units removed"), join_all(units)), (acts_label, join_all(acts))],
         ),
         Concern::SecondRelease { constituency, added, removed, corrected, acts } => with_lists(
             say!(
@@ -169,10 +175,10 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
                 constituency
             ),
             &[
-                (language.say("units added"), all(added)),
-                (language.say("units removed"), all(removed)),
-                (language.say("units corrected"), all(corrected)),
-                (acts_label, all(acts)),
+                (language.say("units added"), join_all(added)),
+                (language.say("units removed"), join_all(removed)),
+                (language.say("units corrected"), join_all(corrected)),
+                (acts_label, join_all(acts)),
             ],
         ),
         other => format!("{other:?}"),
@@ -183,7 +189,7 @@ fn describe_total(total: &TotalStatus, language: Language) -> String {
     let stage = match &total.stage {
         TotalStage::Opened => say!(language, "open; ballots: {ballots}", ballots = total.opened_ballots),
         TotalStage::SharesMissing { units } => {
-            say!(language, "this holder has no valid share from these units: {units}", units = listed(units))
+            say!(language, "this holder has no valid share from these units: {units}", units = abbreviate_list(units))
         }
         other => match other {
             TotalStage::Premature => language.say("voting is not sealed yet, or the embargo has not ended"),

@@ -1,12 +1,15 @@
 //! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
 
-use super::{NAME, require_shares};
-use crate::args::HolderArguments;
-use crate::failure::{Done, Failure, failed, said, unwritten};
-use crate::output::{CheckpointView, Output, advance, open_source, scratch};
-use crate::report::refused;
-use crate::submit::Sender;
-use crate::words::verdict_in_words;
+use super::NAME;
+use super::args::HolderArgs;
+use crate::support::audit::report_failed_audit;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
+use crate::support::labels::translate_verdict;
+use crate::support::ledger::require_shares;
+use crate::support::output::{Output, advance};
+use crate::support::sender::NodeClient;
+use crate::support::source::{open_source, scratch_space};
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
@@ -24,12 +27,11 @@ use tamga_platform::entropy::OsEntropy;
 
 /// How often a waiting holder asks for a new checkpoint.
 pub(super) const POLL_EVERY: Duration = Duration::from_secs(1);
-
 /// The subfolder of the holder's folder that caches its audit.
 const AUDIT_CACHE: &str = "audit";
 
 /// Audits the ledger, continuing from the cache in the holder's folder if that was written with these keys.
-pub(super) fn audit(
+pub(super) fn audit_as_holder(
     opened: &Opened<'_>,
     (folder, keys): (&Path, &HolderKeys),
     disk: &Arc<dyn Disk>,
@@ -37,10 +39,10 @@ pub(super) fn audit(
 ) -> Result<State, Failure> {
     require_shares(opened)?;
     let cache = folder.join(AUDIT_CACHE);
-    disk.create_dir_all(&cache).map_err(|error| unwritten(&cache, error))?;
+    disk.create_dir_all(&cache).map_err(|error| write_error(&cache, error))?;
     let _lock = match disk.lock(&cache.join("lock")) {
         Err(error) if error.kind() == ErrorKind::WouldBlock => {
-            return Err(failed(ShareHolderError::InUse(folder.to_owned())));
+            return Err(library_error(ShareHolderError::InUse(folder.to_owned())));
         }
         lock => lock.ok(),
     };
@@ -50,57 +52,59 @@ pub(super) fn audit(
     bar.finish_and_clear();
     let audited = audited?;
     if let Some(why) = &audited.memory_unused {
-        output.remark(&output.language().fault(why));
+        output.print_notice(&output.language().fault(why));
     }
     if audited.report.ok {
         return Ok(audited.state);
     }
-    let checkpoint = CheckpointView::of(&opened.checkpoint, &opened.trust);
-    Err(refused(NAME, checkpoint, audited.report, output.language(), output))
+    let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
+    Err(report_failed_audit(NAME, checkpoint, audited.report, output.language(), output))
 }
 
 /// A holder with its connection to the ledger.
-pub(super) struct Session<'a> {
+pub(super) struct HolderSession<'a> {
     pub(super) holder: Holder,
-    pub(super) scribe: Scribe,
+    pub(super) builder: Scribe,
     /// The state at the last audited checkpoint.
     pub(super) state: State,
-    pub(super) sender: Sender,
+    pub(super) sender: NodeClient,
     source: Box<dyn Source>,
-    arguments: &'a HolderArguments,
+    arguments: &'a HolderArgs,
     disk: &'a Arc<dyn Disk>,
     output: &'a Output,
 }
 
-impl<'a> Session<'a> {
+impl<'a> HolderSession<'a> {
     /// Unlocks the holder's keys and audits the ledger.
     pub(super) fn open(
-        arguments: &'a HolderArguments,
+        arguments: &'a HolderArgs,
         disk: &'a Arc<dyn Disk>,
         output: &'a Output,
     ) -> Result<Self, Failure> {
         let election = arguments.place.pinned.genesis;
         let source = open_source(&arguments.place.source, disk)?;
-        let opened = Opened::open(&*source, &election)?.with_scratch(scratch(disk));
+        let opened = Opened::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_shares(&opened)?;
-        let keys = HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source()).map_err(failed)?;
-        let state = audit(&opened, (&arguments.folder, &keys), disk, output)?;
-        let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(failed)?;
-        let sender = Sender::new(opened.trust.clone(), &arguments.nodes, &*source)?;
+        let keys =
+            HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source()).map_err(library_error)?;
+        let state = audit_as_holder(&opened, (&arguments.folder, &keys), disk, output)?;
+        let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(library_error)?;
+        let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         drop(opened);
-        let scribe = Scribe::new(election, Arc::new(OsEntropy));
-        Ok(Self { holder, scribe, state, sender, source, arguments, disk, output })
+        let builder = Scribe::new(election, Arc::new(OsEntropy));
+        Ok(Self { holder, builder, state, sender, source, arguments, disk, output })
     }
 
     /// Audits the entries that were published since the last call, and checks the shares that are still wanted.
-    pub(super) fn refresh(&mut self) -> Done {
+    pub(super) fn refresh(&mut self) -> CliResult {
         let opened = Opened::open(&*self.source, &self.arguments.place.pinned.genesis)?;
         if opened.size() < self.state.size() {
             // The source has fallen back to a node that lags behind.
             return Ok(());
         }
         if opened.size() > self.state.size() {
-            self.state = audit(&opened, (&self.arguments.folder, self.holder.keys()), self.disk, self.output)?;
+            self.state =
+                audit_as_holder(&opened, (&self.arguments.folder, self.holder.keys()), self.disk, self.output)?;
         }
         let wanted = self.holder.wanted(&self.state);
         if wanted.is_empty() {
@@ -124,29 +128,29 @@ impl<'a> Session<'a> {
             bar.inc(1);
         })?;
         bar.finish_and_clear();
-        failure.map_or(Ok(()), |error| Err(failed(error)))
+        failure.map_or(Ok(()), |error| Err(library_error(error)))
     }
 
     /// Submits one record, waits until a checkpoint covers it, and returns its leaf.
     pub(super) fn record(&self, submission: &Submission) -> Result<u64, Failure> {
         let judged = self.sender.submit_for_verdict(submission)?;
         let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {
-            return Err(rejected(&judged.verdict, self.output));
+            return Err(rejection_error(&judged.verdict, self.output));
         };
-        match self.sender.published(&submission.signed.id(), Some(leaf), self.output).size {
+        match self.sender.wait_for_publication(&submission.signed.id(), Some(leaf), self.output).size {
             Some(_) => Ok(leaf.get()),
-            None => Err(unpublished()),
+            None => Err(unpublished_error()),
         }
     }
 }
 
-pub(super) fn rejected(verdict: &str, output: &Output) -> Failure {
-    said!(
+pub(super) fn rejection_error(verdict: &str, output: &Output) -> Failure {
+    usage_error!(
         "the ledger did not accept this holder's record: {verdict}",
-        verdict = verdict_in_words(verdict, output.language())
+        verdict = translate_verdict(verdict, output.language())
     )
 }
 
-pub(super) fn unpublished() -> Failure {
-    said!("this holder's record was accepted, but no checkpoint covers it yet. Run the command again later")
+pub(super) fn unpublished_error() -> Failure {
+    usage_error!("this holder's record was accepted, but no checkpoint covers it yet. Run the command again later")
 }

@@ -1,22 +1,21 @@
 //! The key test, the check of a holder's shares, and complaints about invalid ones.
 
 use super::NAME;
-use super::session::{POLL_EVERY, Session};
-use crate::args::HolderArguments;
-use crate::confirm::confirmed;
-use crate::drafting::listed;
-use crate::failure::{Done, Failure, failed, sentence_of};
-use crate::output::Output;
+use super::args::HolderArgs;
+use super::session::{HolderSession, POLL_EVERY};
+use crate::support::confirm::confirm;
+use crate::support::error::{CliResult, Failure, describe_failure, library_error};
+use crate::support::labels::abbreviate_list;
+use crate::support::output::Output;
 use serde::Serialize;
 use std::sync::Arc;
 use std::thread::sleep;
-use tamga_client::evidence::Language;
 use tamga_client::holder::ShareFault;
 use tamga_client::verify::Weight;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// How many polling intervals `verify --follow` waits between checks.
 const FOLLOW_POLLS: u32 = 10;
@@ -27,11 +26,11 @@ struct HolderRecord {
     leaf: u64,
 }
 
-pub(super) fn test(arguments: &HolderArguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let session = Session::open(arguments, disk, output)?;
-    let holder = session.holder.number(&session.state).map_err(failed)?;
-    let leaf = session.record(&session.holder.key_test(&session.scribe, &session.state).map_err(failed)?)?;
-    output.answer(NAME, &HolderRecord { holder, leaf }, || {
+pub(super) fn test_key(arguments: &HolderArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let session = HolderSession::open(arguments, disk, output)?;
+    let holder = session.holder.number(&session.state).map_err(library_error)?;
+    let leaf = session.record(&session.holder.key_test(&session.builder, &session.state).map_err(library_error)?)?;
+    output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
         say!(output.language(), "holder {holder} has passed the key test: leaf {leaf}", holder, leaf)
     });
     Ok(())
@@ -48,7 +47,7 @@ pub(super) struct ShareReport {
 }
 
 impl ShareReport {
-    pub(super) fn new(session: &Session<'_>) -> Self {
+    pub(super) fn new(session: &HolderSession<'_>) -> Self {
         Self {
             valid: session.holder.valid_proofs(&session.state),
             invalid: session.holder.faults(&session.state),
@@ -67,29 +66,29 @@ impl ShareReport {
             lines.push(advice.to_owned());
         }
         if !self.unavailable.is_empty() {
-            let units = listed(&self.unavailable);
+            let units = abbreviate_list(&self.unavailable);
             lines.push(say!(language, "No node has delivered the shares of these units: {units}", units));
         }
         lines.join("\n")
     }
 
-    fn print(&self, output: &Output) -> Done {
+    fn print(&self, output: &Output) -> CliResult {
         let text = || self.text(output.language());
         if !self.invalid.is_empty() {
-            return Err(output.refutation(NAME, self, text));
+            return Err(output.report_refutation(NAME, self, text));
         }
         if !self.unavailable.is_empty() {
             output.print(NAME, "unchecked", self, text);
-            return Err(Failure::Shown(Weight::Unchecked));
+            return Err(Failure::Reported(Weight::Unchecked));
         }
-        output.answer(NAME, self, text);
+        output.print_verified(NAME, self, text);
         Ok(())
     }
 }
 
 /// Checks the shares once or, with `follow`, until the program is stopped. It never submits anything.
-pub(super) fn verify(arguments: &HolderArguments, follow: bool, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let mut session = Session::open(arguments, disk, output)?;
+pub(super) fn verify_shares(arguments: &HolderArgs, follow: bool, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let mut session = HolderSession::open(arguments, disk, output)?;
     session.refresh()?;
     let mut report = ShareReport::new(&session);
     let outcome = report.print(output);
@@ -99,8 +98,8 @@ pub(super) fn verify(arguments: &HolderArguments, follow: bool, disk: &Arc<dyn D
     loop {
         sleep(POLL_EVERY * FOLLOW_POLLS);
         match session.refresh() {
-            Err(Failure::Error(error)) if error.is_out_of_reach() => {
-                output.remark(&sentence_of(&Failure::Error(error), output.language()));
+            Err(Failure::Verify(error)) if error.is_out_of_reach() => {
+                output.print_notice(&describe_failure(&Failure::Verify(error), output.language()));
             }
             other => other?,
         }
@@ -114,23 +113,24 @@ pub(super) fn verify(arguments: &HolderArguments, follow: bool, disk: &Arc<dyn D
 }
 
 pub(super) fn complain(
-    arguments: &HolderArguments,
+    arguments: &HolderArgs,
     record: &RecordId,
     yes: bool,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Done {
+) -> CliResult {
     let language = output.language();
-    let mut session = Session::open(arguments, disk, output)?;
+    let mut session = HolderSession::open(arguments, disk, output)?;
     session.refresh()?;
-    let complaint = session.holder.complain(&session.scribe, &session.state, record).map_err(failed)?;
+    let complaint = session.holder.complain(&session.builder, &session.state, record).map_err(library_error)?;
     let effect = language.say(
         "the complaint publishes this holder's shares of that record, and keeps its ballots out of the totals until the unit sends a new proof",
     );
-    confirmed(yes, effect, language)?;
-    let holder = session.holder.number(&session.state).map_err(failed)?;
+    confirm(yes, effect, language)?;
+    let holder = session.holder.number(&session.state).map_err(library_error)?;
     let leaf = session.record(&complaint)?;
-    output
-        .answer(NAME, &HolderRecord { holder, leaf }, || say!(language, "the complaint was upheld: leaf {leaf}", leaf));
+    output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
+        say!(language, "the complaint was upheld: leaf {leaf}", leaf)
+    });
     Ok(())
 }

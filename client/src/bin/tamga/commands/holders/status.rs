@@ -1,21 +1,23 @@
 //! `tamga holders status`: who the holders are and how far the totals have got. It needs no key.
 
-use super::{NAME, require_shares};
-use crate::args::Place;
-use crate::failure::{Done, said};
-use crate::output::{CheckpointView, Output, open_source, scratch};
-use crate::report::audited;
+use super::NAME;
+use crate::support::args::SourceArgs;
+use crate::support::audit::require_audit;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, usage_error};
+use crate::support::ledger::require_shares;
+use crate::support::output::Output;
+use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::sync::Arc;
-use tamga_client::evidence::Language;
 use tamga_client::verify::Opened;
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-struct Status {
+struct HoldersStatus {
     checkpoint: CheckpointView,
     threshold: u8,
     holders: Vec<HolderView>,
@@ -42,12 +44,12 @@ struct TotalView {
     releases: usize,
 }
 
-pub(super) fn run(place: &Place, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch(disk));
+    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     require_shares(&opened)?;
-    let (checkpoint, state) = audited(NAME, &opened, output.language(), output)?;
-    let recorded = state.holders().ok_or_else(|| said!("the ledger has not named any holders yet"))?;
+    let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
+    let recorded = state.holders().ok_or_else(|| usage_error!("the ledger has not named any holders yet"))?;
     let untested = state.untested_holders();
     let holders = recorded.holders.iter().zip(1..).map(|(holder, number)| HolderView {
         number,
@@ -55,18 +57,18 @@ pub(super) fn run(place: &Place, disk: &Arc<dyn Disk>, output: &Output) -> Done 
         key: holder.signing_key.id().to_string(),
         tested: !untested.contains(&number),
     });
-    let totals = state.definition().constituencies().iter().map(|known| total(&state, known.number));
+    let totals = state.definition().constituencies().iter().map(|known| total_view(&state, known.number));
     let totals = totals.filter(|total| total.hidden_ballots > 0 || total.releases > 0).collect();
-    let status = Status { checkpoint, threshold: recorded.threshold, holders: holders.collect(), totals };
+    let status = HoldersStatus { checkpoint, threshold: recorded.threshold, holders: holders.collect(), totals };
     let text = || status.text(output.language());
     if !untested.is_empty() {
-        return Err(output.refutation(NAME, &status, text));
+        return Err(output.report_refutation(NAME, &status, text));
     }
-    output.answer(NAME, &status, text);
+    output.print_verified(NAME, &status, text);
     Ok(())
 }
 
-fn total(state: &State, constituency: u32) -> TotalView {
+fn total_view(state: &State, constituency: u32) -> TotalView {
     let cells = || state.units().keys().filter_map(|unit| state.hidden_cell_in_force(*unit, constituency));
     let opened = state.opened_total(constituency);
     TotalView {
@@ -82,9 +84,9 @@ fn total(state: &State, constituency: u32) -> TotalView {
     }
 }
 
-impl Status {
+impl HoldersStatus {
     fn text(&self, language: Language) -> String {
-        let mut lines = vec![self.checkpoint.line_in(language)];
+        let mut lines = vec![self.checkpoint.describe(language)];
         lines.push(say!(language, "Any {threshold} of these holders can open the totals:", threshold = self.threshold));
         for HolderView { number, organisation, key, tested } in &self.holders {
             let test = if *tested { language.say("key test passed") } else { language.say("KEY TEST MISSING") };

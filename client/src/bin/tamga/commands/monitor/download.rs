@@ -1,19 +1,20 @@
 //! `tamga download` copies a published ledger to a folder.
 
-use crate::args::Download;
-use crate::failure::Done;
-use crate::output::{CheckpointView, Output, advance, open_source};
+use super::args::DownloadArgs;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::CliResult;
+use crate::support::output::{Output, advance};
+use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::evidence::Language;
 use tamga_client::source::{Downloaded, download};
 use tamga_client::verify::Opened;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-struct Content<'a> {
+struct DownloadOutput<'a> {
     checkpoint: CheckpointView,
     folder: &'a Path,
     files_written: u64,
@@ -24,7 +25,7 @@ struct Content<'a> {
     archived: Option<u64>,
 }
 
-pub(crate) fn run(arguments: &Download, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &DownloadArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.source, disk)?;
     let opened = Opened::open(&*source, &arguments.pinned.genesis)?;
     let bar = output.progress("copying files");
@@ -32,8 +33,8 @@ pub(crate) fn run(arguments: &Download, disk: &Arc<dyn Disk>, output: &Output) -
     let done = download(&*source, &opened.trust, &**disk, folder, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let Downloaded { checkpoint, files, kept, bytes, confidential, archived } = done?;
-    let content = Content {
-        checkpoint: CheckpointView::of(&checkpoint, &opened.trust),
+    let content = DownloadOutput {
+        checkpoint: CheckpointView::new(&checkpoint, &opened.trust),
         folder,
         files_written: files,
         files_kept: kept,
@@ -41,11 +42,11 @@ pub(crate) fn run(arguments: &Download, disk: &Arc<dyn Disk>, output: &Output) -
         confidential,
         archived,
     };
-    output.answer("download", &content, || text(&content, output.language()));
+    output.print_verified("download", &content, || format_download(&content, output.language()));
     Ok(())
 }
 
-fn text(content: &Content<'_>, language: Language) -> String {
+fn format_download(content: &DownloadOutput<'_>, language: Language) -> String {
     let files = content.files_written;
     let bytes = content.bytes;
     let kept = content.files_kept;
@@ -58,7 +59,7 @@ fn text(content: &Content<'_>, language: Language) -> String {
         kept,
         folder
     );
-    let bodies = bodies_in_words(content.confidential, language);
+    let bodies = describe_bodies(content.confidential, language);
     let archived = content.archived.map_or_else(
         || language.say("only the latest; the source shows no archive").to_owned(),
         |archived| archived.to_string(),
@@ -67,13 +68,13 @@ fn text(content: &Content<'_>, language: Language) -> String {
     let next = language.say("what is in it is not judged yet");
     format!(
         "{copied}\n  {}\n  {bodies}\n  {checkpoints}: {archived}\n  {next}: tamga audit {folder} --genesis {}",
-        content.checkpoint.line_in(language),
+        content.checkpoint.describe(language),
         content.checkpoint.election,
     )
 }
 
 /// Returns a line saying whether a copy includes the confidential bodies.
-pub(crate) fn bodies_in_words(there: bool, language: Language) -> String {
+pub(super) fn describe_bodies(there: bool, language: Language) -> String {
     let what = language.say("confidential bodies");
     let standing =
         if there { language.say("copied") } else { language.say("not public (they are after the Voting seal)") };

@@ -1,25 +1,26 @@
 //! `tamga mirror` creates or updates an audited static copy of a ledger and its site.
 
-use crate::args::Mirror as Arguments;
-use crate::download::bodies_in_words;
-use crate::failure::{Done, Failure, said};
-use crate::output::{CheckpointView, Output, advance, open_source_as_it_is, standing};
+use super::args::MirrorArgs;
+use super::download::describe_bodies;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, usage_error};
+use crate::support::output::{Output, advance, headline};
+use crate::support::source::open_source_without_waiting;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::evidence::Language;
 use tamga_client::mirror::{Mirror, MirrorError, Step, Update};
 use tamga_client::site::MirrorSite;
 use tamga_client::verify::Weight;
 use tamga_platform::disk::{Disk, PublicDisk};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-struct Content<'a> {
+struct MirrorOutput<'a> {
     checkpoint: CheckpointView,
     folder: &'a Path,
-    /// Entries that the mirror had before; none if there was no mirror.
+    /// The number of entries before this update, or `None` if the mirror is new.
     before: Option<u64>,
     changed: bool,
     files_fetched: u64,
@@ -32,44 +33,44 @@ struct Content<'a> {
 }
 
 #[derive(Serialize)]
-struct Fault {
+struct MirrorFailureOutput {
     error: String,
     /// The audit report, if the audit failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     audit: Option<serde_json::Value>,
 }
 
-pub(crate) fn run(arguments: &Arguments, output: &Output) -> Done {
+pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
     let disk: Arc<dyn Disk> = Arc::new(PublicDisk);
-    let source = open_source_as_it_is(&arguments.source, &disk)?;
+    let source = open_source_without_waiting(&arguments.source, &disk)?;
     let work = arguments.work.clone().unwrap_or_else(|| {
         let mut name = arguments.folder.clone().into_os_string();
         name.push(".work");
         name.into()
     });
     if work.starts_with(&arguments.folder) {
-        return Err(said!("--work lies in the mirror: it would be published"));
+        return Err(usage_error!("--work lies in the mirror: it would be published"));
     }
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
     let mut site = MirrorSite::new(disk, &work, arguments.address.as_deref());
     loop {
-        let done = once(&mirror, &*source, &mut site, arguments, output);
-        let Some(seconds) = arguments.every else { return done };
+        let outcome = update_once(&mirror, &*source, &mut site, arguments, output);
+        let Some(seconds) = arguments.every else { return outcome };
         // A dishonest or unreachable source may recover later. The published mirror stays unchanged meanwhile.
         std::thread::sleep(Duration::from_secs(seconds));
     }
 }
 
-fn once(
+fn update_once(
     mirror: &Mirror,
     source: &dyn tamga_client::source::Source,
     site: &mut MirrorSite,
-    arguments: &Arguments,
+    arguments: &MirrorArgs,
     output: &Output,
-) -> Done {
+) -> CliResult {
     let bars =
         [output.progress("fetching files"), output.progress("auditing entries"), output.progress("publishing files")];
-    let heard = |step, done, all| {
+    let progress = |step, done, all| {
         let place = match step {
             Step::Fetching => 0,
             Step::Auditing => 1,
@@ -79,21 +80,21 @@ fn once(
             advance(bar, done, all);
         }
     };
-    let updated = mirror.update_with(source, site, heard);
+    let updated = mirror.update_with(source, site, progress);
     bars.iter().for_each(indicatif::ProgressBar::finish_and_clear);
     match updated {
         Ok(update) => {
-            let content = content(update, &arguments.folder);
-            output.answer("mirror", &content, || text(&content, output.language()));
+            let content = build_output(update, &arguments.folder);
+            output.print_verified("mirror", &content, || format_update(&content, output.language()));
             Ok(())
         }
-        Err(error) => Err(told(&error, output)),
+        Err(error) => Err(report_mirror_error(&error, output)),
     }
 }
 
-fn content(update: Update, folder: &Path) -> Content<'_> {
-    Content {
-        checkpoint: CheckpointView::of(&update.checkpoint, &update.trust),
+fn build_output(update: Update, folder: &Path) -> MirrorOutput<'_> {
+    MirrorOutput {
+        checkpoint: CheckpointView::new(&update.checkpoint, &update.trust),
         folder,
         before: update.before.map(tamga_ledger::tree::TreeSize::get),
         changed: update.changed,
@@ -105,9 +106,9 @@ fn content(update: Update, folder: &Path) -> Content<'_> {
     }
 }
 
-fn text(content: &Content<'_>, language: Language) -> String {
-    let verified = standing(true, language);
-    let line = content.checkpoint.line_in(language);
+fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
+    let verified = headline(true, language);
+    let line = content.checkpoint.describe(language);
     if !content.changed {
         return format!("{verified}  {}\n  {line}", language.say("nothing new"));
     }
@@ -115,31 +116,31 @@ fn text(content: &Content<'_>, language: Language) -> String {
     let files = content.files_fetched;
     let bytes = content.bytes_fetched;
     let pages = content.pages;
-    let made = match content.before {
+    let result = match content.before {
         None => say!(language, "mirror made: {folder}", folder),
         Some(size) => say!(language, "mirror updated from {size} entries: {folder}", size, folder),
     };
     let fetched =
         say!(language, "fetched {files} files ({bytes} bytes); {pages} pages and tables", files, bytes, pages);
-    let bodies = bodies_in_words(content.confidential, language);
-    let mut text = format!("{verified}  {made}\n  {line}\n  {fetched}\n  {bodies}");
+    let bodies = describe_bodies(content.confidential, language);
+    let mut text = format!("{verified}  {result}\n  {line}\n  {fetched}\n  {bodies}");
     if let Some(why) = &content.memory_unused {
         text += &format!("\n  {}", language.fault(why));
     }
     text
 }
 
-fn told(error: &MirrorError, output: &Output) -> Failure {
+fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
     let audit = match error {
         MirrorError::Refuted(report) | MirrorError::Incomplete(report) => serde_json::to_value(report).ok(),
         _ => None,
     };
     let language = output.language();
     let (outcome, words) = match error.weight() {
-        Weight::Refuted => ("refuted", standing(false, language)),
+        Weight::Refuted => ("refuted", headline(false, language)),
         Weight::Unchecked => ("unchecked", language.say("could not update")),
     };
-    let fault = Fault { error: error.to_string(), audit };
+    let fault = MirrorFailureOutput { error: error.to_string(), audit };
     output.print("mirror", outcome, &fault, || format!("{words}: {}", language.fault(&error.to_string())));
-    Failure::Shown(error.weight())
+    Failure::Reported(error.weight())
 }

@@ -1,13 +1,13 @@
-//! `tamga record`: one family for all records. The kind comes first, everything else in any order.
+//! Arguments of `tamga record`. The record's kind comes first, and everything else follows in any order.
 
-use std::path::PathBuf;
-
+use super::day_args::{DayCommonArgs, DayRecord, SeedArgs};
+use super::governance_args::{DecisionCommonArgs, DecisionKind, PolicyArgs};
+use super::legal_args::{ActCommonArgs, ActKind, CaseDraftArgs};
+use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
+use crate::commands::holders::args::HoldersDraftArgs;
+use crate::commands::prepare::key_args::KeyDraftArgs;
 use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand};
-
-use super::{
-    ActCommon, CaseDraft, Change, DayCommon, DayRecord, DecisionCommon, Effect, HoldersDraft, KeyDraft, Merge,
-    PolicyText, SeedArguments, Sign, Submit,
-};
+use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordCommand {
@@ -20,41 +20,41 @@ pub(crate) enum RecordCommand {
         file: PathBuf,
     },
     /// Read a draft and sign it with one key. Needs no network.
-    Sign(Sign),
+    Sign(SignArgs),
     /// Put the signatures of all signers together. Needs no network.
-    Merge(Merge),
+    Merge(MergeArgs),
     /// Submit the signed record and wait for the verdict.
-    Submit(Submit),
+    Submit(SubmitArgs),
     /// Make the seed of a unit's commitments, a secret file. Needs no network.
-    Seed(SeedArguments),
+    Seed(SeedArgs),
     /// Write the text of a trust policy out of the nodes and keys that are registered now.
-    Policy(PolicyText),
+    Policy(PolicyArgs),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordKind {
     #[command(flatten)]
-    Day(KindFirst<DayCommon, DayRecord>),
+    Day(KindFirst<DayCommonArgs, DayRecord>),
     /// A legal act: annul, cancel, suspend, strike, withdraw, recount, lot, extend, elect, succeed.
     #[command(subcommand)]
-    Act(KindFirst<ActCommon, Effect>),
+    Act(KindFirst<ActCommonArgs, ActKind>),
     /// A step of a complaint or an incident.
-    Case(CaseDraft),
+    Case(CaseDraftArgs),
     /// The commission registers keys (at most 64) that their holders have asked for.
-    Keys(KeyDraft),
+    Keys(KeyDraftArgs),
     /// A quorum of organisations names the holders (rules version 4).
-    Holders(HoldersDraft),
+    Holders(HoldersDraftArgs),
     /// The organisations decide on nodes, keys and the trust policy.
     #[command(subcommand)]
-    Governance(KindFirst<DecisionCommon, Change>),
+    Governance(KindFirst<DecisionCommonArgs, DecisionKind>),
 }
 
-/// The older commands have what all kinds need before the kind. This is the same, with the kind first: both are made of the same
-/// definitions.
+/// A subcommand whose shared options `C` follow the kind `K`. The older commands build on the same definitions, but
+/// take the shared options first.
 #[derive(Debug)]
 pub(crate) struct KindFirst<C, K> {
     /// What all kinds need.
-    pub(crate) of: C,
+    pub(crate) common: C,
     /// The kind, with what it alone needs.
     pub(crate) what: K,
 }
@@ -63,8 +63,8 @@ impl<C: Args, K: Subcommand> FromArgMatches for KindFirst<C, K> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let what = K::from_arg_matches(matches)?;
         let none = ArgMatches::default();
-        let of = C::from_arg_matches(matches.subcommand().map_or(&none, |(_, own)| own))?;
-        Ok(Self { of, what })
+        let common = C::from_arg_matches(matches.subcommand().map_or(&none, |(_, own)| own))?;
+        Ok(Self { common, what })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
@@ -88,13 +88,13 @@ impl<C: Args, K: Subcommand> Subcommand for KindFirst<C, K> {
     }
 }
 
-/// A kind's own options are listed before those of all kinds.
+/// The display order of the first shared option, which puts a kind's own options before the shared ones.
 const OWN_OPTIONS_MAX: usize = 100;
 
-/// A kind with what all kinds need: where the ledger is stands behind the kind's own words.
+/// Adds the shared arguments `C` to a kind's subcommand. The ledger's address follows the kind's own positional values.
 fn with_common<C: Args>(mut kind: Command) -> Command {
     let common = C::augment_args(Command::new("common"));
-    // A kind that reads a key of its own asks for the passphrase as everybody does.
+    // A kind that reads a key of its own already has the passphrase options.
     let own: Vec<_> = kind.get_arguments().map(|argument| argument.get_id().clone()).collect();
     let shared = common.get_arguments().filter(|argument| !own.contains(argument.get_id()));
     for (argument, order) in shared.zip(OWN_OPTIONS_MAX..) {

@@ -1,69 +1,67 @@
-//! A commission's day, from the keys to the protocol.
+//! Arguments for the records of election day, from a unit's opening to the stage seals.
 
-use std::path::PathBuf;
-
+use super::signing_args::{MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
+use crate::support::args::{ScopeArgs, SourceArgs};
 use clap::{Args, Subcommand, ValueEnum};
-use tamga_client::author::TypedTime;
-use tamga_ledger::ids::{Digest, ElectionId, RecordId};
-use tamga_ledger::kinds::{ClosureReason, CustodyEvent, HolderClass, Item, MEMBER_ROLES, Setup};
-
-use super::{About, Merge, Numbering, PassphraseArguments, Pinned, Place, Sign, Submit};
+use std::path::PathBuf;
+use tamga_ledger::ids::{Digest, RecordId};
+use tamga_ledger::kinds::{ClosureReason, CustodyEvent, Item, MEMBER_ROLES, Setup, Stage};
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Day {
+pub(crate) enum DayCommand {
     /// Make the seed of a unit's commitments, a secret file. Needs no network.
-    Seed(SeedArguments),
+    Seed(SeedArgs),
     /// Write a record that waits for signatures: a phase, a void, a batch, an opening, a protocol, a countersignature, a table, custody.
-    Draft(Box<DayDraft>),
+    Draft(Box<DayDraftArgs>),
     /// Read a draft and sign it with one key. Needs no network.
-    Sign(Sign),
+    Sign(SignArgs),
     /// Put the signatures of all signers together.
-    Merge(Merge),
+    Merge(MergeArgs),
     /// Submit the signed record and wait for the verdict.
-    Submit(Submit),
+    Submit(SubmitArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct SeedArguments {
+pub(crate) struct SeedArgs {
     /// Where to write it; nothing there is replaced.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct DayDraft {
+pub(crate) struct DayDraftArgs {
     #[command(flatten)]
-    pub(crate) of: DayCommon,
+    pub(crate) common: DayCommonArgs,
     #[command(subcommand)]
     pub(crate) what: DayRecord,
 }
 
-/// What every record of a day needs.
+/// The options that all records of election day share.
 #[derive(Debug, Args)]
-pub(crate) struct DayCommon {
+pub(crate) struct DayCommonArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// Who will sign, the author first: an organisation's name, a person's (the file NAME.request is here), or a public key.
     /// Without it the commission, for what it alone can sign.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
-    pub(crate) numbering: Numbering,
+    pub(crate) numbering: NumberingArgs,
     #[command(flatten)]
-    pub(crate) about: About,
+    pub(crate) about: ScopeArgs,
     /// The record that this one corrects: protocols and tables only.
     #[arg(long, value_name = "RECORD")]
     pub(crate) supersedes: Option<RecordId>,
     /// A phase: a member present and the role, chair, secretary or member; the member as with --by, or the key's id.
-    #[arg(long = "role", value_name = "ROLE=NAME|KEY", value_parser = role)]
+    #[arg(long = "role", value_name = "ROLE=NAME|KEY", value_parser = parse_role)]
     pub(crate) roles: Vec<(u8, String)>,
     /// Where to write the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
 
-/// Number of the role, and who has it.
-fn role(text: &str) -> Result<(u8, String), String> {
+/// Parses `ROLE=KEY` into the role's number and the member who has it.
+fn parse_role(text: &str) -> Result<(u8, String), String> {
     let (name, key) = text.split_once('=').ok_or("expected ROLE=KEY")?;
     let place = MEMBER_ROLES.iter().position(|role| *role == name);
     let place = place.ok_or_else(|| format!("{name:?} is no role, but {}", MEMBER_ROLES.join(", ")))?;
@@ -72,7 +70,7 @@ fn role(text: &str) -> Result<(u8, String), String> {
 }
 
 #[derive(Debug, Args, Default, Clone, Copy)]
-pub(crate) struct CountersArguments {
+pub(crate) struct CountersArgs {
     /// Voters identified with the own constituency's ballot.
     #[arg(long, default_value_t = 0)]
     pub(crate) identified_local: u32,
@@ -100,7 +98,7 @@ pub(crate) struct CountersArguments {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Figures {
+pub(crate) struct FiguresArgs {
     /// The form's code. Without it the election's only form.
     #[arg(long)]
     pub(crate) form: Option<String>,
@@ -108,7 +106,7 @@ pub(crate) struct Figures {
     #[arg(long, default_value_t = 1)]
     pub(crate) form_version: u32,
     /// A line of the form; all of them, in any order.
-    #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = line)]
+    #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
     pub(crate) lines: Vec<(String, u64)>,
     /// All lines at once, in the form's order.
     #[arg(long = "lines", value_name = "N,N,…", value_delimiter = ',', conflicts_with = "lines")]
@@ -124,13 +122,13 @@ pub(crate) struct Figures {
     pub(crate) scan: Option<PathBuf>,
 }
 
-fn line(text: &str) -> Result<(String, u64), String> {
+fn parse_line(text: &str) -> Result<(String, u64), String> {
     let (code, figure) = text.split_once('=').ok_or("expected CODE=FIGURE")?;
     let figure = figure.parse().map_err(|_| format!("{figure:?} is not a figure"))?;
     Ok((code.to_owned(), figure))
 }
 
-fn remote(text: &str) -> Result<(u32, Vec<u64>), String> {
+fn parse_remote(text: &str) -> Result<(u32, Vec<u64>), String> {
     let (constituency, counts) = text.split_once('=').ok_or("expected CONSTITUENCY=N,N,…")?;
     let constituency = constituency.parse().map_err(|_| format!("{constituency:?} is not a constituency"))?;
     let counts = counts.split(',').map(|count| count.parse().map_err(|_| format!("{count:?} is not a figure")));
@@ -189,7 +187,7 @@ pub(crate) enum DayRecord {
     /// A running balance.
     Balance {
         #[command(flatten)]
-        counters: CountersArguments,
+        counters: CountersArgs,
         /// Voters on the list.
         #[arg(long)]
         list_total: u32,
@@ -197,7 +195,7 @@ pub(crate) enum DayRecord {
     /// Voting has ended: the final report.
     Close {
         #[command(flatten)]
-        counters: CountersArguments,
+        counters: CountersArgs,
         /// Voters on the list.
         #[arg(long)]
         list_total: u32,
@@ -247,16 +245,16 @@ pub(crate) enum DayRecord {
     Total {
         /// Of ballot batches, or of protocols by hand.
         #[arg(long, value_enum)]
-        basis: BasisSide,
+        basis: TotalBasisName,
         /// The parts of all units.
         #[arg(required = true, value_name = "PART")]
         parts: Vec<PathBuf>,
     },
     /// The unit's protocol; its hard relations have to hold, unless it is typed in from paper.
-    Protocol(ProtocolArguments),
+    Protocol(ProtocolArgs),
     /// A new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules version
     /// 4).
-    Proof(ProofArguments),
+    Proof(ProofArgs),
     /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules
     /// version 4).
     Setup {
@@ -282,7 +280,7 @@ pub(crate) enum DayRecord {
         #[arg(long, value_name = "RECORD")]
         target: Option<RecordId>,
         /// A line as it stands on the copy.
-        #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = line)]
+        #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
         lines: Vec<(String, u64)>,
         /// Own counts by position as they stand on the copy.
         #[arg(long, value_name = "N,N,…", value_delimiter = ',')]
@@ -294,13 +292,13 @@ pub(crate) enum DayRecord {
     /// A summary table of a constituency or of the nation.
     Table {
         #[command(flatten)]
-        figures: Figures,
+        figures: FiguresArgs,
         /// The protocols, or tables, that it sums.
         #[arg(long = "source-record", required = true, value_name = "RECORD")]
         sources: Vec<RecordId>,
     },
     /// An event in the custody of a piece of equipment; two sign.
-    Custody(CustodyArguments),
+    Custody(CustodyEventArgs),
     /// The commission ends a stage. Says first what is still missing. Audits the ledger first.
     Seal {
         /// Which one.
@@ -325,14 +323,14 @@ pub(crate) enum StageName {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ProtocolArguments {
+pub(crate) struct ProtocolArgs {
     #[command(flatten)]
-    pub(crate) figures: Figures,
+    pub(crate) figures: FiguresArgs,
     /// What it rests on.
     #[arg(long, value_enum, default_value = "hand")]
     pub(crate) basis: BasisName,
     /// Counts of another constituency, which are committed and not shown.
-    #[arg(long = "remote", value_name = "CONSTITUENCY=N,N,…", value_parser = remote)]
+    #[arg(long = "remote", value_name = "CONSTITUENCY=N,N,…", value_parser = parse_remote)]
     pub(crate) remote: Vec<(u32, Vec<u64>)>,
     /// The unit's seed, from which the commitments' blindings derive: 64 hexadecimal digits. Whoever has it can open them.
     #[arg(long, value_name = "FILE")]
@@ -353,9 +351,9 @@ pub(crate) struct ProtocolArguments {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ProofArguments {
+pub(crate) struct ProofArgs {
     /// The hidden counts of one constituency, exactly as they were given for the protocol.
-    #[arg(long = "remote", required = true, value_name = "CONSTITUENCY=N,N,…", value_parser = remote)]
+    #[arg(long = "remote", required = true, value_name = "CONSTITUENCY=N,N,…", value_parser = parse_remote)]
     pub(crate) remote: Vec<(u32, Vec<u64>)>,
     /// The seed with which the protocol was drafted.
     #[arg(long, value_name = "FILE")]
@@ -419,7 +417,7 @@ pub(crate) enum BasisName {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum BasisSide {
+pub(crate) enum TotalBasisName {
     Machine,
     Hand,
 }
@@ -433,15 +431,15 @@ pub(crate) enum FindingName {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CustodyArguments {
+pub(crate) struct CustodyEventArgs {
     /// enter, seal, unseal, store, move, hand-over, check, deploy, take-back, lose, find, retire.
-    #[arg(value_parser = event)]
+    #[arg(value_parser = parse_event)]
     pub(crate) event: CustodyEvent,
     /// Its serial number.
     #[arg(long)]
     pub(crate) serial: String,
     /// device, printer, scanner, modem, box, mobile-box, key-carrier, other.
-    #[arg(long, value_parser = item)]
+    #[arg(long, value_parser = parse_item)]
     pub(crate) item: Item,
     /// Seals put on, or found.
     #[arg(long = "seal")]
@@ -463,137 +461,27 @@ pub(crate) struct CustodyArguments {
     pub(crate) key: Option<String>,
 }
 
-/// A value by the name that it has in JSON.
-fn by_name<T: serde::Serialize + Copy>(all: &[T], text: &str) -> Result<T, String> {
+/// Finds the value whose JSON name is `text`.
+fn parse_json_name<T: serde::Serialize + Copy>(all: &[T], text: &str) -> Result<T, String> {
     let same = |one: &&T| serde_json::to_value(one).is_ok_and(|name| name == text);
     all.iter().find(same).copied().ok_or_else(|| format!("{text:?} is none of them"))
 }
 
-fn event(text: &str) -> Result<CustodyEvent, String> {
-    by_name(&CustodyEvent::ALL, text)
+fn parse_event(text: &str) -> Result<CustodyEvent, String> {
+    parse_json_name(&CustodyEvent::ALL, text)
 }
 
-fn item(text: &str) -> Result<Item, String> {
-    by_name(&Item::ALL, text)
+fn parse_item(text: &str) -> Result<Item, String> {
+    parse_json_name(&Item::ALL, text)
 }
 
-#[derive(Debug, Subcommand)]
-pub(crate) enum KeyCommand {
-    /// Make a key of a person or a machine: DIR/record.key. With --class also ask for its registration: DIR.request.
-    /// Needs no network.
-    New(KeyNew),
-    /// Ask for a key's registration: shows that its holder has it. Needs no network.
-    Request(KeyRequest),
-    /// Write the commission's registration of keys (at most 64), which waits for its signature: `tamga record draft keys`.
-    #[command(hide = true)]
-    Draft(KeyDraft),
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct KeyNew {
-    /// An empty folder of the holder's own, named after the holder. In a rehearsal several may be named.
-    #[arg(long, value_name = "DIR", num_args = 1.., required = true)]
-    pub(crate) out: Vec<PathBuf>,
-    /// Without a passphrase: rehearsals only.
-    #[arg(long)]
-    pub(crate) clear: bool,
-    #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
-    /// What its holder is, as with `request`.
-    #[arg(long, value_enum, requires = "genesis")]
-    pub(crate) class: Option<ClassName>,
-    /// The election's genesis digest.
-    #[arg(long, value_name = "DIGEST", requires = "class")]
-    pub(crate) genesis: Option<ElectionId>,
-    #[command(flatten)]
-    pub(crate) about: About,
-    /// The territory of a territorial commission's key.
-    #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
-    pub(crate) territory: Option<u32>,
-    /// From when on the key signs. Without it at once.
-    #[arg(long, value_name = "TIME", requires = "class")]
-    pub(crate) from: Option<TypedTime>,
-    /// Until when. Without it for good.
-    #[arg(long, value_name = "TIME", requires = "class")]
-    pub(crate) until: Option<TypedTime>,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct KeyRequest {
-    /// The holder's record.key.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) key: PathBuf,
-    #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
-    #[command(flatten)]
-    pub(crate) pinned: Pinned,
-    /// What its holder is. Devices and scanners stand in a unit, members at a station or in a unit.
-    #[arg(long, value_enum)]
-    pub(crate) class: ClassName,
-    #[command(flatten)]
-    pub(crate) about: About,
-    /// The territory of a territorial commission's key.
-    #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
-    pub(crate) territory: Option<u32>,
-    /// From when on the key signs: 2026-12-18 07:00, by the clock of Bishkek. Without it at once.
-    #[arg(long, value_name = "TIME")]
-    pub(crate) from: Option<TypedTime>,
-    /// Until when. Without it for good.
-    #[arg(long, value_name = "TIME")]
-    pub(crate) until: Option<TypedTime>,
-    /// Where to write the request.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) out: PathBuf,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct KeyDraft {
-    #[command(flatten)]
-    pub(crate) place: Place,
-    /// The requests.
-    #[arg(required = true, num_args = 1..=64)]
-    pub(crate) requests: Vec<PathBuf>,
-    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second
-    /// organisation.
-    #[arg(long, value_name = "NAME|KEY")]
-    pub(crate) by: Vec<String>,
-    #[command(flatten)]
-    pub(crate) numbering: Numbering,
-    /// Where to write the draft.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) out: PathBuf,
-}
-
-#[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum ClassName {
-    Registry,
-    Device,
-    Scanner,
-    Member,
-    Observer,
-    Custodian,
-    Territorial,
-}
-
-impl From<ClassName> for HolderClass {
-    fn from(name: ClassName) -> Self {
+impl From<StageName> for Stage {
+    fn from(name: StageName) -> Self {
         match name {
-            ClassName::Registry => Self::Registry,
-            ClassName::Device => Self::Device,
-            ClassName::Scanner => Self::Scanner,
-            ClassName::Member => Self::Member,
-            ClassName::Observer => Self::Observer,
-            ClassName::Custodian => Self::Custodian,
-            ClassName::Territorial => Self::Territorial,
+            StageName::Roll => Self::Roll,
+            StageName::Voting => Self::Voting,
+            StageName::Results => Self::Results,
+            StageName::Archive => Self::Archive,
         }
     }
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct CustodyShow {
-    #[command(flatten)]
-    pub(crate) place: Place,
-    /// Only this piece, from its first event on. Exit code 1 if nothing is known of it.
-    #[arg(long)]
-    pub(crate) serial: Option<String>,
 }

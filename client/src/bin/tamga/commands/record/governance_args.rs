@@ -1,31 +1,30 @@
-//! Decisions of the organisations on nodes, keys and the trust policy.
+//! Arguments for the organisations' decisions about nodes, keys and the trust policy.
 
-use std::path::PathBuf;
-
+use super::signing_args::{MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
+use crate::support::args::{PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand, ValueEnum};
+use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::{NodeRole, RemovalReason, RotationReason};
 
-use super::{Merge, Numbering, PassphraseArguments, Place, Sign, Submit};
-
 #[derive(Debug, Subcommand)]
-pub(crate) enum Governance {
+pub(crate) enum GovernanceCommand {
     /// Write the text of a trust policy out of the nodes and keys that are registered now.
-    Policy(PolicyText),
+    Policy(PolicyArgs),
     /// Write a decision that waits for signatures.
-    Draft(Draft),
+    Draft(GovernanceDraftArgs),
     /// Read a decision and sign it with one organisation's record key. Needs no network.
-    Sign(Sign),
+    Sign(SignArgs),
     /// Put the signatures of all signers together.
-    Merge(Merge),
+    Merge(MergeArgs),
     /// Submit the signed decision and wait for the verdict.
-    Submit(Submit),
+    Submit(SubmitArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct PolicyText {
+pub(crate) struct PolicyArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// How many organisations have to cosign; the smallest number that cannot be split if none is given.
     #[arg(long, value_name = "K")]
     pub(crate) quorum: Option<usize>,
@@ -38,30 +37,30 @@ pub(crate) struct PolicyText {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct Draft {
+pub(crate) struct GovernanceDraftArgs {
     #[command(flatten)]
-    pub(crate) of: DecisionCommon,
+    pub(crate) common: DecisionCommonArgs,
     #[command(subcommand)]
-    pub(crate) change: Change,
+    pub(crate) change: DecisionKind,
 }
 
-/// What every decision needs.
+/// The options that all decisions share.
 #[derive(Debug, Args)]
-pub(crate) struct DecisionCommon {
+pub(crate) struct DecisionCommonArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// An organisation that will sign; the first is the record's author. Enough for the trust policy's quorum.
     #[arg(long, required = true, value_name = "ORGANISATION")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
-    pub(crate) numbering: Numbering,
+    pub(crate) numbering: NumberingArgs,
     /// Where to write the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Change {
+pub(crate) enum DecisionKind {
     /// A node joins.
     Add {
         /// Its organisation, which has to be among the signers.
@@ -69,7 +68,7 @@ pub(crate) enum Change {
         organisation: String,
         /// What it is to be; learners are promoted later, by another decision.
         #[arg(long)]
-        role: Role,
+        role: NodeRoleName,
         /// Its public.json.
         #[arg(long, value_name = "FILE")]
         keys: PathBuf,
@@ -81,7 +80,7 @@ pub(crate) enum Change {
         node: u32,
         /// What it is to be.
         #[arg(long)]
-        role: Role,
+        role: NodeRoleName,
     },
     /// A node leaves for good.
     Remove {
@@ -90,7 +89,7 @@ pub(crate) enum Change {
         node: u32,
         /// Why.
         #[arg(long)]
-        reason: Reason,
+        reason: RemovalReasonName,
     },
     /// A node gets other keys; its organisation has to be among the signers.
     Rotate {
@@ -99,7 +98,7 @@ pub(crate) enum Change {
         keys: PathBuf,
         /// Why.
         #[arg(long)]
-        reason: KeyReason,
+        reason: RotationReasonName,
     },
     /// An organisation gets another record key, another standby key, or both.
     OrganisationKeys {
@@ -110,13 +109,13 @@ pub(crate) enum Change {
         #[arg(long, value_name = "FILE")]
         record_key: PathBuf,
         #[command(flatten)]
-        passphrase: PassphraseArguments,
+        passphrase: PassphraseArgs,
         /// Its standby cosigner's public key, if that changes.
         #[arg(long, value_name = "KEY")]
         standby: Option<PublicKey>,
         /// Why.
         #[arg(long)]
-        reason: KeyReason,
+        reason: RotationReasonName,
     },
     /// Keys of devices, scanners, members or the registry are taken back. The commission alone may sign this too.
     Revoke {
@@ -125,7 +124,7 @@ pub(crate) enum Change {
         keys: Vec<KeyId>,
         /// Why.
         #[arg(long)]
-        reason: KeyReason,
+        reason: RotationReasonName,
     },
     /// The cluster begins anew from the last published size that the source shows, on the nodes named; every other node leaves
     /// for good. Not submitted: each node named is given the record with `tamga-node recover`.
@@ -163,39 +162,39 @@ pub(crate) enum Change {
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum KeyReason {
+pub(crate) enum RotationReasonName {
     Routine,
     Lost,
     Compromised,
 }
 
-impl From<KeyReason> for RotationReason {
-    fn from(reason: KeyReason) -> Self {
+impl From<RotationReasonName> for RotationReason {
+    fn from(reason: RotationReasonName) -> Self {
         match reason {
-            KeyReason::Routine => Self::Routine,
-            KeyReason::Lost => Self::Lost,
-            KeyReason::Compromised => Self::Compromised,
+            RotationReasonName::Routine => Self::Routine,
+            RotationReasonName::Lost => Self::Lost,
+            RotationReasonName::Compromised => Self::Compromised,
         }
     }
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum Role {
+pub(crate) enum NodeRoleName {
     Learner,
     Voter,
 }
 
-impl From<Role> for NodeRole {
-    fn from(role: Role) -> Self {
+impl From<NodeRoleName> for NodeRole {
+    fn from(role: NodeRoleName) -> Self {
         match role {
-            Role::Learner => Self::Learner,
-            Role::Voter => Self::Voter,
+            NodeRoleName::Learner => Self::Learner,
+            NodeRoleName::Voter => Self::Voter,
         }
     }
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum Reason {
+pub(crate) enum RemovalReasonName {
     Replaced,
     Lost,
     KeyCompromised,
@@ -203,14 +202,14 @@ pub(crate) enum Reason {
     Misbehaved,
 }
 
-impl From<Reason> for RemovalReason {
-    fn from(reason: Reason) -> Self {
+impl From<RemovalReasonName> for RemovalReason {
+    fn from(reason: RemovalReasonName) -> Self {
         match reason {
-            Reason::Replaced => Self::Replaced,
-            Reason::Lost => Self::Lost,
-            Reason::KeyCompromised => Self::KeyCompromised,
-            Reason::Withdrawn => Self::Withdrawn,
-            Reason::Misbehaved => Self::Misbehaved,
+            RemovalReasonName::Replaced => Self::Replaced,
+            RemovalReasonName::Lost => Self::Lost,
+            RemovalReasonName::KeyCompromised => Self::KeyCompromised,
+            RemovalReasonName::Withdrawn => Self::Withdrawn,
+            RemovalReasonName::Misbehaved => Self::Misbehaved,
         }
     }
 }

@@ -1,82 +1,67 @@
-//! Legal acts and cases.
+//! Arguments for legal acts and cases.
 
-use std::path::PathBuf;
-
+use super::signing_args::{DuplicateArgs, MergeArgs, NumberingArgs, SignArgs, SubmitArgs};
+use crate::support::args::{ScopeArgs, SourceArgs};
 use clap::{Args, Subcommand, ValueEnum};
+use std::path::PathBuf;
 use tamga_client::author::{TimeError, TypedTime};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::ACT_NUMBER_BYTES_MAX;
 
-use super::{Duplicates, Merge, Numbering, Place, Sign, Submit};
-
 #[derive(Debug, Subcommand)]
-pub(crate) enum Act {
+pub(crate) enum ActCommand {
     /// Write an act that waits for signatures.
-    Draft(Box<ActDraft>),
+    Draft(Box<ActDraftArgs>),
     /// Read an act and sign it with one organisation's record key. Needs no network.
-    Sign(Sign),
+    Sign(SignArgs),
     /// Put the signatures of all signers together.
-    Merge(Merge),
+    Merge(MergeArgs),
     /// Submit the signed act and wait for the verdict.
-    Submit(Submit),
+    Submit(SubmitArgs),
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CaseCommand {
     /// Write a step of a case that waits for its signature.
-    Draft(Box<CaseDraft>),
+    Draft(Box<CaseDraftArgs>),
     /// Read a step and sign it. Needs no network.
-    Sign(Sign),
+    Sign(SignArgs),
     /// Put the signature to it.
-    Merge(Merge),
+    Merge(MergeArgs),
     /// Submit the signed step and wait for the verdict.
-    Submit(Submit),
+    Submit(SubmitArgs),
 }
 
-/// A time, or 0: the ledger's word for none, which scripts may pass on.
-fn time_or_none(text: &str) -> Result<TypedTime, TimeError> {
+/// Parses a time. It also accepts 0, which the ledger uses for "no time" and scripts may pass on.
+fn parse_time_or_zero(text: &str) -> Result<TypedTime, TimeError> {
     if text == "0" { Ok(TypedTime::At(0)) } else { text.parse() }
 }
 
-/// What an act or a case is about; the election if nothing is given.
 #[derive(Debug, Args)]
-pub(crate) struct About {
-    /// A constituency.
-    #[arg(long, value_name = "N", conflicts_with_all = ["station"])]
-    pub(crate) constituency: Option<u32>,
-    /// A station, with all its units.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: Option<u32>,
-    /// One unit of the station: 1 the hall, mobile boxes follow.
-    #[arg(long, value_name = "N", requires = "station")]
-    pub(crate) unit: Option<u32>,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ActDraft {
+pub(crate) struct ActDraftArgs {
     #[command(flatten)]
-    pub(crate) of: ActCommon,
+    pub(crate) common: ActCommonArgs,
     #[command(subcommand)]
-    pub(crate) effect: Effect,
+    pub(crate) effect: ActKind,
 }
 
-/// What every act needs.
+/// The options that all legal acts share.
 #[derive(Debug, Args)]
-pub(crate) struct ActCommon {
+pub(crate) struct ActCommonArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// An organisation that will sign; the first is the author. The commission alone, as without this option, or enough for the
     /// trust policy's quorum.
     #[arg(long, value_name = "ORGANISATION")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
-    pub(crate) numbering: Numbering,
+    pub(crate) numbering: NumberingArgs,
     #[command(flatten)]
-    pub(crate) duplicates: Duplicates,
+    pub(crate) duplicates: DuplicateArgs,
     #[command(flatten)]
-    pub(crate) about: About,
+    pub(crate) about: ScopeArgs,
     /// The act's number as its issuer gave it.
-    #[arg(long, value_parser = act_number)]
+    #[arg(long, value_parser = parse_act_number)]
     pub(crate) number: String,
     /// The act's date, 2025-12-05.
     #[arg(long, value_parser = tamga_client::author::iso_date)]
@@ -91,7 +76,7 @@ pub(crate) struct ActCommon {
     #[arg(long, value_name = "FILE")]
     pub(crate) document: PathBuf,
     /// From when on: 20:45 today, or 2026-12-18 20:45; by the clock of Bishkek. Without it from its own entry on.
-    #[arg(long, value_name = "TIME", alias = "effective-ms", value_parser = time_or_none)]
+    #[arg(long, value_name = "TIME", alias = "effective-ms", value_parser = parse_time_or_zero)]
     pub(crate) effective: Option<TypedTime>,
     /// No appeal is possible any more.
     #[arg(long = "final")]
@@ -106,7 +91,7 @@ pub(crate) struct ActCommon {
 #[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
 struct ActNumberError;
 
-fn act_number(text: &str) -> Result<String, ActNumberError> {
+fn parse_act_number(text: &str) -> Result<String, ActNumberError> {
     let is_allowed = |letter: char| {
         letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)
     };
@@ -140,7 +125,7 @@ impl From<IssuerName> for tamga_ledger::kinds::Issuer {
 }
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Effect {
+pub(crate) enum ActKind {
     /// The vote in the constituency, at the station or in the unit is void.
     Annul,
     /// An earlier act has no effect any more.
@@ -203,19 +188,19 @@ pub(crate) enum Effect {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CaseDraft {
+pub(crate) struct CaseDraftArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// Who opens or decides it: an organisation's name, a member's or an observer's (the file NAME.request is here), or a
     /// public key.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: String,
     #[command(flatten)]
-    pub(crate) numbering: Numbering,
+    pub(crate) numbering: NumberingArgs,
     #[command(flatten)]
-    pub(crate) duplicates: Duplicates,
+    pub(crate) duplicates: DuplicateArgs,
     #[command(flatten)]
-    pub(crate) about: About,
+    pub(crate) about: ScopeArgs,
     /// What kind of case.
     #[arg(long, value_enum, default_value = "complaint")]
     pub(crate) category: CaseCategory,
@@ -226,7 +211,7 @@ pub(crate) struct CaseDraft {
     #[arg(long, value_name = "RECORD")]
     pub(crate) opened_by: Option<RecordId>,
     /// By when it has to be decided: 2026-12-18 20:45, by the clock of Bishkek.
-    #[arg(long, value_name = "TIME", alias = "deadline-ms", value_parser = time_or_none)]
+    #[arg(long, value_name = "TIME", alias = "deadline-ms", value_parser = parse_time_or_zero)]
     pub(crate) deadline: Option<TypedTime>,
     /// Id of the record it is about.
     #[arg(long, value_name = "RECORD")]

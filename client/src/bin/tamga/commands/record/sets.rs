@@ -1,22 +1,31 @@
 //! `tamga record` for a file with several records, such as a protocol with its proofs, or many transcribed protocols.
 //! Signers use the same commands as for a single record, and sign all of them at once.
 
-use crate::args::{Merge, NodeAddresses, Sign, Submit};
-use crate::counts::embargoed;
-use crate::drafting::{ask, discloses_counts, first_sequence, ready_with, scribe, signer_names, tells_too_early};
-use crate::embargo::embargo_end_ms;
-use crate::failure::{Done, Failure, failed, said, sentence_of, unfit};
-use crate::governance::{read, record_key, write, write_json};
-use crate::output::{Output, advance, open_source};
-use crate::record::{Family, Proposal, describe_record, share_path, shares_beside, signed_path};
-use crate::submit::Sender;
-use crate::words::verdict_in_words;
+use super::describe::describe_record;
+use super::family::CommandFamily;
+use super::proposal::Proposal;
+use super::signatures::{find_signature_files, signature_path, signed_path};
+use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
+use crate::support::args::NodeArgs;
+use crate::support::embargo::{embargo_end_ms, is_held_by_embargo};
+use crate::support::error::{
+    CliResult, Failure, describe_failure, draft_error, embargo_error, invalid_file, library_error, usage_error,
+};
+use crate::support::files::{read_file, write_file, write_json};
+use crate::support::keys::load_record_key;
+use crate::support::labels::translate_verdict;
+use crate::support::ledger::record_builder;
+use crate::support::output::{Output, advance};
+use crate::support::preview::{first_sequence, number_draft, preview_or_warn};
+use crate::support::sender::NodeClient;
+use crate::support::signers::signer_names;
+use crate::support::source::open_source;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet, place_in_words};
-use tamga_client::evidence::Language;
+use tamga_client::drafting::discloses_counts;
 use tamga_client::verify::{Opened, Weight};
 use tamga_keys::Key;
 use tamga_ledger::ids::PublicKey;
@@ -26,7 +35,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// The contents of a file with several records.
 pub(crate) enum SetFile {
@@ -35,16 +44,16 @@ pub(crate) enum SetFile {
 }
 
 /// Reads a set. Returns `None` for any other file, and for one that cannot be read, which the caller then reports.
-pub(crate) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFile>, Failure> {
+pub(super) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFile>, Failure> {
     let Ok(bytes) = disk.read(path, SET_BYTES_MAX as u64) else { return Ok(None) };
     let drafts = DraftSet::from_bytes(&bytes).map(|set| set.map(SetFile::Drafts));
     let set = drafts.or_else(|| SignedSet::from_bytes(&bytes).map(|set| set.map(SetFile::Signed)));
-    set.transpose().map_err(|error| unfit(path, error))
+    set.transpose().map_err(|error| invalid_file(path, error))
 }
 
 /// A description of a set, for text and JSON output.
 #[derive(Serialize)]
-struct SetContent {
+struct SetSummary {
     /// The id of the first record.
     record: String,
     election: String,
@@ -59,7 +68,7 @@ struct RecordDescription {
     says: String,
 }
 
-impl SetContent {
+impl SetSummary {
     fn new(set: &DraftSet, language: Language) -> Result<Self, Failure> {
         let describe = |draft: &Draft| {
             let says = describe_record(draft.record(), language)?;
@@ -84,97 +93,118 @@ impl SetContent {
 }
 
 /// The records that are signed together with a proposal's draft.
-pub(crate) struct Followers<'a> {
+pub(crate) struct FollowUpRecords<'a> {
     pub(crate) proofs: Vec<Draft>,
     /// The signers of a notice, if the draft is a protocol that has to wait for the embargo.
     pub(crate) notice_by: Option<&'a [PublicKey]>,
 }
 
 /// Numbers a draft and its followers, writes them to one file, and submits them if the signers' keys were given.
-pub(crate) fn propose_set(
-    family: Family,
+pub(super) fn propose_set(
+    family: CommandFamily,
     opened: &Opened<'_>,
-    (proposal, followers): (Proposal<'_>, Followers<'_>),
+    (proposal, followers): (Proposal<'_>, FollowUpRecords<'_>),
     out: &Path,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Done {
+) -> CliResult {
     let language = output.language();
-    let Proposal { draft, soft, called, sequence, key, signers, .. } = proposal;
+    let Proposal { draft, soft, labels, sequence, key, signers, .. } = proposal;
     let count = 1 + followers.proofs.len() + usize::from(followers.notice_by.is_some());
     let first = first_sequence(opened, draft.record(), count, (sequence, key), output)?;
-    let (draft, _) = ready_with(opened, draft, (Some(first), key), output)?;
+    let (draft, _) = number_draft(opened, draft, (Some(first), key), output)?;
     let mut rest = followers.proofs;
     if let Some(members) = followers.notice_by {
         let notice = ProtocolNotice { protocol: draft.id() };
-        rest.push(scribe(opened).draft(draft.record().scope, members, &notice).map_err(failed)?);
+        rest.push(record_builder(opened).draft(draft.record().scope, members, &notice).map_err(library_error)?);
     }
-    let names = signer_names(opened, &draft, called);
+    let names = signer_names(opened, &draft, labels);
     let numbered = rest.into_iter().zip(first + 1..).map(|(draft, sequence)| draft.numbered(sequence));
-    let drafts = std::iter::once(Ok(draft)).chain(numbered).collect::<Result<_, _>>().map_err(failed)?;
-    let set = DraftSet::new(drafts).map_err(failed)?;
-    write(disk, out, &set.to_bytes())?;
-    soft.iter().for_each(|broken| output.remark(&format!("! {broken}")));
-    let content = SetContent::new(&set, language)?;
+    let drafts = std::iter::once(Ok(draft)).chain(numbered).collect::<Result<_, _>>().map_err(library_error)?;
+    let set = DraftSet::new(drafts).map_err(library_error)?;
+    write_file(disk, out, &set.to_bytes())?;
+    soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
+    let content = SetSummary::new(&set, language)?;
     let path = out.display();
     if signers.is_empty() {
         let name = family.name();
         let done = format!("→ {path}; {} tamga {name} sign {path} --key record.key", language.say("each signer runs:"));
-        output.answer(name, &content, || content.text(&names, &done, language));
+        output.print_verified(name, &content, || content.text(&names, &done, language));
         return Ok(());
     }
-    output.say(&content.text(&names, &format!("→ {path}"), language));
+    output.print_early(&content.text(&names, &format!("→ {path}"), language));
     let signed = merge_signatures(set.clone(), &sign_locally(&set, signers)?)?;
-    send_set(family, &signed, opened, &NodeAddresses { nodes: Vec::new() }, output)
+    send_set(family, &signed, opened, &NodeArgs { nodes: Vec::new() }, output)
 }
 
-pub(crate) fn show(file: &SetFile, output: &Output) -> Done {
+pub(super) fn show_set(file: &SetFile, output: &Output) -> CliResult {
     let language = output.language();
     let (content, done) = match file {
-        SetFile::Drafts(set) => (SetContent::new(set, language)?, language.say("a draft, not signed yet")),
+        SetFile::Drafts(set) => (SetSummary::new(set, language)?, language.say("a draft, not signed yet")),
         SetFile::Signed(set) => {
-            (SetContent::new(&set.to_drafts().map_err(failed)?, language)?, language.say("signed by all"))
+            (SetSummary::new(&set.to_drafts().map_err(library_error)?, language)?, language.say("signed by all"))
         }
     };
-    output.print(Family::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
+    output.print(CommandFamily::Record.name(), "shown", &content, || content.text(&content.signers, done, language));
     Ok(())
 }
 
-pub(crate) fn sign(family: Family, set: &DraftSet, arguments: &Sign, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn sign_set(
+    family: CommandFamily,
+    set: &DraftSet,
+    arguments: &SignArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     let language = output.language();
-    let content = SetContent::new(set, language)?;
-    let key = record_key(disk, &arguments.key, &arguments.passphrase)?;
+    let content = SetSummary::new(set, language)?;
+    let key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
     let id = key.signer().public_key().id();
-    let out = arguments.out.clone().unwrap_or_else(|| share_path(&arguments.draft, &id));
-    write_json(disk, &out, &set.sign_with(key.signer()).map_err(failed)?)?;
+    let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
+    write_json(disk, &out, &set.sign_with(key.signer()).map_err(library_error)?)?;
     let done = format!("{} {id}\n→ {}", language.say("signed with key"), out.display());
-    output.answer(family.name(), &content, || content.text(&content.signers, &done, language));
+    output.print_verified(family.name(), &content, || content.text(&content.signers, &done, language));
     Ok(())
 }
 
-pub(crate) fn merge(family: Family, set: DraftSet, arguments: &Merge, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn merge_set(
+    family: CommandFamily,
+    set: DraftSet,
+    arguments: &MergeArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     let language = output.language();
-    let content = SetContent::new(&set, language)?;
-    let paths =
-        if arguments.shares.is_empty() { shares_beside(&arguments.draft, disk)? } else { arguments.shares.clone() };
+    let content = SetSummary::new(&set, language)?;
+    let paths = if arguments.shares.is_empty() {
+        find_signature_files(&arguments.draft, disk)?
+    } else {
+        arguments.shares.clone()
+    };
     let signed = merge_signatures(set, &read_signatures(&paths, disk)?)?;
     let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
-    write(disk, &out, &signed.to_bytes())?;
+    write_file(disk, &out, &signed.to_bytes())?;
     let done = format!("{}\n→ {}", language.say("signed by all"), out.display());
-    output.answer(family.name(), &content, || content.text(&content.signers, &done, language));
+    output.print_verified(family.name(), &content, || content.text(&content.signers, &done, language));
     Ok(())
 }
 
 /// Submits a set. Drafts are signed with the given keys, and the other signatures are taken from beside the file.
-pub(crate) fn submit(family: Family, file: SetFile, arguments: &Submit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn submit_set(
+    family: CommandFamily,
+    file: SetFile,
+    arguments: &SubmitArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
     let signed = match file {
         SetFile::Signed(set) => set,
         SetFile::Drafts(set) => {
-            let open = |path: &PathBuf| record_key(disk, path, &arguments.passphrase);
+            let open = |path: &PathBuf| load_record_key(disk, path, &arguments.passphrase);
             let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
             let mut signatures = sign_locally(&set, &keys)?;
             if keys.len() < set.signers().len() {
-                signatures.extend(read_signatures(&shares_beside(&arguments.record, disk)?, disk)?);
+                signatures.extend(read_signatures(&find_signature_files(&arguments.record, disk)?, disk)?);
             }
             merge_signatures(set, &signatures)?
         }
@@ -185,13 +215,13 @@ pub(crate) fn submit(family: Family, file: SetFile, arguments: &Submit, disk: &A
 }
 
 fn sign_locally(set: &DraftSet, keys: &[Key]) -> Result<Vec<Vec<Share>>, Failure> {
-    keys.iter().map(|key| set.sign_with(key.signer()).map_err(failed)).collect()
+    keys.iter().map(|key| set.sign_with(key.signer()).map_err(library_error)).collect()
 }
 
 fn read_signatures(paths: &[PathBuf], disk: &Arc<dyn Disk>) -> Result<Vec<Vec<Share>>, Failure> {
     let parse = |path: &PathBuf| {
-        let parsed = serde_json::from_slice(&read(disk, path, SET_BYTES_MAX as u64)?);
-        parsed.map_err(|error| said!("{path} is not a share: {error}", path = path.display(), error))
+        let parsed = serde_json::from_slice(&read_file(disk, path, SET_BYTES_MAX as u64)?);
+        parsed.map_err(|error| usage_error!("{path} is not a share: {error}", path = path.display(), error))
     };
     paths.iter().map(parse).collect()
 }
@@ -201,9 +231,9 @@ fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSe
     let missing: Vec<String> =
         set.signers().iter().filter(|id| !signed.contains(id)).map(ToString::to_string).collect();
     if !missing.is_empty() {
-        return Err(said!("these keys have not signed yet: {keys}", keys = missing.join(", ")));
+        return Err(usage_error!("these keys have not signed yet: {keys}", keys = missing.join(", ")));
     }
-    set.merge(signatures).map_err(failed)
+    set.merge(signatures).map_err(library_error)
 }
 
 /// The outcome of submitting a set.
@@ -229,23 +259,29 @@ struct RecordOutcome {
 }
 
 /// Submits the records in order. A rejected protocol only stops its own proofs. Running this again adds nothing twice.
-fn send_set(family: Family, set: &SignedSet, opened: &Opened<'_>, nodes: &NodeAddresses, output: &Output) -> Done {
+fn send_set(
+    family: CommandFamily,
+    set: &SignedSet,
+    opened: &Opened<'_>,
+    nodes: &NodeArgs,
+    output: &Output,
+) -> CliResult {
     let language = output.language();
-    let sender = Sender::new(opened.trust.clone(), nodes, opened.files.source())?;
+    let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
     let bar = output.progress("submitting");
     let mut records = Vec::new();
     let mut stopped = HashSet::new();
-    let mut held = None;
+    let mut embargoed_scope = None;
     let mut last = None;
     for (done, submission) in (1..).zip(set.submissions()) {
-        let record = submission.signed.parse().map_err(failed)?;
+        let record = submission.signed.parse().map_err(library_error)?;
         let id = submission.signed.id();
         let kind = Kind::from_number(record.kind);
         let (leaf, verdict, accepted) = match kind {
-            Some(Kind::ProtocolNotice) if held != Some(record.scope) => continue,
+            Some(Kind::ProtocolNotice) if embargoed_scope != Some(record.scope) => continue,
             Some(Kind::CellProof) if stopped.contains(&record.scope) => (None, None, false),
-            _ if tells_too_early(opened, &record)? => {
-                held = Some(record.scope);
+            _ if is_held_by_embargo(opened, &record)? => {
+                embargoed_scope = Some(record.scope);
                 (None, None, false)
             }
             _ => send_record(submission, &record, &sender, opened, language)?,
@@ -259,10 +295,10 @@ fn send_set(family: Family, set: &SignedSet, opened: &Opened<'_>, nodes: &NodeAd
         advance(&bar, done, set.submissions().len() as u64);
     }
     bar.finish_and_clear();
-    output.say(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
-    let published = last.and_then(|(id, leaf)| sender.published(&id, Some(leaf), output).size);
+    output.print_early(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
+    let published = last.and_then(|(id, leaf)| sender.wait_for_publication(&id, Some(leaf), output).size);
     let outcome = SetOutcome { accepted: records.iter().all(|one| one.accepted), records, published };
-    let held_until = held.map(|scope| embargo_end_ms(opened, scope)).transpose()?;
+    let held_until = embargoed_scope.map(|scope| embargo_end_ms(opened, scope)).transpose()?;
     outcome.report(family, held_until, output)
 }
 
@@ -270,13 +306,13 @@ fn send_set(family: Family, set: &SignedSet, opened: &Opened<'_>, nodes: &NodeAd
 fn send_record(
     submission: &Submission,
     record: &Record,
-    sender: &Sender,
+    sender: &NodeClient,
     opened: &Opened<'_>,
     language: Language,
 ) -> Result<(Option<LeafIndex>, Option<String>, bool), Failure> {
-    if discloses_counts(opened, record)?
+    if discloses_counts(opened, record).map_err(draft_error)?
         && opened.files.source().find(&submission.signed.id())?.is_none()
-        && let Some(refusal) = ask(opened, record, 0, None, language)?.and_then(|answer| answer.refusal)
+        && let Some(refusal) = preview_or_warn(opened, record, 0, None, language)?.and_then(|answer| answer.refusal)
     {
         let known = Refusal::from_number(refusal.code).map(|refusal| refusal.slug().to_owned());
         return Ok((None, Some(format!("refused: {}", known.unwrap_or_else(|| refusal.code.to_string()))), false));
@@ -294,7 +330,7 @@ impl RecordOutcome {
             _ => language.say_as("prove", "record"),
         };
         let verdict = match &self.verdict {
-            Some(verdict) => verdict_in_words(verdict, language),
+            Some(verdict) => translate_verdict(verdict, language),
             None => language.say("not sent yet").to_owned(),
         };
         let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "leaf")));
@@ -304,24 +340,24 @@ impl RecordOutcome {
 
 impl SetOutcome {
     /// Prints the summary. `held_until` is the end of the embargo, if a protocol has to wait for it.
-    fn report(&self, family: Family, held_until: Option<u64>, output: &Output) -> Done {
+    fn report(&self, family: CommandFamily, held_until: Option<u64>, output: &Output) -> CliResult {
         let language = output.language();
         let text = || match (held_until, self.published) {
             (Some(end_ms), _) => {
-                let reason = sentence_of(&embargoed(end_ms), language);
+                let reason = describe_failure(&embargo_error(end_ms), language);
                 say!(language, "{reason}. Submit the same file again then", reason)
             }
             (None, Some(size)) => say!(language, "  published: the checkpoint of size {size} covers them", size),
             (None, None) => format!("  {}", language.say("not published yet")),
         };
         if self.accepted {
-            output.answer(family.name(), self, text);
+            output.print_verified(family.name(), self, text);
             return Ok(());
         }
         if self.records.iter().any(|one| !one.accepted && one.verdict.is_some()) {
-            return Err(output.refutation(family.name(), self, text));
+            return Err(output.report_refutation(family.name(), self, text));
         }
         output.print(family.name(), "unchecked", self, text);
-        Err(Failure::Shown(Weight::Unchecked))
+        Err(Failure::Reported(Weight::Unchecked))
     }
 }

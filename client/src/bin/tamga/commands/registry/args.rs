@@ -1,158 +1,39 @@
-//! Tables of protocols, and the voters' roll.
+//! Arguments of `tamga roll` and `tamga registry`.
 
-use std::path::PathBuf;
-
+use crate::support::args::{GenesisArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs, SubmitAllArgs};
 use clap::{Args, Subcommand, ValueEnum};
+use std::net::SocketAddr;
+use std::num::NonZeroU32;
+use std::path::PathBuf;
 use tamga_client::registry::RollColumns;
+use tamga_client::station::line::DEFAULT_REQUESTS_PER_MINUTE;
 use tamga_tables::read::Format;
 
-use super::{Going, NodeAddresses, PassphraseArguments, Pinned, Place, SheetOut, SubmitAll};
-
-/// Which part of a file is the table.
-#[derive(Debug, Args)]
-pub(crate) struct SheetOf {
-    /// Which sheet of the workbook, if several have cells.
-    #[arg(long, value_name = "NAME")]
-    pub(crate) sheet: Option<String>,
-}
-
-impl SheetOf {
-    /// Everything else of the file is found out.
-    pub(crate) fn format(&self) -> Format {
-        Format { sheet: self.sheet.clone(), ..Format::default() }
-    }
-}
-
 #[derive(Debug, Subcommand)]
-pub(crate) enum Protocols {
-    /// Check every row of a table. Exit codes: 0 clean, 1 findings, 2 could not check.
-    Check(ProtocolsCheck),
-    /// Compare an observer's own copies of protocols, typed into a table, with the ledger. The largest differences come first. Exit
-    /// codes: 0 none, 1 some, 2 could not compare.
-    Compare(ProtocolsCompare),
-    /// Write a draft for each paper protocol that the commission has typed into a table.
-    Enter(ProtocolsEnter),
-    /// Print a mapping to fill in, made from the table's header.
-    Draft(ProtocolsDraft),
-    /// Print a form that comes with the program, or the codes of all.
-    Form {
-        /// Its code.
-        form: Option<String>,
-    },
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ProtocolsCheck {
-    /// Code of a form that comes with the program (`tamga protocols form` lists them), or a form file.
-    #[arg(long, value_name = "CODE|FILE")]
-    pub(crate) form: String,
-    /// Which column is which line (docs/PROTOCOLS.md).
-    #[arg(long, value_name = "FILE")]
-    pub(crate) mapping: PathBuf,
-    /// The table: one row for each protocol.
-    #[arg(value_name = "FILE")]
-    pub(crate) file: PathBuf,
-    #[command(flatten)]
-    pub(crate) of: SheetOf,
-    /// Also write every finding to this file: .csv for programs, .xlsx for a double click.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) out: Option<PathBuf>,
-    /// Most findings that are listed; all are counted, and all go to --out.
-    #[arg(long, value_name = "N", default_value_t = 1_000_000)]
-    pub(crate) list: usize,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ProtocolsCompare {
-    #[command(flatten)]
-    pub(crate) place: Place,
-    /// The copies (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes (docs/PROTOCOLS.md).
-    #[arg(value_name = "FILE")]
-    pub(crate) table: PathBuf,
-    #[command(flatten)]
-    pub(crate) of: SheetOf,
-    /// The form's code, if the election has several.
-    #[arg(long, value_name = "CODE")]
-    pub(crate) form: Option<String>,
-    #[command(flatten)]
-    pub(crate) sheet: SheetOut,
-    #[command(flatten)]
-    pub(crate) going: Going,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ProtocolsEnter {
-    #[command(flatten)]
-    pub(crate) place: Place,
-    /// The protocols (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes (docs/PROTOCOLS.md).
-    #[arg(value_name = "FILE")]
-    pub(crate) table: PathBuf,
-    #[command(flatten)]
-    pub(crate) of: SheetOf,
-    /// The form's code, if the election has several.
-    #[arg(long, value_name = "CODE")]
-    pub(crate) form: Option<String>,
-    /// The folder of the scanned papers: 12-1.pdf is that of station 12, unit 1.
-    #[arg(long, value_name = "DIR")]
-    pub(crate) scans: PathBuf,
-    /// A folder for what opens the protocols' cells: secret files.
-    #[arg(long, value_name = "DIR")]
-    pub(crate) secrets: Option<PathBuf>,
-    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second
-    /// organisation.
-    #[arg(long, value_name = "NAME|KEY")]
-    pub(crate) by: Vec<String>,
-    /// A folder for the drafts.
-    #[arg(long, value_name = "DIR")]
-    pub(crate) out: PathBuf,
-    /// The first draft's number, for work without a node: above every number that the commission has used.
-    #[arg(long, value_name = "N")]
-    pub(crate) sequence: Option<u64>,
-    /// The commission's record.key, if it is at hand: signs the request for numbers. Requests without a signature share a smaller
-    /// supply, which strangers can use up.
-    #[arg(long, value_name = "FILE", conflicts_with = "sequence")]
-    pub(crate) reserve_with: Option<PathBuf>,
-    #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ProtocolsDraft {
-    /// Code of a form that comes with the program, or a form file.
-    #[arg(long, value_name = "CODE|FILE")]
-    pub(crate) form: String,
-    /// The table.
-    #[arg(value_name = "FILE")]
-    pub(crate) file: PathBuf,
-    #[command(flatten)]
-    pub(crate) of: SheetOf,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum Roll {
+pub(crate) enum RollCommand {
     /// Turn a table of voters into roll leaves by station. Exit codes: 0 imported, 1 faults and nothing imported, 2 could not.
-    Import(RollImport),
+    Import(RollImportArgs),
     /// Show an imported roll: voters by station.
     Show {
         /// What `tamga roll import` wrote.
         roll: PathBuf,
     },
     /// Submit the records of an imported roll, signed by the registry. Exit codes: 0 all accepted, 1 not all, 2 could not.
-    Submit(RollSubmit),
+    Submit(RollSubmitArgs),
     /// Amend the rolls in the ledger until they are an imported roll. Who is not on it is struck off. Exit codes as
     /// with `submit`.
-    Amend(RollAmend),
+    Amend(RollAmendArgs),
     /// Is a voter on the roll, and where? The personal number is read from the input. Exit codes: 0 yes, 1 no, 2 could not.
-    Find(RollFind),
+    Find(RollFindArgs),
     /// Ask the nodes, signed by the registry, whether a voter is on the roll, where, and admitted already. The personal number is read from
     /// the input; only the registry's key may ask. Exit codes: 0 listed, 1 not listed, 2 could not.
-    Listed(RollListed),
+    Listed(RollListedArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct RollKeys {
+pub(crate) struct TagKeyArgs {
     #[command(flatten)]
-    pub(crate) pinned: Pinned,
+    pub(crate) pinned: GenesisArgs,
     /// The registry's half of the tag key: a file from `tamga registry tag-key`, or 64 hexadecimal digits.
     #[arg(long, value_name = "FILE")]
     pub(crate) registry_key: PathBuf,
@@ -167,11 +48,11 @@ pub(crate) struct RollKeys {
     pub(crate) commission_passphrase_file: Option<PathBuf>,
 }
 
-/// Which part of a file has the voters.
+/// Options that select the sheet and columns of a table of voters.
 #[derive(Debug, Args)]
-pub(crate) struct VotersOf {
+pub(crate) struct VoterTableArgs {
     #[command(flatten)]
-    sheet: SheetOf,
+    sheet: InputSheetArgs,
     /// Which column has the personal numbers, by its heading or number, in a table with other columns, too.
     #[arg(long, value_name = "COLUMN", requires = "station_column")]
     pin_column: Option<String>,
@@ -183,7 +64,7 @@ pub(crate) struct VotersOf {
     pub(crate) ignore_column: Vec<String>,
 }
 
-impl VotersOf {
+impl VoterTableArgs {
     pub(crate) fn format(&self) -> Format {
         self.sheet.format()
     }
@@ -195,14 +76,14 @@ impl VotersOf {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct RollImport {
+pub(crate) struct RollImportArgs {
     /// The table: CSV, .xlsx or .ods with the columns `pin` and `station`, one voter a row.
     #[arg(value_name = "TABLE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) of: VotersOf,
+    pub(crate) input: VoterTableArgs,
     #[command(flatten)]
-    pub(crate) keys: RollKeys,
+    pub(crate) keys: TagKeyArgs,
     /// What `tamga roll import` wrote from other tables: its voters come first, and nobody may be on two rolls.
     #[arg(long = "continue", value_name = "FILE")]
     pub(crate) earlier: Option<PathBuf>,
@@ -219,11 +100,11 @@ pub(crate) struct RollImport {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct RollSubmit {
+pub(crate) struct RollSubmitArgs {
     /// What `tamga roll import` wrote.
     pub(crate) roll: PathBuf,
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// Version of the list.
     #[arg(long, default_value_t = 1, value_name = "N")]
     pub(crate) list_version: u32,
@@ -231,18 +112,18 @@ pub(crate) struct RollSubmit {
     #[arg(long)]
     pub(crate) yes: bool,
     #[command(flatten)]
-    pub(crate) submit: SubmitAll,
+    pub(crate) submit: SubmitAllArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct RollAmend {
+pub(crate) struct RollAmendArgs {
     /// The roll as it is to be: what `tamga roll import` wrote from the corrected table.
     pub(crate) roll: PathBuf,
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// Why.
     #[arg(long, value_enum)]
-    pub(crate) basis: BasisOfAmendment,
+    pub(crate) basis: AmendmentBasisName,
     /// The table has only voters to be added: nobody is struck off.
     #[arg(long)]
     pub(crate) add_only: bool,
@@ -257,11 +138,11 @@ pub(crate) struct RollAmend {
     #[arg(long, value_name = "FILE")]
     pub(crate) document: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) submit: SubmitAll,
+    pub(crate) submit: SubmitAllArgs,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub(crate) enum BasisOfAmendment {
+pub(crate) enum AmendmentBasisName {
     Moved,
     LeftOut,
     Struck,
@@ -270,38 +151,123 @@ pub(crate) enum BasisOfAmendment {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct RollFind {
+pub(crate) struct RollFindArgs {
     /// What `tamga roll import` wrote.
     pub(crate) roll: PathBuf,
     #[command(flatten)]
-    pub(crate) keys: RollKeys,
+    pub(crate) keys: TagKeyArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct RollListed {
+pub(crate) struct RollListedArgs {
     #[command(flatten)]
-    pub(crate) where_from: ListedAt,
+    pub(crate) location: VoterStationArgs,
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy: who the nodes are is read there.
     #[arg(value_name = "URL|DIR")]
     pub(crate) source: String,
     #[command(flatten)]
-    pub(crate) keys: RollKeys,
+    pub(crate) keys: TagKeyArgs,
     #[command(flatten)]
-    pub(crate) nodes: NodeAddresses,
+    pub(crate) nodes: NodeArgs,
     /// The registry's record.key, which signs the question.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
+    pub(crate) passphrase: PassphraseArgs,
 }
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-pub(crate) struct ListedAt {
+pub(crate) struct VoterStationArgs {
     /// What `tamga roll import` wrote: the voter's station is found in it.
     #[arg(long, value_name = "FILE")]
     pub(crate) roll: Option<PathBuf>,
     /// The station on whose roll the voter is looked for.
     #[arg(long, value_name = "N")]
     pub(crate) station: Option<u32>,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum RegistryCommand {
+    /// Seal a station's own voters for its device, so that it can identify them without a line.
+    Pack(Box<RegistryPackArgs>),
+    /// Attest voters to the stations' devices (docs/REGISTRY.md).
+    Serve(Box<RegistryServeArgs>),
+    /// Create one half of the tag key, encrypted with a passphrase.
+    TagKey(RegistryTagKeyArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RegistryTagKeyArgs {
+    /// Encrypt this existing key of 64 hexadecimal digits instead of creating a new one.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) from: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+    /// Where to write the key. An existing file is never replaced.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RegistryPackArgs {
+    /// The table of voters, with the columns `pin` and `station`: CSV, .xlsx or .ods.
+    #[arg(value_name = "FILE")]
+    pub(crate) table: PathBuf,
+    #[command(flatten)]
+    pub(crate) input: VoterTableArgs,
+    #[command(flatten)]
+    pub(crate) keys: TagKeyArgs,
+    /// The device's card (tamga station card).
+    #[arg(long, value_name = "FILE")]
+    pub(crate) card: PathBuf,
+    /// A table with the columns `pin` and `name`, so that the station can print its voters' list.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) names: Option<PathBuf>,
+    /// The registry's record.key, which signs the pack. Without it the pack is unsigned, as older stations need it.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+    /// Where to write the pack.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RegistryServeArgs {
+    /// What `tamga roll import` wrote.
+    pub(crate) roll: PathBuf,
+    /// A pinned election's name, the address of a node or mirror, or the folder of a copy. Keys, revocations and roll
+    /// amendments are read from it while the server runs.
+    #[arg(value_name = "URL|DIR")]
+    pub(crate) source: String,
+    /// Another node or mirror to read as well. May be repeated.
+    #[arg(long, value_name = "URL|DIR")]
+    pub(crate) follow: Vec<String>,
+    #[command(flatten)]
+    pub(crate) keys: TagKeyArgs,
+    /// The registry's record.key, which signs attestations.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: PathBuf,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+    /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
+    #[arg(long = "card", value_name = "FILE")]
+    pub(crate) cards: Vec<PathBuf>,
+    /// Where the server keeps its TLS key. Made if it is not there.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    /// Where it listens.
+    #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
+    pub(crate) listen: SocketAddr,
+    /// A loopback address for /healthz, /readyz and /metrics.
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    pub(crate) admin: Option<SocketAddr>,
+    /// Refuse unsigned requests in a rehearsal with --card. In all other cases they are always refused.
+    #[arg(long)]
+    pub(crate) require_signatures: bool,
+    /// How many voters one device may look up per minute.
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_REQUESTS_PER_MINUTE)]
+    pub(crate) requests_per_minute: NonZeroU32,
 }

@@ -1,11 +1,12 @@
 //! `tamga registry serve`: attests voters to the stations' devices (docs/guides/registry.md).
 
-use super::tag_key::{check_fingerprint, require_encrypted, tag_keys};
-use super::{NAME, card};
-use crate::args::RegistryServe;
-use crate::failure::{Done, Failure, failed, said, sentence, unfit};
-use crate::output::{Output, advance, open_each_source, open_source};
-use crate::roll::read_roll_of;
+use super::args::RegistryServeArgs;
+use super::roll::read_roll_for_ledger;
+use super::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
+use super::{NAME, read_station_card};
+use crate::support::error::{CliResult, Failure, describe_verify_error, invalid_file, library_error, usage_error};
+use crate::support::output::{Output, advance};
+use crate::support::source::{open_each_source, open_source};
 use serde::Serialize;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -39,9 +40,9 @@ struct ServiceInfo {
     admin: Option<String>,
 }
 
-pub(super) fn run(arguments: &RegistryServe, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if let Some(address) = arguments.admin.filter(|address| !address.ip().is_loopback()) {
-        return Err(said!(
+        return Err(usage_error!(
             "--admin {address}: the admin port has no authentication, so it must be on loopback",
             address
         ));
@@ -56,17 +57,17 @@ pub(super) fn run(arguments: &RegistryServe, disk: &Arc<dyn Disk>, output: &Outp
     let opened = Opened::open(&*first, &election)
         .or_else(|error| others.iter().find_map(|source| Opened::open(&**source, &election).ok()).ok_or(error))?;
     let is_real = opened.trust.election().real != 0;
-    let cards = arguments.cards.iter().map(|path| card(path, disk)).collect::<Result<Vec<_>, _>>()?;
+    let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;
     let (signer, identity) = unlock_keys(arguments, is_real, &**disk, output)?;
     let registry = load_registry(arguments, &opened, is_real, disk, output)?;
     if (is_real || cards.is_empty()) && !registry.has_registry_key(&signer.key_id()) {
-        return Err(said!(
+        return Err(usage_error!(
             "{path} is not registered as a registry key in the ledger, or has been revoked",
             path = arguments.key.display()
         ));
     }
     let server = RegistryServer::from_ledger(&opened.trust, registry.clone(), signer, cards, &identity)
-        .map_err(failed)?
+        .map_err(library_error)?
         .with_signatures_required(arguments.require_signatures)
         .with_requests_per_minute(arguments.requests_per_minute);
     sources.extend(others.iter().cloned());
@@ -75,7 +76,7 @@ pub(super) fn run(arguments: &RegistryServe, disk: &Arc<dyn Disk>, output: &Outp
         let output = *output;
         thread::spawn(move || follow_ledger(&*source, &election, &registry, &output));
     }
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(failed)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     let served = runtime.block_on(listen(arguments, server, &registry, identity.spki_sha256(), is_real, output));
     // Do not wait for a signing device that hangs.
     runtime.shutdown_background();
@@ -84,33 +85,39 @@ pub(super) fn run(arguments: &RegistryServe, disk: &Arc<dyn Disk>, output: &Outp
 
 /// Unlocks the record key and the TLS key. In a real election the same passphrase protects both.
 fn unlock_keys(
-    arguments: &RegistryServe,
+    arguments: &RegistryServeArgs,
     is_real: bool,
     disk: &dyn Disk,
     output: &Output,
 ) -> Result<(AttestationSigner, TlsIdentity), Failure> {
     let path = arguments.key.display();
-    let file = KeyFile::read_path(disk, &arguments.key, Purpose::Record).map_err(failed)?;
-    check_mode(&arguments.key).map_err(failed)?;
+    let file = KeyFile::read_path(disk, &arguments.key, Purpose::Record).map_err(library_error)?;
+    check_mode(&arguments.key).map_err(library_error)?;
     if file.is_clear() && is_real {
-        return Err(said!("{path} is not encrypted. A real election needs an encrypted key, or one in a device", path));
+        return Err(usage_error!(
+            "{path} is not encrypted. A real election needs an encrypted key, or one in a device",
+            path
+        ));
     }
     if file.is_clear() {
-        output.remark(&format!("tamga: WARNING: {path} is in the clear; for tests and rehearsals only"));
+        output.print_notice(&format!("tamga: WARNING: {path} is in the clear; for tests and rehearsals only"));
     }
     let passphrases = arguments.passphrase.source();
-    let key = file.unlock(&passphrases).map_err(failed)?.into_signer();
+    let key = file.unlock(&passphrases).map_err(library_error)?.into_signer();
     let identity = if is_real {
-        TlsIdentity::open_encrypted(disk, &arguments.folder, &passphrases.get().map_err(failed)?, &OsEntropy)
+        TlsIdentity::open_encrypted(disk, &arguments.folder, &passphrases.get().map_err(library_error)?, &OsEntropy)
     } else {
         TlsIdentity::open(disk, &arguments.folder)
     };
-    Ok((AttestationSigner::new(arguments.keys.pinned.genesis, key, Arc::new(OsEntropy)), identity.map_err(failed)?))
+    Ok((
+        AttestationSigner::new(arguments.keys.pinned.genesis, key, Arc::new(OsEntropy)),
+        identity.map_err(library_error)?,
+    ))
 }
 
 /// Loads the roll and catches up with the ledger, so that no request is answered from outdated keys or voters.
 fn load_registry(
-    arguments: &RegistryServe,
+    arguments: &RegistryServeArgs,
     opened: &Opened<'_>,
     is_real: bool,
     disk: &Arc<dyn Disk>,
@@ -120,16 +127,16 @@ fn load_registry(
     if is_real {
         require_encrypted(&**disk, &arguments.keys)?;
     }
-    let roll = read_roll_of(&arguments.roll, opened, disk)?;
-    let tags = tag_keys(&**disk, &arguments.keys, output)?;
+    let roll = read_roll_for_ledger(&arguments.roll, opened, disk)?;
+    let tags = load_tag_keys(&**disk, &arguments.keys, output)?;
     if !check_fingerprint(&**disk, &arguments.roll, &tags)? && is_real {
-        output.remark(&say!(
+        output.print_notice(&say!(
             output.language(),
             "Warning: {path}.fingerprint is missing, so the tag keys cannot be checked against the roll.",
             path
         ));
     }
-    let registry = LedgerRegistry::new(&roll, tags, Arc::new(SystemClock)).map_err(failed)?;
+    let registry = LedgerRegistry::new(&roll, tags, Arc::new(SystemClock)).map_err(library_error)?;
     drop(roll);
     let bar = output.progress("reading keys");
     let progress = |done, all| advance(&bar, done, all);
@@ -139,7 +146,7 @@ fn load_registry(
     bar.finish_and_clear();
     match difference? {
         None => Ok(registry),
-        Some(difference) => Err(said!(
+        Some(difference) => Err(usage_error!(
             "{path} differs from the roll at {source}. Voters missing from the file: {missing}. Voters whom the ledger \
              does not list at their station: {surplus}. Use the file that was submitted, or submit its changes first",
             path,
@@ -151,22 +158,23 @@ fn load_registry(
 }
 
 async fn bind(address: SocketAddr) -> Result<(TcpListener, String), Failure> {
-    let listener = TcpListener::bind(address).await.map_err(|error| unfit(address.to_string().as_ref(), error))?;
-    let bound = listener.local_addr().map_err(failed)?.to_string();
+    let listener =
+        TcpListener::bind(address).await.map_err(|error| invalid_file(address.to_string().as_ref(), error))?;
+    let bound = listener.local_addr().map_err(library_error)?.to_string();
     Ok((listener, bound))
 }
 
 /// Serves until SIGTERM or SIGINT, and then until the open requests are answered.
 async fn listen(
-    arguments: &RegistryServe,
+    arguments: &RegistryServeArgs,
     server: RegistryServer<LedgerRegistry>,
     registry: &LedgerRegistry,
     tls_key: Digest,
     is_real: bool,
     output: &Output,
-) -> Done {
-    let mut terminate = signal(SignalKind::terminate()).map_err(failed)?;
-    let mut interrupt = signal(SignalKind::interrupt()).map_err(failed)?;
+) -> CliResult {
+    let mut terminate = signal(SignalKind::terminate()).map_err(library_error)?;
+    let mut interrupt = signal(SignalKind::interrupt()).map_err(library_error)?;
     let (listener, address) = bind(arguments.listen).await?;
     let (admin_listener, admin) = match arguments.admin {
         Some(address) => Some(bind(address).await?),
@@ -220,13 +228,13 @@ fn follow_ledger(source: &dyn Source, election: &ElectionId, registry: &LedgerRe
         let updated = Opened::open(source, election).and_then(|opened| registry.update(&opened, next_leaf, |_, _| {}));
         match &updated {
             Ok(_) if was_failing => {
-                output.remark(&say!(language, "{source} can be read again.", source = source.name()))
+                output.print_notice(&say!(language, "{source} can be read again.", source = source.name()))
             }
-            Err(error) if !was_failing => output.remark(&say!(
+            Err(error) if !was_failing => output.print_notice(&say!(
                 language,
                 "Warning: new keys, revocations and amendments cannot be read from {source}: {reason}",
                 source = source.name(),
-                reason = sentence(error, language)
+                reason = describe_verify_error(error, language)
             )),
             _ => {}
         }

@@ -1,9 +1,10 @@
 //! The files that hold the two halves of the tag key: encrypted, or as 64 hexadecimal digits.
 
-use crate::args::{RegistryTagKey, RollKeys};
-use crate::failure::{Done, Failure, failed, said, unfit, unread, unwritten};
-use crate::governance::read_text;
-use crate::output::Output;
+use super::NAME;
+use super::args::{RegistryTagKeyArgs, TagKeyArgs};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
+use crate::support::files::read_text;
+use crate::support::output::Output;
 use serde::Serialize;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
@@ -24,26 +25,26 @@ struct KeyFilePath<'a> {
 }
 
 /// Runs `tamga registry tag-key`. An existing file is never replaced, because the roll is useless without its keys.
-pub(super) fn create(arguments: &RegistryTagKey, disk: &dyn Disk, output: &Output) -> Done {
+pub(super) fn create_tag_key(arguments: &RegistryTagKeyArgs, disk: &dyn Disk, output: &Output) -> CliResult {
     let key = match &arguments.from {
-        Some(path) => parse_clear(path, &read_file(disk, path)?)?,
+        Some(path) => parse_clear(path, &read_key_text(disk, path)?)?,
         None => Zeroizing::new(random_bytes::<32>(&OsEntropy)),
     };
-    let passphrase = arguments.passphrase.source().get_new().map_err(failed)?;
-    let pem = encrypt_secret_key(&key, &passphrase, &OsEntropy).map_err(failed)?;
-    tamga_keys::write_new(disk, &arguments.out, pem.as_bytes()).map_err(failed)?;
-    output.print(super::NAME, "written", &KeyFilePath { file: &arguments.out }, || {
+    let passphrase = arguments.passphrase.source().get_new().map_err(library_error)?;
+    let pem = encrypt_secret_key(&key, &passphrase, &OsEntropy).map_err(library_error)?;
+    tamga_keys::write_new(disk, &arguments.out, pem.as_bytes()).map_err(library_error)?;
+    output.print(NAME, "written", &KeyFilePath { file: &arguments.out }, || {
         say!(output.language(), "written to {file}", file = arguments.out.display())
     });
     Ok(())
 }
 
 fn not_a_key(path: &Path) -> Failure {
-    said!("{path}: a key file has 64 hexadecimal digits", path = path.display())
+    usage_error!("{path}: a key file has 64 hexadecimal digits", path = path.display())
 }
 
-fn read_file(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<String>, Failure> {
-    let bytes = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(|error| unread(path, error))?);
+fn read_key_text(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<String>, Failure> {
+    let bytes = Zeroizing::new(disk.read(path, KEY_FILE_BYTES_MAX).map_err(|error| read_error(path, error))?);
     tamga_keys::decode_text(&bytes).ok_or_else(|| not_a_key(path))
 }
 
@@ -54,51 +55,56 @@ fn parse_clear(path: &Path, text: &str) -> Result<KeyBytes, Failure> {
 }
 
 /// Reads one half. `option` is the name of the option that gave `passphrase_file`. Errors never include the key.
-fn read_key(
+fn read_key_half(
     disk: &dyn Disk,
     path: &Path,
     passphrase_file: Option<&Path>,
     option: &str,
     output: &Output,
 ) -> Result<KeyBytes, Failure> {
-    let text = read_file(disk, path)?;
+    let text = read_key_text(disk, path)?;
     if !is_encrypted(&text) {
         return parse_clear(path, &text);
     }
     let source = Passphrases::choose(passphrase_file, None);
     if !source.are_somewhere() {
-        return Err(said!("{path} is encrypted: give its passphrase with {option}", path = path.display(), option));
+        return Err(usage_error!(
+            "{path} is encrypted: give its passphrase with {option}",
+            path = path.display(),
+            option
+        ));
     }
     // Two holders type in turn, so name the file that the prompt is for.
     if passphrase_file.is_none() && std::env::var_os(PASSPHRASE_VARIABLE).is_none() && std::io::stdin().is_terminal() {
-        output.remark(&path.display().to_string());
+        output.print_notice(&path.display().to_string());
     }
-    let passphrase = source.get().map_err(|error| unfit(path, error))?;
-    decrypt_secret_key(text.trim(), &passphrase).map_err(|error| unfit(path, error))
+    let passphrase = source.get().map_err(|error| invalid_file(path, error))?;
+    decrypt_secret_key(text.trim(), &passphrase).map_err(|error| invalid_file(path, error))
 }
 
 /// Reads both halves of the tag key.
-pub(crate) fn tag_keys(disk: &dyn Disk, keys: &RollKeys, output: &Output) -> Result<TagKeys, Failure> {
-    let read = |path, passphrase: &Option<PathBuf>, option| read_key(disk, path, passphrase.as_deref(), option, output);
+pub(super) fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Result<TagKeys, Failure> {
+    let read =
+        |path, passphrase: &Option<PathBuf>, option| read_key_half(disk, path, passphrase.as_deref(), option, output);
     let registry = read(&keys.registry_key, &keys.registry_passphrase_file, "--registry-passphrase-file")?;
     let commission = read(&keys.commission_key, &keys.commission_passphrase_file, "--commission-passphrase-file")?;
     if *registry == *commission {
-        return Err(said!(
+        return Err(usage_error!(
             "the registry's key and the commission's key are the same: then one holder could try numbers out"
         ));
     }
     // A file created by shell redirection (`>`) is usually readable by every user of the machine.
     for error in [&keys.registry_key, &keys.commission_key].into_iter().filter_map(|path| check_mode(path).err()) {
-        output.remark(&format!("tamga: {}", output.language().fault(&error.to_string())));
+        output.print_notice(&format!("tamga: {}", output.language().fault(&error.to_string())));
     }
     Ok(TagKeys::new(keys.pinned.genesis, RegistryKey::new(*registry), CommissionKey::new(*commission)))
 }
 
 /// Fails unless both halves are encrypted.
-pub(super) fn require_encrypted(disk: &dyn Disk, keys: &RollKeys) -> Done {
+pub(super) fn require_encrypted(disk: &dyn Disk, keys: &TagKeyArgs) -> CliResult {
     for path in [&keys.registry_key, &keys.commission_key] {
-        if !is_encrypted(&read_file(disk, path)?) {
-            return Err(said!(
+        if !is_encrypted(&read_key_text(disk, path)?) {
+            return Err(usage_error!(
                 "{path} is not encrypted, which a real election requires. Encrypt it with tamga registry tag-key --from",
                 path = path.display()
             ));
@@ -114,9 +120,9 @@ fn fingerprint_path(roll: &Path) -> PathBuf {
 }
 
 /// Records next to an imported roll which tag keys it was imported with.
-pub(crate) fn write_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) -> Done {
+pub(super) fn write_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) -> CliResult {
     let path = fingerprint_path(roll);
-    disk.replace(&path, format!("{}\n", keys.fingerprint()).as_bytes()).map_err(|error| unwritten(&path, error))
+    disk.replace(&path, format!("{}\n", keys.fingerprint()).as_bytes()).map_err(|error| write_error(&path, error))
 }
 
 /// Checks that the roll was imported with these keys. With other keys, every voter would be reported as not listed.
@@ -127,7 +133,7 @@ pub(super) fn check_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) ->
         return Ok(false);
     }
     if read_text(disk, &path, KEY_FILE_BYTES_MAX)?.trim() != keys.fingerprint().to_string() {
-        return Err(said!(
+        return Err(usage_error!(
             "{path} was imported with other tag keys. Check that the two key files are the right ones and not swapped",
             path = roll.display()
         ));

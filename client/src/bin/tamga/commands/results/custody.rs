@@ -1,55 +1,58 @@
 //! `tamga custody` shows the equipment inventory, provided that the ledger passes its audit.
 
-use crate::args::CustodyShow;
-use crate::failure::{Done, Failure};
-use crate::output::{CheckpointView, Output, open_source, scratch, standing};
-use crate::report::{audited, entries_read};
+use super::args::CustodyArgs;
+use crate::support::audit::require_audit;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure};
+use crate::support::ledger::scan_entries;
+use crate::support::output::{Output, headline};
+use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::{custody_word, item_word, phase_word, place_in_words};
-use tamga_client::evidence::Language;
 use tamga_client::report::{Event, Inventory, PieceLine, history, inventory};
 use tamga_client::verify::{Opened, Weight};
 use tamga_ledger::state::Stand;
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
+use tamga_words::Language;
 
 const NAME: &str = "custody";
 
 #[derive(Serialize)]
-struct Found<T> {
+struct CustodyOutput<T> {
     checkpoint: CheckpointView,
     #[serde(flatten)]
     content: T,
 }
 
 #[derive(Serialize)]
-struct History {
+struct EquipmentHistory {
     serial: String,
     events: Vec<Event>,
 }
 
-pub(crate) fn run(arguments: &CustodyShow, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &CustodyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
-    let (checkpoint, state) = audited(NAME, &opened, output.language(), output)?;
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
     let language = output.language();
     if let Some(serial) = &arguments.serial {
-        let events = entries_read(&opened, output, |entries| history(serial, entries))?;
-        let content = History { serial: serial.clone(), events };
-        let content = Found { checkpoint, content };
-        output.answer(NAME, &content, || told(&content.checkpoint, &content.content, language));
+        let events = scan_entries(&opened, output, |entries| history(serial, entries))?;
+        let content = EquipmentHistory { serial: serial.clone(), events };
+        let content = CustodyOutput { checkpoint, content };
+        output.print_verified(NAME, &content, || format_history(&content.checkpoint, &content.content, language));
         // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
-        return if content.content.events.is_empty() { Err(Failure::Shown(Weight::Refuted)) } else { Ok(()) };
+        return if content.content.events.is_empty() { Err(Failure::Reported(Weight::Refuted)) } else { Ok(()) };
     }
-    let content = entries_read(&opened, output, |entries| inventory(&state, entries))?;
-    let content = Found { checkpoint, content };
-    output.answer(NAME, &content, || listed(&content.checkpoint, &content.content, language));
+    let content = scan_entries(&opened, output, |entries| inventory(&state, entries))?;
+    let content = CustodyOutput { checkpoint, content };
+    output.print_verified(NAME, &content, || format_inventory(&content.checkpoint, &content.content, language));
     Ok(())
 }
 
-const fn stand_word(stand: Stand, language: Language) -> &'static str {
+const fn status_label(stand: Stand, language: Language) -> &'static str {
     match stand {
         Stand::Held => language.say("held"),
         Stand::Stored => language.say_as("custody", "stored"),
@@ -60,7 +63,7 @@ const fn stand_word(stand: Stand, language: Language) -> &'static str {
     }
 }
 
-fn line(piece: &PieceLine, language: Language) -> String {
+fn format_item(piece: &PieceLine, language: Language) -> String {
     let place = place_in_words(piece.scope, language);
     let sealed = if piece.sealed { language.say(", sealed") } else { "" };
     let missing = match (piece.stand, piece.missing.as_slice()) {
@@ -70,14 +73,14 @@ fn line(piece: &PieceLine, language: Language) -> String {
         _ => String::new(),
     };
     let item = item_word(piece.item, language);
-    let stand = stand_word(piece.stand, language);
+    let stand = status_label(piece.stand, language);
     let store = if piece.place.is_empty() { String::new() } else { format!(" ({})", piece.place) };
     format!("  {:<20} {item}: {stand}, {place}{store}{sealed}, {}{missing}", piece.serial, piece.holder)
 }
 
-fn listed(checkpoint: &CheckpointView, content: &Inventory, language: Language) -> String {
-    let mut text = format!("{}\n  {}\n\n", standing(true, language), checkpoint.line_in(language));
-    content.pieces.iter().for_each(|piece| text += &(line(piece, language) + "\n"));
+fn format_inventory(checkpoint: &CheckpointView, content: &Inventory, language: Language) -> String {
+    let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
+    content.pieces.iter().for_each(|piece| text += &(format_item(piece, language) + "\n"));
     if content.pieces.is_empty() {
         text += language.say("The inventory is empty.\n");
     }
@@ -95,8 +98,8 @@ fn listed(checkpoint: &CheckpointView, content: &Inventory, language: Language) 
     text
 }
 
-fn told(checkpoint: &CheckpointView, content: &History, language: Language) -> String {
-    let head = (standing(true, language), checkpoint.line_in(language));
+fn format_history(checkpoint: &CheckpointView, content: &EquipmentHistory, language: Language) -> String {
+    let head = (headline(true, language), checkpoint.describe(language));
     let mut text = format!("{}\n  {}\n\n{}\n", head.0, head.1, content.serial);
     for event in &content.events {
         let what = event.event.map(|event| custody_word(event, language));

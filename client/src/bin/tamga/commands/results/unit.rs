@@ -1,70 +1,72 @@
-//! `tamga unit` and `tamga tables`. Both require the ledger to pass its audit.
+//! `tamga unit` shows one unit's balance, phases and protocols.
 
-use crate::args::{Tables, Unit};
-use crate::failure::{Done, said};
-use crate::output::{CheckpointView, Output, open_source, scratch, standing};
-use crate::report::{audited_from, entries_read};
-use crate::sheet::SheetFile;
-use crate::territory::{TerritorialReport, territorial_reports};
-use crate::unit_details::UnitDetails;
-use crate::words::{basis_word, explained_in_words, finding_word, holder_word, reason_word, status_word, term_word};
+use super::args::UnitArgs;
+use super::unit_details::UnitCountingDetails;
+use crate::support::audit::require_audit_with;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, usage_error};
+use crate::support::labels::{
+    basis_label, correction_reason_label, describe_explanation, finding_label, holder_label, term_label,
+    unit_status_label,
+};
+use crate::support::ledger::scan_entries;
+use crate::support::output::{Output, headline};
+use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::author::{phase_word, place_in_words, role_word};
-use tamga_client::evidence::Language;
-use tamga_client::report::{Figure, TableReport, UnitReport, Version, table_reports, unit_report};
+use tamga_client::author::{phase_word, role_word};
+use tamga_client::report::{Figure, UnitReport, Version, unit_report};
 use tamga_client::verify::Opened;
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::state::Collision;
 use tamga_ledger::summary::paper_address;
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
-use tamga_tables::write::{Cell, Column, Table};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-struct Found {
+struct UnitOutput {
     checkpoint: CheckpointView,
     report: UnitReport,
     #[serde(skip_serializing_if = "Option::is_none")]
-    details: Option<UnitDetails>,
+    details: Option<UnitCountingDetails>,
 }
 
-pub(crate) fn run(arguments: &Unit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     const NAME: &str = "unit";
     let language = output.language();
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
-    let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, language, output)?;
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let unit = UnitId { station: arguments.station, unit: arguments.unit };
-    let report = entries_read(&opened, output, |entries| unit_report(&state, unit, entries))?;
-    let mut report = report.ok_or_else(|| said!("there is no unit {unit}", unit))?;
+    let report = scan_entries(&opened, output, |entries| unit_report(&state, unit, entries))?;
+    let mut report = report.ok_or_else(|| usage_error!("there is no unit {unit}", unit))?;
     let site = source.name();
     if site.starts_with("http://") || site.starts_with("https://") {
         report.protocols.iter_mut().for_each(|version| version.qr = paper_address(site, &version.code));
     }
-    let content = Found { checkpoint, report, details: UnitDetails::from_state(&state, unit) };
-    output.answer(NAME, &content, || text(&content, language));
+    let content = UnitOutput { checkpoint, report, details: UnitCountingDetails::from_state(&state, unit) };
+    output.print_verified(NAME, &content, || format_unit(&content, language));
     Ok(())
 }
 
-fn flags_in_words(flags: &[u16], language: Language) -> String {
+fn format_flags(flags: &[u16], language: Language) -> String {
     let names = flags.iter().filter_map(|code| FlagCode::from_number(*code)).map(FlagCode::slug).collect::<Vec<_>>();
     let flagged = language.say("FLAGGED");
     if names.is_empty() { String::new() } else { format!("  {flagged} {}", names.join(", ")) }
 }
 
-fn text(content: &Found, language: Language) -> String {
-    let Found { checkpoint, report, details } = content;
-    let mut text = format!("{}\n  {}\n\n", standing(true, language), checkpoint.line_in(language));
+fn format_unit(content: &UnitOutput, language: Language) -> String {
+    let UnitOutput { checkpoint, report, details } = content;
+    let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
     let out = match report.box_out {
         true => language.say(", the mobile box is out"),
         false => "",
     };
     let offline = if report.offline { language.say(", offline") } else { "" };
     let unit = language.say("Unit");
-    let _ = writeln!(text, "{unit} {}: {}{offline}{out}", report.unit, status_word(report.status, language));
+    let _ = writeln!(text, "{unit} {}: {}{offline}{out}", report.unit, unit_status_label(report.status, language));
     let local = report.identified_local;
     let remote = report.identified_remote;
     let without = report.without_ballot;
@@ -98,15 +100,15 @@ fn text(content: &Found, language: Language) -> String {
         }
     }
     for one in &report.discrepancies {
-        let said = language.say_as("unit", "reported");
+        let stated = language.say_as("unit", "reported");
         let due = language.say("due");
-        let figures = format!("{}: {said} {}, {due} {}", term_word(one.term, language), one.reported, one.due);
+        let figures = format!("{}: {stated} {}, {due} {}", term_label(one.term, language), one.reported, one.due);
         let _ = match report.explained.get(&one.term) {
-            Some(leaves) => writeln!(text, "  {figures}; {}", explained_in_words(leaves, language)),
+            Some(leaves) => writeln!(text, "  {figures}; {}", describe_explanation(leaves, language)),
             None => writeln!(text, "  {}  {figures}", language.say("DOES NOT ADD UP")),
         };
     }
-    report.collisions.iter().for_each(|one| text += &collision(one, language));
+    report.collisions.iter().for_each(|one| text += &format_collision(one, language));
     let leaf = language.say("leaf");
     for phase in &report.phases {
         let _ = write!(text, "  {leaf} {:>9}  {}", phase.leaf, phase_word(phase.phase, language));
@@ -120,31 +122,33 @@ fn text(content: &Found, language: Language) -> String {
         for member in &phase.roles {
             let _ = write!(text, "  {} {}", role_word(member.role, language), member.key);
         }
-        let _ = writeln!(text, "{}", flags_in_words(&phase.flags, language));
+        let _ = writeln!(text, "{}", format_flags(&phase.flags, language));
     }
-    report.protocols.iter().for_each(|version| text += &protocol(version, language));
+    report.protocols.iter().for_each(|version| text += &format_protocol(version, language));
     details.iter().for_each(|details| text += &details.text(language));
-    for word in &report.countersigned {
-        let about = match word.protocol {
+    for countersign in &report.countersigned {
+        let about = match countersign.protocol {
             Some(protocol) => format!("{leaf} {protocol}"),
             None => language.say("no protocol in force").to_owned(),
         };
-        let differing = match word.differing {
+        let differing = match countersign.differing {
             0 => String::new(),
             figures => format!("  {}: {figures}", language.say("figures that DIFFER")),
         };
-        let by = holder_word(word.by, language);
-        let said = finding_word(word.finding, language);
-        let _ = writeln!(text, "  {leaf} {:>9}  {by} {said} ({about}){differing}", word.leaf);
+        let by = holder_label(countersign.by, language);
+        let stated = finding_label(countersign.finding, language);
+        let _ = writeln!(text, "  {leaf} {:>9}  {by} {stated} ({about}){differing}", countersign.leaf);
     }
     text
 }
 
 /// Describes where, and in which records, a voter was identified twice.
-fn collision(one: &Collision, language: Language) -> String {
+fn format_collision(one: &Collision, language: Language) -> String {
     let place = |unit: Option<UnitId>| unit.map_or_else(|| "–".to_owned(), |unit| unit.to_string());
-    let ((first, first_leaf), (second, leaf)) =
-        ((place(one.first_unit), one.first_leaf), (place(Some(one.unit)), one.leaf));
+    let first = place(one.first_unit);
+    let first_leaf = one.first_leaf;
+    let second = place(Some(one.unit));
+    let leaf = one.leaf;
     say!(
         language,
         "  one voter was identified twice: at {first} (leaf {first_leaf}), then offline at {second} (leaf {leaf})\n",
@@ -155,9 +159,9 @@ fn collision(one: &Collision, language: Language) -> String {
     )
 }
 
-fn protocol(version: &Version, language: Language) -> String {
+fn format_protocol(version: &Version, language: Language) -> String {
     let leaf = language.say("leaf");
-    let basis = version.basis.map(|basis| basis_word(basis, language)).unwrap_or_default();
+    let basis = version.basis.map(|basis| basis_label(basis, language)).unwrap_or_default();
     let standing = match version.in_force {
         true => language.say("in force"),
         false => language.say("replaced"),
@@ -172,12 +176,13 @@ fn protocol(version: &Version, language: Language) -> String {
         version.signed,
         language.say("dissenting"),
         version.dissenting,
-        flags_in_words(&version.flags, language)
+        format_flags(&version.flags, language)
     );
     if let Some(replaces) = version.replaces {
         let what = language.say("replaces leaf");
         let why = language.say("reason");
-        let _ = writeln!(text, "  {what} {replaces}; {why}: {}", reason_word(version.explanation, language));
+        let _ =
+            writeln!(text, "  {what} {replaces}; {why}: {}", correction_reason_label(version.explanation, language));
     }
     let hidden = language.say("not shown");
     for change in &version.changes {
@@ -185,7 +190,7 @@ fn protocol(version: &Version, language: Language) -> String {
         let _ = writeln!(
             text,
             "  {}: {} → {}",
-            figure_in_words(&change.figure, language),
+            figure_label(&change.figure, language),
             figure(change.before),
             figure(change.after)
         );
@@ -193,8 +198,8 @@ fn protocol(version: &Version, language: Language) -> String {
     text
 }
 
-/// `line 4`, `position 2`, `papers for constituency 7`.
-fn figure_in_words(figure: &Figure, language: Language) -> String {
+/// Returns a label such as `line 4` or `position 2`.
+fn figure_label(figure: &Figure, language: Language) -> String {
     match figure {
         Figure::Line(code) => format!("{} {code}", language.say("line")),
         Figure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
@@ -203,104 +208,4 @@ fn figure_in_words(figure: &Figure, language: Language) -> String {
             format!("{what} {constituency}")
         }
     }
-}
-
-#[derive(Serialize)]
-struct FoundTables {
-    checkpoint: CheckpointView,
-    tables: Vec<TableReport>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    territorial_tables: Vec<TerritorialReport>,
-}
-
-pub(crate) fn run_tables(arguments: &Tables, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    const NAME: &str = "tables";
-    let language = output.language();
-    let file = SheetFile::asked(&arguments.sheet)?;
-    let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
-    let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, language, output)?;
-    let content =
-        FoundTables { checkpoint, tables: table_reports(&state), territorial_tables: territorial_reports(&state) };
-    if let Some(file) = file {
-        file.write(&[tables_sheet(&content, language)], disk)?;
-    }
-    output.answer(NAME, &content, || tables_text(&content, language));
-    Ok(())
-}
-
-/// Builds a table with a row for each wrong total, invalid source and missing unit. A correct summary table gets one
-/// row.
-fn tables_sheet(content: &FoundTables, language: Language) -> Table {
-    let columns = [
-        Column::from(language.say("Constituency")).name(),
-        Column::from(language.say("What does not hold")).name(),
-        Column::from(language.say("In the table")),
-        Column::from(language.say("By its sources")),
-        Column::from(language.say("Entry")).proof(),
-    ];
-    let mut sheet = Table::new(language.say("Summary table"), language, columns);
-    for table in content.tables.iter().chain(content.territorial_tables.iter().map(|one| &one.table)) {
-        let mut add = |what: Cell, said: Option<u64>, due: Option<u64>| {
-            sheet.push([table.constituency.into(), what, said.into(), due.into(), table.leaf.into()]);
-        };
-        if table.holds {
-            add(Cell::Empty, None, None);
-        }
-        for (code, said, due) in &table.check.lines {
-            add(format!("{} {code}", language.say("line")).into(), Some(*said), Some(*due));
-        }
-        for (position, said, due) in &table.check.counts {
-            add(format!("{} {position}", language.say_as("unit", "position")).into(), Some(*said), Some(*due));
-        }
-        for source in &table.check.void_sources {
-            add(format!("{}: {source}", language.say("not in force, not its own, or twice")).into(), None, None);
-        }
-        for unit in &table.check.uncovered {
-            add(format!("{}: {unit}", language.say("units not covered")).into(), None, None);
-        }
-    }
-    sheet
-}
-
-fn tables_text(content: &FoundTables, language: Language) -> String {
-    let mut text = format!("{}\n  {}\n\n", standing(true, language), content.checkpoint.line_in(language));
-    let give = language.say("the sources give");
-    let place =
-        |table: &TableReport| place_in_words(table.constituency.map_or(Scope::Election, Scope::Constituency), language);
-    let territorial = content.territorial_tables.iter().map(|one| (one.place(language), &one.table));
-    for (place, table) in content.tables.iter().map(|table| (place(table), table)).chain(territorial) {
-        let holds = match table.holds {
-            true => language.say("holds"),
-            false => language.say("DOES NOT HOLD"),
-        };
-        let _ = writeln!(
-            text,
-            "{}, {place}, {} {}, {} {}: {holds}",
-            language.say("Summary table"),
-            language.say("leaf"),
-            table.leaf,
-            language.say("sources"),
-            table.sources
-        );
-        for (code, said, due) in &table.check.lines {
-            let _ = writeln!(text, "  {} {code}: {said}, {give} {due}", language.say("line"));
-        }
-        for (position, said, due) in &table.check.counts {
-            let _ = writeln!(text, "  {} {position}: {said}, {give} {due}", language.say_as("unit", "position"));
-        }
-        for source in &table.check.void_sources {
-            let what = language.say("not in force, not its own, or twice");
-            let _ = writeln!(text, "  {what}: {source}");
-        }
-        if !table.check.uncovered.is_empty() {
-            let units: Vec<String> = table.check.uncovered.iter().take(20).map(ToString::to_string).collect();
-            let what = language.say("units not covered");
-            let _ = writeln!(text, "  {what}: {} ({})", table.check.uncovered.len(), units.join(", "));
-        }
-    }
-    if content.tables.is_empty() && content.territorial_tables.is_empty() {
-        text += language.say("No summary table is in force.\n");
-    }
-    text
 }

@@ -1,14 +1,13 @@
 //! The part of `tamga unit` that rules version 4 adds: how the unit counts, and whether its hidden cells are proven.
 
 use serde::Serialize;
-use tamga_client::evidence::Language;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::{BlockReason, State};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-pub(crate) struct UnitDetails {
+pub(crate) struct UnitCountingDetails {
     has_scanner: bool,
     scanner_failed: bool,
     is_unused: bool,
@@ -31,7 +30,7 @@ struct HiddenCellView {
     status: CellStatus,
 }
 
-impl UnitDetails {
+impl UnitCountingDetails {
     /// Returns `None` before rules version 4.
     pub(crate) fn from_state(state: &State, unit: UnitId) -> Option<Self> {
         let hidden_cells = state.definition().constituencies().iter().filter_map(|known| {

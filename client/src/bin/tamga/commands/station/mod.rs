@@ -1,17 +1,19 @@
 //! `tamga station`: the program that a polling station runs (docs/guides/station.md).
 
+pub(super) mod args;
 mod saved;
 mod startup;
 
-use crate::args::{StationCard as CardArguments, StationCommand, StationDevice, StationRun};
-use crate::failure::{Done, Failure, failed, said};
-use crate::governance::{record_key, write};
-use crate::output::Output;
-use crate::trust::place_of;
-use crate::trust::servers::connect;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::files::write_file;
+use crate::support::keys::load_record_key;
+use crate::support::nodes::connect;
+use crate::support::output::Output;
+use crate::support::pins::resolve_address;
+use args::{StationCardArgs, StationCommand, StationDeviceArgs, StationRunArgs};
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
-use startup::Startup;
+use startup::{Startup, prepare_startup};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,42 +34,44 @@ const READ_WITHIN: Duration = Duration::from_secs(3);
 /// The file from which an identification device on this machine reads its token.
 const DEVICE_TOKEN: &str = "device.token";
 
-pub(crate) fn run(command: &StationCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(command: &StationCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match command {
-        StationCommand::Card(arguments) => card(arguments, disk, output),
+        StationCommand::Card(arguments) => write_card(arguments, disk, output),
         StationCommand::Run(arguments) => serve(arguments, disk, output),
     }
 }
 
-impl StationDevice {
+impl StationDeviceArgs {
     const fn unit(&self) -> UnitId {
         UnitId { station: self.station, unit: self.unit }
     }
 
     fn open(&self, disk: &Arc<dyn Disk>) -> Result<SigningKey, Failure> {
-        match record_key(disk, &self.key, &self.passphrase)? {
+        match load_record_key(disk, &self.key, &self.passphrase)? {
             Key::Memory(key) => Ok(*key),
-            Key::Device(_) => Err(said!("the device's key has to be in a file: the station's list is encrypted to it")),
+            Key::Device(_) => {
+                Err(usage_error!("the device's key has to be in a file: the station's list is encrypted to it"))
+            }
         }
     }
 
     fn tls(&self, disk: &Arc<dyn Disk>) -> Result<TlsIdentity, Failure> {
-        TlsIdentity::open(&**disk, &self.folder).map_err(failed)
+        TlsIdentity::open(&**disk, &self.folder).map_err(library_error)
     }
 }
 
 #[derive(Serialize)]
-struct Carded<'a> {
+struct CardOutput<'a> {
     unit: String,
     file: &'a Path,
 }
 
-fn card(arguments: &CardArguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let CardArguments { device, out } = arguments;
+fn write_card(arguments: &StationCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let StationCardArgs { device, out } = arguments;
     let card = StationCard::make(device.unit(), &device.open(disk)?, device.tls(disk)?.spki_sha256());
-    write(disk, out, &serde_json::to_vec_pretty(&card).map_err(failed)?)?;
-    let carded = Carded { unit: device.unit().to_string(), file: out };
-    output.print(NAME, "written", &carded, || {
+    write_file(disk, out, &serde_json::to_vec_pretty(&card).map_err(library_error)?)?;
+    let content = CardOutput { unit: device.unit().to_string(), file: out };
+    output.print(NAME, "written", &content, || {
         let file = out.display();
         say!(output.language(), "written to {file}; hand it to the registry", file)
     });
@@ -75,7 +79,7 @@ fn card(arguments: &CardArguments, disk: &Arc<dyn Disk>, output: &Output) -> Don
 }
 
 #[derive(Serialize)]
-struct Serving {
+struct StationInfo {
     /// The URL for the browser on this machine. It must be kept secret.
     address: String,
     /// The URL for an identification device on this machine.
@@ -91,7 +95,7 @@ struct Serving {
 
 /// Creates a client for all instances that `--registry` names, or returns `None` if there are none.
 fn connect_registry(
-    arguments: &StationRun,
+    arguments: &StationRunArgs,
     key: &SigningKey,
     disk: &Arc<dyn Disk>,
 ) -> Result<Option<Arc<dyn Attestor>>, Failure> {
@@ -102,31 +106,31 @@ fn connect_registry(
     let mut instances: Vec<Arc<dyn Attestor>> = Vec::new();
     for registry in &arguments.registry {
         let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
-        let (address, pin) = known.ok_or_else(|| said!("{registry} is not HOST:PORT#KEY", registry))?;
-        let line = RegistryLine::new(address, pin, &identity).map_err(failed)?;
+        let (address, pin) = known.ok_or_else(|| usage_error!("{registry} is not HOST:PORT#KEY", registry))?;
+        let connection = RegistryLine::new(address, pin, &identity).map_err(library_error)?;
         let election = arguments.place.pinned.genesis;
-        instances.push(Arc::new(line.with_signing_key(election, key.clone(), Arc::new(SystemClock))));
+        instances.push(Arc::new(connection.with_signing_key(election, key.clone(), Arc::new(SystemClock))));
     }
     Ok(Some(Arc::new(RegistryFailover::new(instances))))
 }
 
-fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let StationRun { place, device, .. } = arguments;
+fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let StationRunArgs { place, device, .. } = arguments;
     let election = place.pinned.genesis;
     let key = device.open(disk)?;
-    let Startup { trust, nodes, pack, saved, from_folder } = startup::prepare(arguments, &key, disk, output)?;
+    let Startup { trust, nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, disk, output)?;
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
     let attestor = connect_registry(arguments, &key, disk)?;
     // The address of the public site. Defaults to the node that the station starts from.
     let site = arguments.site.clone().or_else(|| {
-        let place = place_of(&place.source, &**disk).ok().filter(|place| place.contains("://"))?;
+        let place = resolve_address(&place.source, &**disk).ok().filter(|place| place.contains("://"))?;
         place.split('#').next().map(str::to_owned)
     });
     let rehearsal = trust.election().real != 1;
     let quorum = trust.election().member_quorum;
     let members = arguments.members.iter().map(|(name, key)| Member { name: name.clone(), key: key.clone() });
     let device_token = hex::encode(random_bytes::<32>(&OsEntropy));
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(failed)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
         let plan = DeskPlan {
             unit: device.unit(),
@@ -139,9 +143,9 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
             clock: Arc::new(SystemClock),
             entropy: Arc::new(OsEntropy),
         };
-        let desk = Arc::new(Desk::open(&device.folder, plan).map_err(failed)?);
+        let desk = Arc::new(Desk::open(&device.folder, plan).map_err(library_error)?);
         saved.write(disk, &device.folder, &key, &election)?;
-        write(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
+        write_file(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
         // If the station is offline or no node answers, it catches up later.
         let _ = timeout(READ_WITHIN, desk.catch_up()).await;
         let plan = SitePlan {
@@ -155,8 +159,8 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
             device_token,
             rehearsal,
         };
-        let pages = Pages::listen(plan, arguments.port).await.map_err(failed)?;
-        let serving = Serving {
+        let pages = Pages::listen(plan, arguments.port).await.map_err(library_error)?;
+        let info = StationInfo {
             address: pages.address(),
             device: pages.device_address(),
             not_sent: desk.not_sent(),
@@ -164,14 +168,14 @@ fn serve(arguments: &StationRun, disk: &Arc<dyn Disk>, output: &Output) -> Done 
             from_folder,
             pack_signed,
         };
-        output.print(NAME, "serving", &serving, || {
-            let address = &serving.address;
+        output.print(NAME, "serving", &info, || {
+            let address = &info.address;
             say!(
                 output.language(),
                 "Open this address in the browser of this machine, and show it to nobody:\n{address}",
                 address
             )
         });
-        pages.serve().await.map_err(failed)
+        pages.serve().await.map_err(library_error)
     })
 }

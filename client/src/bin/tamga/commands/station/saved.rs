@@ -1,10 +1,10 @@
 //! The copy of the election that a station keeps in its folder so that it can start offline.
 //!
 //! The file is replaced atomically and authenticated with a key derived from the device's key, so someone who has only
-//! the disk cannot change the definition or mark a forged pack as verified.
+//! the disk cannot change the definition or mark a forged voter list as verified.
 
-use crate::failure::{Done, failed};
-use crate::governance::write;
+use crate::support::error::{CliResult, library_error};
+use crate::support::files::write_file;
 use ed25519_dalek::SigningKey;
 use minicbor::{Decode, Encode};
 use std::io;
@@ -17,7 +17,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use zeroize::Zeroizing;
 
-pub(super) const FILE: &str = "election";
+pub(super) const SAVED_ELECTION_FILE: &str = "election";
 const HEADER: &[u8] = b"tamga station election v1\n";
 const BYTES_MAX: u64 = 64 << 20;
 
@@ -38,7 +38,8 @@ pub(super) struct SavedElection {
     /// The id and address of the node that the ledger was read from.
     #[n(3)]
     pub(super) node: Option<(u32, String)>,
-    /// BLAKE3 of the last pack whose signer was found in the ledger. Once it is set, unsigned packs are refused.
+    /// The BLAKE3 digest of the last offline voter list whose signer was found in the ledger. Once it is set, unsigned
+    /// lists are rejected.
     #[n(4)]
     pub(super) verified_pack: Option<Digest>,
 }
@@ -46,7 +47,7 @@ pub(super) struct SavedElection {
 impl SavedElection {
     /// Reads the file. A damaged file, or one of another device or election, gives [`io::ErrorKind::InvalidData`].
     pub(super) fn read(disk: &dyn Disk, folder: &Path, key: &SigningKey, election: &ElectionId) -> io::Result<Self> {
-        let bytes = disk.read(&folder.join(FILE), BYTES_MAX)?;
+        let bytes = disk.read(&folder.join(SAVED_ELECTION_FILE), BYTES_MAX)?;
         let decode = || {
             let (tag, body) = bytes.strip_prefix(HEADER)?.split_first_chunk::<32>()?;
             (authenticate(key, election, body) == *tag).then(|| minicbor::decode(body).ok())?
@@ -54,9 +55,19 @@ impl SavedElection {
         decode().ok_or_else(|| io::ErrorKind::InvalidData.into())
     }
 
-    pub(super) fn write(&self, disk: &Arc<dyn Disk>, folder: &Path, key: &SigningKey, election: &ElectionId) -> Done {
-        let body = minicbor::to_vec(self).map_err(failed)?;
-        write(disk, &folder.join(FILE), &[HEADER, authenticate(key, election, &body).as_bytes(), &body].concat())
+    pub(super) fn write(
+        &self,
+        disk: &Arc<dyn Disk>,
+        folder: &Path,
+        key: &SigningKey,
+        election: &ElectionId,
+    ) -> CliResult {
+        let body = minicbor::to_vec(self).map_err(library_error)?;
+        write_file(
+            disk,
+            &folder.join(SAVED_ELECTION_FILE),
+            &[HEADER, authenticate(key, election, &body).as_bytes(), &body].concat(),
+        )
     }
 
     /// Verifies the saved entries again, starting from the pinned digest.

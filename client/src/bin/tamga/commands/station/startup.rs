@@ -1,19 +1,19 @@
 //! Gathers what a station needs in order to start: from the ledger if it answers, otherwise from the station's folder.
 
-use super::saved::{FILE, SavedElection};
-use crate::args::StationRun;
-use crate::failure::{Failure, said, sentence, unfit};
-use crate::governance::read;
-use crate::output::{Output, advance, open_source};
-use crate::trust::place_of;
-use crate::trust::servers::{NodeAddress, Server, assign_nodes, not_a_node, pinned_nodes};
+use super::args::StationRunArgs;
+use super::saved::{SAVED_ELECTION_FILE, SavedElection};
+use crate::support::error::{Failure, describe_verify_error, invalid_file, usage_error};
+use crate::support::files::read_file;
+use crate::support::nodes::{NodeAddress, assign_nodes, not_a_node_error, pinned_nodes};
+use crate::support::output::{Output, advance};
+use crate::support::pins::{PinnedServer, resolve_address};
+use crate::support::source::open_source;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
-use std::io;
 use std::path::Path;
 use std::sync::{Arc, mpsc};
-use std::thread;
 use std::time::Duration;
+use std::{io, thread};
 use tamga_client::source::SourceError;
 use tamga_client::station::{PACK_BYTES_MAX, PackFile, StationPack, is_registry_key};
 use tamga_client::verify::{Opened, VerifyError, definition};
@@ -32,9 +32,9 @@ pub(super) struct Startup {
     pub(super) trust: Trust,
     pub(super) nodes: Vec<NodeAddress>,
     pub(super) pack: Option<LoadedPack>,
-    /// The caller writes this once it holds the folder's lock.
+    /// The updated copy of the election. The caller saves it once it holds the folder's lock.
     pub(super) saved: SavedElection,
-    /// The ledger could not be read, so everything comes from the folder.
+    /// Whether the ledger could not be read, so that everything comes from the station's folder.
     pub(super) from_folder: bool,
 }
 
@@ -53,12 +53,12 @@ struct LedgerSnapshot {
     definition: Option<Definition>,
     /// The source's node id, as it reports it.
     node: Result<Option<u32>, SourceError>,
-    /// The new pack's signer is not a valid key of the registry.
+    /// Whether the new offline voter list was signed by a key that is not a valid registry key.
     rejects_signer: bool,
 }
 
-pub(super) fn prepare(
-    arguments: &StationRun,
+pub(super) fn prepare_startup(
+    arguments: &StationRunArgs,
     key: &SigningKey,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -83,7 +83,7 @@ pub(super) fn prepare(
     };
     if let Some(path) = arguments.pack.as_deref().filter(|_| snapshot.as_ref().is_some_and(|read| read.rejects_signer))
     {
-        return Err(said!(
+        return Err(usage_error!(
             "{path} is signed by a key that is not a valid registry key in the ledger. Ask the registry for a new pack",
             path = path.display()
         ));
@@ -100,7 +100,7 @@ pub(super) fn prepare(
         })
     };
     let mut saved =
-        previous.or_else(first).ok_or_else(|| said!("the election's definition is not in the ledger yet"))?;
+        previous.or_else(first).ok_or_else(|| usage_error!("the election's definition is not in the ledger yet"))?;
     saved.verified_pack = new_pack.map(|pack| pack.digest).or(verified_pack);
     if let Some(read) = &snapshot {
         saved.update_history(&read.history);
@@ -114,42 +114,43 @@ pub(super) fn prepare(
     Ok(Startup { trust, nodes, pack, saved, from_folder: snapshot.is_none() })
 }
 
-fn read_saved(arguments: &StationRun, key: &SigningKey, disk: &dyn Disk, output: &Output) -> Option<SavedElection> {
+fn read_saved(arguments: &StationRunArgs, key: &SigningKey, disk: &dyn Disk, output: &Output) -> Option<SavedElection> {
     let folder = &arguments.device.folder;
     let saved = SavedElection::read(disk, folder, key, &arguments.place.pinned.genesis);
     if saved.as_ref().is_err_and(|error| error.kind() != io::ErrorKind::NotFound) {
-        output.remark(&say!(
+        output.print_notice(&say!(
             output.language(),
             "{path} is damaged or belongs to another device or election, and is ignored.",
-            path = folder.join(FILE).display()
+            path = folder.join(SAVED_ELECTION_FILE).display()
         ));
     }
     saved.ok()
 }
 
-/// Decrypts the pack. An unsigned one is refused if signatures are required or this folder has used a signed one.
+/// Decrypts the offline voter list. An unsigned list is rejected if signatures are required, or if this folder has
+/// used a signed one.
 fn load_pack(
     path: &Path,
-    arguments: &StationRun,
+    arguments: &StationRunArgs,
     key: &SigningKey,
     has_used_signed: bool,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<LoadedPack, Failure> {
     let election = &arguments.place.pinned.genesis;
-    let bytes = read(disk, path, PACK_BYTES_MAX)?;
-    let file = PackFile::from_bytes(&bytes, election).map_err(|error| unfit(path, error))?;
+    let bytes = read_file(disk, path, PACK_BYTES_MAX)?;
+    let file = PackFile::from_bytes(&bytes, election).map_err(|error| invalid_file(path, error))?;
     let voters = StationPack::open(file.encrypted(), key, election, arguments.device.station);
-    let voters = voters.map_err(|error| unfit(path, error))?;
+    let voters = voters.map_err(|error| invalid_file(path, error))?;
     if file.signer().is_none() {
         let path = path.display();
         if arguments.require_signed_pack || has_used_signed {
-            return Err(said!(
+            return Err(usage_error!(
                 "{path} is not signed, and this station accepts only signed packs. Ask the registry for a signed one",
                 path
             ));
         }
-        output.remark(&say!(
+        output.print_notice(&say!(
             output.language(),
             "Warning: {path} is not signed. Anyone who has this device's card could have made it.",
             path
@@ -160,7 +161,7 @@ fn load_pack(
 
 /// Reads the ledger on another thread, which is abandoned if it is slow and the folder has everything that is needed.
 fn read_ledger(
-    arguments: &StationRun,
+    arguments: &StationRunArgs,
     has_saved: bool,
     new_signer: Option<PublicKey>,
     disk: &Arc<dyn Disk>,
@@ -215,17 +216,17 @@ fn take_snapshot(
 fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, output: &Output) {
     let language = output.language();
     if has_saved && !has_new_pack {
-        output.remark(&say!(
+        output.print_notice(&say!(
             language,
             "The ledger cannot be read now, so the station starts with what it saved earlier. Reason: {reason}",
-            reason = sentence(error, language)
+            reason = describe_verify_error(error, language)
         ));
     } else if has_saved {
-        output.remark(language.say(
+        output.print_notice(language.say(
             "A new pack has to be checked against the ledger. Restore the connection, or start with the previous pack.",
         ));
     } else if error.is_out_of_reach() {
-        output.remark(language.say(
+        output.print_notice(language.say(
             "This folder has no saved election yet. Start the station once with a connection, or from a copy of the ledger.",
         ));
     }
@@ -234,7 +235,7 @@ fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, out
 /// Chooses the nodes to submit to: those from `--node`, else the pinned ones, else the one that the ledger is read
 /// from.
 fn choose_nodes(
-    arguments: &StationRun,
+    arguments: &StationRunArgs,
     trust: &Trust,
     saved: &SavedElection,
     snapshot: Option<&LedgerSnapshot>,
@@ -245,23 +246,23 @@ fn choose_nodes(
     }
     let source = match snapshot {
         Some(read) => read.source.clone(),
-        None => place_of(&arguments.place.source, disk).map_err(SourceError::Missing)?,
+        None => resolve_address(&arguments.place.source, disk).map_err(SourceError::Missing)?,
     };
     let mut nodes = pinned_nodes(trust, &source, disk);
     if nodes.is_empty() {
-        let server = Server::new(source);
+        let server = PinnedServer::new(source);
         let node = saved.node.as_ref().filter(|(_, name)| server.is_named(name)).map(|(id, _)| *id);
         let read_only = snapshot.is_some_and(|read| read.node == Ok(None));
-        nodes = assign_nodes(trust, &[Server { node, read_only, ..server }]);
+        nodes = assign_nodes(trust, &[PinnedServer { node, read_only, ..server }]);
     }
-    if nodes.is_empty() { Err(not_a_node()) } else { Ok(nodes) }
+    if nodes.is_empty() { Err(not_a_node_error()) } else { Ok(nodes) }
 }
 
 fn warn_of_missing_nodes(trust: &Trust, nodes: &[NodeAddress], output: &Output) {
     let known = nodes.iter().map(|(_, address)| address).collect::<BTreeSet<_>>().len();
     let total = trust.registry().voters().count();
     if known < total {
-        output.remark(&say!(
+        output.print_notice(&say!(
             output.language(),
             "Warning: this station has the addresses of {known} of the {total} nodes. Pin them all with tamga trust add, so that it keeps working when a node fails.",
             known,

@@ -1,23 +1,24 @@
 //! `tamga bundle` creates a court bundle. `tamga verify` and `tamga audit` also use this module to check one.
 
-use crate::args::Bundle;
-use crate::failure::{Done, Failure, failed, said};
-use crate::governance::write;
-use crate::output::{CheckpointView, Output, advance, open_source, standing};
+use super::args::BundleArgs;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::files::write_file;
+use crate::support::output::{Output, advance, headline};
+use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::court::{MakeError, Wanted, court_page, make, tell_court};
-use tamga_client::evidence::Language;
 use tamga_client::verify::{Opened, VerifyError, trust_of};
 use tamga_ledger::court::{CourtBundle, Subject};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Kind};
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-struct Made<'a> {
+struct BundleOutput<'a> {
     checkpoint: CheckpointView,
     subject: &'a Subject,
     file: &'a Path,
@@ -29,35 +30,35 @@ struct Made<'a> {
     bodies: usize,
 }
 
-pub(crate) fn run(arguments: &Bundle, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
     let order = arguments.order.clone().unwrap_or_default();
-    let handed = |leaf: u64| {
+    let read_body = |leaf: u64| {
         let path = arguments.bodies.as_ref()?.join(format!("{leaf}.body"));
         disk.read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
     };
-    let wanted = Wanted {
-        subject: subject(arguments),
+    let request = Wanted {
+        subject: subject_from_args(arguments),
         order,
-        body: &handed,
+        body: &read_body,
         tool: concat!("tamga ", env!("CARGO_PKG_VERSION")).to_owned(),
     };
     let bar = output.progress("reading bundles");
-    let bundle = make(&opened, &wanted, |done, all| advance(&bar, done, all));
+    let bundle = make(&opened, &request, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let bundle = bundle.map_err(|error| match error {
-        MakeError::Verify(error) => Failure::Error(error),
-        MakeError::Court(error) => Failure::Error(VerifyError::Court(error)),
-        error => failed(error.to_string()),
+        MakeError::Verify(error) => Failure::Verify(error),
+        MakeError::Court(error) => Failure::Verify(VerifyError::Court(error)),
+        error => library_error(error.to_string()),
     })?;
     // After the Archive seal, the cited checkpoint is older than the latest one.
     let last = bundle.checkpoints.last().map(|link| opened.trust.verify_checkpoint(link.note.as_bytes()));
     let cited = last.transpose().map_err(VerifyError::from)?.unwrap_or_else(|| opened.checkpoint.clone());
     let bytes = bundle.to_bytes();
-    write(disk, &arguments.out, &bytes)?;
-    let content = Made {
-        checkpoint: CheckpointView::of(&cited, &opened.trust),
+    write_file(disk, &arguments.out, &bytes)?;
+    let content = BundleOutput {
+        checkpoint: CheckpointView::new(&cited, &opened.trust),
         subject: &bundle.subject,
         file: &arguments.out,
         bytes: bytes.len(),
@@ -65,11 +66,11 @@ pub(crate) fn run(arguments: &Bundle, disk: &Arc<dyn Disk>, output: &Output) -> 
         asked: bundle.items.iter().filter(|item| item.asked).count(),
         bodies: bundle.items.iter().filter(|item| !item.body.is_empty()).count(),
     };
-    output.answer("bundle", &content, || made(&content, output.language()));
+    output.print_verified("bundle", &content, || format_bundle(&content, output.language()));
     Ok(())
 }
 
-fn made(content: &Made<'_>, language: Language) -> String {
+fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
     let asked = content.asked;
     let beside = content.entries - content.asked;
     let bodies = content.bodies;
@@ -86,12 +87,12 @@ fn made(content: &Made<'_>, language: Language) -> String {
     let written = say!(language, "written to {file} ({bytes} bytes); check it offline with", file, bytes);
     format!(
         "{}  {counts}\n  {}\n  {written}: tamga verify {file} --genesis {digest}",
-        standing(true, language),
-        content.checkpoint.line_in(language),
+        headline(true, language),
+        content.checkpoint.describe(language),
     )
 }
 
-fn subject(arguments: &Bundle) -> Subject {
+fn subject_from_args(arguments: &BundleArgs) -> Subject {
     let what = &arguments.what;
     match (what.station, what.constituency) {
         (Some(station), _) => Subject::Station(station),
@@ -104,17 +105,17 @@ fn subject(arguments: &Bundle) -> Subject {
 }
 
 #[derive(Serialize)]
-struct Held<'a> {
+struct BundleListing<'a> {
     checkpoint: CheckpointView,
     subject: &'a Subject,
     order: &'a str,
     tool: &'a str,
     checkpoints: Vec<u64>,
-    entries: Vec<HeldEntry>,
+    entries: Vec<BundleEntryView>,
 }
 
 #[derive(Serialize)]
-struct HeldEntry {
+struct BundleEntryView {
     leaf: u64,
     about: bool,
     record: String,
@@ -127,7 +128,7 @@ struct HeldEntry {
 }
 
 /// Verifies a court bundle, prints its contents, and writes an HTML page if requested.
-pub(crate) fn verify(
+pub(super) fn verify_bundle(
     command: &str,
     bundle: &CourtBundle,
     pinned: &ElectionId,
@@ -135,19 +136,19 @@ pub(crate) fn verify(
     language: Language,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Done {
+) -> CliResult {
     if let Some(first) = bundle.items.first().filter(|first| first.leaf.get() == 0) {
         // If the bundle belongs to another election, this error names it.
         trust_of(&first.entry, pinned)?;
     }
     let verified = bundle.verify(pinned).map_err(VerifyError::from)?;
     if let Some(path) = page {
-        write(disk, path, court_page(bundle, &verified).as_bytes())?;
+        write_file(disk, path, court_page(bundle, &verified).as_bytes())?;
     }
     let Some(last) = verified.checkpoints.last() else {
-        return Err(said!("the bundle has no checkpoint"));
+        return Err(usage_error!("the bundle has no checkpoint"));
     };
-    let entry = |item: &tamga_ledger::court::VerifiedItem| HeldEntry {
+    let entry = |item: &tamga_ledger::court::VerifiedItem| BundleEntryView {
         leaf: item.leaf.get(),
         about: item.asked,
         record: item.entry.record_id().to_string(),
@@ -158,16 +159,16 @@ pub(crate) fn verify(
         body: item.body,
         first_checkpoint: item.covered_by.get(),
     };
-    let content = Held {
-        checkpoint: CheckpointView::of(last, &verified.trust),
+    let content = BundleListing {
+        checkpoint: CheckpointView::new(last, &verified.trust),
         subject: &bundle.subject,
         order: &bundle.order,
         tool: &bundle.tool,
         checkpoints: verified.checkpoints.iter().map(|one| one.checkpoint().size.get()).collect(),
         entries: verified.items.iter().map(entry).collect(),
     };
-    output.answer(command, &content, || {
-        format!("{}  {}", standing(true, language), tell_court(bundle, &verified, language))
+    output.print_verified(command, &content, || {
+        format!("{}  {}", headline(true, language), tell_court(bundle, &verified, language))
     });
     Ok(())
 }

@@ -1,12 +1,13 @@
 //! `tamga checkpoint`: fetches, verifies and prints a published checkpoint.
 
-use crate::args::Checkpoint;
-use crate::failure::{Done, Failure, failed};
-use crate::governance::{read, write};
-use crate::output::{CheckpointView, Output, open_source, standing};
+use super::args::CheckpointArgs;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, library_error};
+use crate::support::files::{read_file, write_file};
+use crate::support::output::{Output, headline};
+use crate::support::source::open_source;
 use serde::Serialize;
 use std::sync::Arc;
-use tamga_client::evidence::Language;
 use tamga_client::source::SourceError;
 use tamga_client::verify::{Opened, VerifyError, check_extends, prove};
 use tamga_ledger::note::{NOTE_BYTES_MAX, VerifiedCheckpoint};
@@ -14,10 +15,18 @@ use tamga_ledger::tree::{Hash, LeafIndex, TreeSize};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
+
+/// C2SP accepts a signature from any listed log key, but torchwood 0.9 requires all of them, and a node may be down.
+const LOG_KEYS_COMMENT: &str = "\
+# Each node signs as the log with a key of its own, and any one of them is enough.
+# A tool that wants the signatures of all keys needs one of these lines only.
+";
+/// The maximum size of a checkpoint saved as UTF-16 with CR LF line endings.
+const SAVED_NOTE_BYTES_MAX: usize = 4 * NOTE_BYTES_MAX;
 
 #[derive(Serialize)]
-struct Content {
+struct CheckpointOutput {
     checkpoint: CheckpointView,
     /// The checkpoint covers everything sequenced up to this time, in milliseconds.
     sequenced_ms: u64,
@@ -26,35 +35,29 @@ struct Content {
     /// Seconds since the latest cosignature by this machine's clock, or `None` if it is dated in the future.
     age_s: Option<u64>,
     /// The proof that this checkpoint extends an earlier one, if requested.
-    extends: Option<Extends>,
+    extends: Option<ConsistencyView>,
     note: String,
 }
 
-/// C2SP accepts a signature from any listed log key, but torchwood 0.9 requires all of them, and a node may be down.
-const ABOUT_LOG_KEYS: &str = "\
-# Each node signs as the log with a key of its own, and any one of them is enough.
-# A tool that wants the signatures of all keys needs one of these lines only.
-";
-
 #[derive(Serialize)]
-struct Extends {
+struct ConsistencyView {
     size: u64,
     sha256_path: Vec<Hash>,
     blake3_path: Vec<Hash>,
 }
 
-pub(crate) fn run(arguments: &Checkpoint, disk: &Arc<dyn Disk>, clock: &dyn Clock, output: &Output) -> Done {
+pub(crate) fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn Clock, output: &Output) -> CliResult {
     let place = &arguments.place;
     let source = open_source(&place.source, disk)?;
     let latest = Opened::open(&*source, &place.pinned.genesis)?;
-    let opened = match wanted(arguments, &latest)? {
+    let opened = match requested_size(arguments, &latest)? {
         Some(size) => latest.as_of(size)?,
         None => latest,
     };
-    let extends = match earlier(arguments, &opened, disk)? {
+    let extends = match load_earlier(arguments, &opened, disk)? {
         Some(earlier) => {
             let proof = check_extends(&opened, &earlier)?;
-            Some(Extends {
+            Some(ConsistencyView {
                 size: earlier.checkpoint().size.get(),
                 sha256_path: proof.sha256.path().to_vec(),
                 blake3_path: proof.blake3.path().to_vec(),
@@ -63,7 +66,7 @@ pub(crate) fn run(arguments: &Checkpoint, disk: &Arc<dyn Disk>, clock: &dyn Cloc
         None => None,
     };
     let sequenced_ms = last_time_ms(&opened)?;
-    let checkpoint = CheckpointView::of(&opened.checkpoint, &opened.trust);
+    let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     let confirmed = format!(
         "confirmed to {:02}:{:02} UTC by {} of {} organisations",
         sequenced_ms / 3_600_000 % 24,
@@ -75,13 +78,13 @@ pub(crate) fn run(arguments: &Checkpoint, disk: &Arc<dyn Disk>, clock: &dyn Cloc
     let age_s = latest_s.and_then(|latest_s| (clock.now_ms() / 1000).checked_sub(latest_s));
     let note = opened.checkpoint.note().to_string();
     if let Some(path) = &arguments.out {
-        write(disk, path, note.as_bytes())?;
+        write_file(disk, path, note.as_bytes())?;
     }
     if let Some(path) = &arguments.policy {
-        write(disk, path, policy_for_tools(&opened).as_bytes())?;
+        write_file(disk, path, policy_for_tools(&opened).as_bytes())?;
     }
-    let content = Content { checkpoint, sequenced_ms, confirmed, age_s, extends, note };
-    output.answer("checkpoint", &content, || text(&content, &opened, output.language()));
+    let content = CheckpointOutput { checkpoint, sequenced_ms, confirmed, age_s, extends, note };
+    output.print_verified("checkpoint", &content, || format_checkpoint(&content, &opened, output.language()));
     Ok(())
 }
 
@@ -92,14 +95,14 @@ fn policy_for_tools(opened: &Opened<'_>) -> String {
     let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));
     let policy = opened.trust.policy_at(size).to_string();
     let rest = policy.lines().filter(|line| !line.starts_with("log ")).map(|line| format!("{line}\n"));
-    std::iter::once(ABOUT_LOG_KEYS.to_owned()).chain(logs).chain(rest).collect()
+    std::iter::once(LOG_KEYS_COMMENT.to_owned()).chain(logs).chain(rest).collect()
 }
 
 /// Returns the size of the earlier checkpoint that the user asked for, if any.
-fn wanted(arguments: &Checkpoint, latest: &Opened<'_>) -> Result<Option<TreeSize>, Failure> {
-    let missing = |what: String| Failure::Error(SourceError::Missing(what).into());
+fn requested_size(arguments: &CheckpointArgs, latest: &Opened<'_>) -> Result<Option<TreeSize>, Failure> {
+    let missing = |what: String| Failure::Verify(SourceError::Missing(what).into());
     match (arguments.size, &arguments.at) {
-        (Some(size), _) => TreeSize::new(size).map(Some).map_err(failed),
+        (Some(size), _) => TreeSize::new(size).map(Some).map_err(library_error),
         (None, Some(at)) => {
             let size = latest.files.source().published_by(at)?;
             Ok(Some(size.ok_or_else(|| missing(format!("a checkpoint published by {at}")))?))
@@ -108,30 +111,27 @@ fn wanted(arguments: &Checkpoint, latest: &Opened<'_>) -> Result<Option<TreeSize
     }
 }
 
-/// The maximum size of a checkpoint saved as UTF-16 with CR LF line endings.
-const SAVED_NOTE_BYTES_MAX: usize = 4 * NOTE_BYTES_MAX;
-
 /// Undoes what an editor does to a saved checkpoint: a byte order mark, CR LF, UTF-16, blank space at the end.
 ///
 /// A signed note has none of these, so a valid one is returned unchanged. The signatures are verified afterwards.
-pub(crate) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {
     let text = (bytes.len() <= SAVED_NOTE_BYTES_MAX).then(|| tamga_keys::decode_text(bytes))??;
     Some([text.trim_end().as_bytes(), b"\n"].concat())
 }
 
 /// Loads and verifies the earlier checkpoint that the current one must extend, if one was given.
-fn earlier(
-    arguments: &Checkpoint,
+fn load_earlier(
+    arguments: &CheckpointArgs,
     opened: &Opened<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Option<VerifiedCheckpoint>, Failure> {
     let note = match (arguments.since, &arguments.since_file) {
         (Some(size), _) => {
-            let size = TreeSize::new(size).map_err(failed)?;
+            let size = TreeSize::new(size).map_err(library_error)?;
             opened.files.archived(size)?
         }
         (None, Some(path)) => {
-            let bytes = read(disk, path, SAVED_NOTE_BYTES_MAX as u64)?;
+            let bytes = read_file(disk, path, SAVED_NOTE_BYTES_MAX as u64)?;
             restore_note(&bytes).unwrap_or(bytes)
         }
         (None, None) => return Ok(None),
@@ -148,12 +148,12 @@ fn last_time_ms(opened: &Opened<'_>) -> Result<u64, Failure> {
     }
 }
 
-fn text(content: &Content, opened: &Opened<'_>, language: Language) -> String {
+fn format_checkpoint(content: &CheckpointOutput, opened: &Opened<'_>, language: Language) -> String {
     let checkpoint = &content.checkpoint;
     let title = &opened.trust.election().title;
     let mut lines = vec![
-        format!("{}  {}", standing(true, language), language.of(&title.ky, &title.ru, &title.en)),
-        checkpoint.line_in(language),
+        format!("{}  {}", headline(true, language), language.of(&title.ky, &title.ru, &title.en)),
+        checkpoint.describe(language),
         format!("{} {}", language.say("confirmed to"), iso_utc(content.sequenced_ms)),
         format!("origin   {}", checkpoint.origin),
         format!("SHA-256  {}", checkpoint.sha256),

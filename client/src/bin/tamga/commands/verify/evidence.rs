@@ -1,13 +1,14 @@
 //! `tamga evidence` verifies evidence files.
 
-use crate::args::{Evidence as Arguments, EvidenceVerify};
-use crate::failure::Done;
-use crate::governance::write;
-use crate::output::{Output, open_source, standing};
+use super::args::{EvidenceCommand, EvidenceVerifyArgs};
+use crate::support::error::CliResult;
+use crate::support::files::write_file;
+use crate::support::output::{Output, headline};
+use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::evidence::{Language, SourceCopy, tell};
+use tamga_client::evidence::{SourceCopy, tell};
 use tamga_client::report::text_page;
 use tamga_client::source::{Files, SourceError};
 use tamga_client::verify::VerifyError;
@@ -17,32 +18,33 @@ use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
+use tamga_words::Language;
 
 #[derive(Serialize)]
-struct Content<'a> {
+struct EvidenceOutput<'a> {
     election: ElectionId,
     confidential: bool,
     evidence: &'a VerifiedEvidence,
 }
 
-pub(crate) fn run(arguments: &Arguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &EvidenceCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
-        Arguments::Verify(arguments) => verify_file(arguments, disk, output),
+        EvidenceCommand::Verify(arguments) => verify_file(arguments, disk, output),
     }
 }
 
-fn verify_file(arguments: &EvidenceVerify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+fn verify_file(arguments: &EvidenceVerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let path = &arguments.file;
     let fault =
         |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
     let bytes = disk.read(path, EVIDENCE_BYTES_MAX as u64).map_err(fault)?;
     let pinned = &arguments.pinned.genesis;
     let ledger = arguments.ledger.as_deref();
-    verify("evidence verify", &bytes, pinned, ledger, None, disk, output)
+    verify_evidence("evidence verify", &bytes, pinned, ledger, None, disk, output)
 }
 
 /// Verifies an evidence file and prints what it proves. Some claims need all entries of a `ledger`.
-pub(crate) fn verify(
+pub(super) fn verify_evidence(
     command: &str,
     bytes: &[u8],
     pinned: &ElectionId,
@@ -50,40 +52,43 @@ pub(crate) fn verify(
     page: Option<&Path>,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Done {
+) -> CliResult {
     let file = Evidence::from_bytes(bytes)?;
-    let trust = trust(&file, pinned)?;
-    let verified = verified(ledger, &file, &trust, disk)?;
+    let trust = evidence_trust(&file, pinned)?;
+    let verified = verify_claim(ledger, &file, &trust, disk)?;
     if let Some(path) = page {
         let title = &trust.election().title;
         let rehearsal = trust.election().real == 0;
-        let said = |language: Language| (language.say("Evidence").to_owned(), tell(&verified, language));
-        write(disk, path, text_page(title, rehearsal, said).as_bytes())?;
+        let description = |language: Language| (language.say("Evidence").to_owned(), tell(&verified, language));
+        write_file(disk, path, text_page(title, rehearsal, description).as_bytes())?;
     }
-    let content =
-        Content { election: *trust.election_id(), confidential: verified.is_confidential(), evidence: &verified };
-    output.answer(command, &content, || {
+    let content = EvidenceOutput {
+        election: *trust.election_id(),
+        confidential: verified.is_confidential(),
+        evidence: &verified,
+    };
+    output.print_verified(command, &content, || {
         let title = &trust.election().title;
         let language = output.language();
         let name = language.of(&title.ky, &title.ru, &title.en);
-        format!("{}  {name}\n\n{}", standing(true, language), tell(&verified, language))
+        format!("{}  {name}\n\n{}", headline(true, language), tell(&verified, language))
     });
     Ok(())
 }
 
 /// Returns the file's trust state. If the file belongs to another election, the error names it.
-fn trust(file: &Evidence, pinned: &ElectionId) -> Result<Trust, VerifyError> {
-    let fault = match file.trust(pinned) {
+fn evidence_trust(file: &Evidence, pinned: &ElectionId) -> Result<Trust, VerifyError> {
+    let error = match file.trust(pinned) {
         Ok(trust) => return Ok(trust),
-        Err(fault) => fault,
+        Err(error) => error,
     };
     match file.trust(&file.election) {
         Ok(other) if file.election != *pinned => Err(VerifyError::other_election(*pinned, &other)),
-        _ => Err(fault.into()),
+        _ => Err(error.into()),
     }
 }
 
-fn verified(
+fn verify_claim(
     ledger: Option<&str>,
     file: &Evidence,
     trust: &Trust,

@@ -2,20 +2,21 @@
 //! the genesis record, a checkpoint, or a proof for other tools. A source is contacted only for data that the file
 //! lacks.
 
-use crate::args::Verify;
-use crate::bundle;
-use crate::evidence;
-use crate::failure::Done;
-use crate::governance::write;
-use crate::output::{CheckpointView, Output, open_source, standing};
-use crate::proof_words::put_right;
-use crate::trust::place_of_election;
+use super::args::VerifyArgs;
+use super::bundle::verify_bundle;
+use super::checkpoint::restore_note;
+use super::evidence::verify_evidence;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::CliResult;
+use crate::support::files::{companion_path, write_file};
+use crate::support::output::{Output, headline};
+use crate::support::pins::pinned_name;
+use crate::support::source::open_source;
 use serde::Serialize;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::place_in_words;
 use tamga_client::court::{kind_name, verdict_in_words};
-use tamga_client::evidence::Language;
 use tamga_client::report::{receipt_page, text_page};
 use tamga_client::source::{Files, Source, SourceError};
 use tamga_client::verify::{Change, NoReceipt, ProofFile, VerifyError, Weight, read_proof, trust_of};
@@ -29,9 +30,10 @@ use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
+use tamga_words::Language;
 
 #[derive(Serialize)]
-struct Content {
+struct ReceiptOutput {
     record: RecordId,
     leaf: u64,
     kind: Option<Kind>,
@@ -41,10 +43,10 @@ struct Content {
     checkpoint: CheckpointView,
 }
 
-pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let bytes = read(&**disk, &arguments.file, COURT_BYTES_MAX)?;
+pub(crate) fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let bytes = read_input(&**disk, &arguments.file, COURT_BYTES_MAX)?;
     let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
-    let bytes = crate::checkpoint::restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
+    let bytes = restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
     // PowerShell's `>` saves a proof in text form as UTF-16. `read_proof` undoes and reports the other changes.
     let is_utf16 = matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
     let decoded = is_utf16.then(|| tamga_keys::decode_text(&bytes)).flatten();
@@ -54,18 +56,18 @@ pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> 
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
-            return evidence::verify("verify", &bytes, pinned, arguments.source.as_deref(), page, disk, output);
+            return verify_evidence("verify", &bytes, pinned, arguments.source.as_deref(), page, disk, output);
         }
-        Err(NoReceipt::Entry) => return genesis_record(&bytes, arguments, disk, output),
+        Err(NoReceipt::Entry) => return verify_genesis(&bytes, arguments, disk, output),
         Err(NoReceipt::Checkpoint) if has_source(arguments, disk) => {
-            return checkpoint(&bytes, arguments, disk, output);
+            return verify_saved_checkpoint(&bytes, arguments, disk, output);
         }
         Err(fault) => return Err(VerifyError::from(fault).into()),
     };
     let (trust, verified) = match file {
         ProofFile::Court(bundle) => {
             let page = arguments.html.as_deref();
-            return bundle::verify("verify", &bundle, pinned, page, output.language(), disk, output);
+            return verify_bundle("verify", &bundle, pinned, page, output.language(), disk, output);
         }
         ProofFile::Bundle(bundle) => {
             let trust = bundle.trust(pinned)?;
@@ -73,29 +75,29 @@ pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> 
             (trust, verified)
         }
         ProofFile::Receipt(receipt) => {
-            let trust = trust(arguments, None, disk)?;
+            let trust = load_trust(arguments, None, disk)?;
             let verified = receipt.verify(&trust);
             (trust, verified)
         }
         ProofFile::Tlog(proof) => {
-            let entry = beside(&arguments.file, "entry");
-            let genesis = beside(&arguments.file, "genesis");
-            let entry = read(&**disk, &entry, ENTRY_BYTES_MAX)?;
-            let trust = trust(arguments, Some(&genesis), disk)?;
+            let entry = companion_path(&arguments.file, "entry");
+            let genesis = companion_path(&arguments.file, "genesis");
+            let entry = read_input(&**disk, &entry, ENTRY_BYTES_MAX)?;
+            let trust = load_trust(arguments, Some(&genesis), disk)?;
             let verified = proof.verify(&entry, &trust);
             (trust, verified)
         }
         _ => return Err(VerifyError::NoReceipt(NoReceipt::Text).into()),
     };
-    let verified = verified.map_err(|error| blamed(error.into(), &changes))?;
+    let verified = verified.map_err(|error| downgrade_if_altered(error.into(), &changes))?;
     if let Some(path) = &arguments.html {
-        write(disk, path, receipt_page(&verified, &trust).as_bytes())?;
+        write_file(disk, path, receipt_page(&verified, &trust).as_bytes())?;
     }
-    let content = content(&verified, &trust);
-    output.answer("verify", &content, || {
-        let mut text = text(&content, &verified, &trust, output.language());
+    let content = build_output(&verified, &trust);
+    output.print_verified("verify", &content, || {
+        let mut text = format_receipt(&content, &verified, &trust, output.language());
         if !changes.is_empty() {
-            text += &format!("\n  {}", put_right(&changes, output.language()));
+            text += &format!("\n  {}", describe_repairs(&changes, output.language()));
         }
         text
     });
@@ -103,7 +105,7 @@ pub(crate) fn run(arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> 
 }
 
 #[derive(Serialize)]
-struct Founding {
+struct GenesisEntryOutput {
     /// The digest that is printed in the official gazette.
     election: ElectionId,
     rehearsal: bool,
@@ -113,7 +115,7 @@ struct Founding {
 }
 
 /// Verifies that a ledger's first entry is the genesis record with the pinned digest.
-fn genesis_record(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let trust = match trust_of(bytes, &arguments.pinned.genesis) {
         Ok(trust) => trust,
         // The file is a ledger entry, but not a genesis record.
@@ -124,7 +126,7 @@ fn genesis_record(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output
     };
     let election = trust.election();
     let title = |language: Language| language.of(&election.title.ky, &election.title.ru, &election.title.en).to_owned();
-    let content = Founding {
+    let content = GenesisEntryOutput {
         election: *trust.election_id(),
         rehearsal: election.real == 0,
         title: title(output.language()),
@@ -137,76 +139,69 @@ fn genesis_record(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output
         format!("{what}: {}\n  {founded}: {}", content.election, content.organisations.join(", "))
     };
     if let Some(path) = &arguments.html {
-        let said = |language: Language| (language.say("Genesis record").to_owned(), text(language));
-        write(disk, path, text_page(&election.title, content.rehearsal, said).as_bytes())?;
+        let description = |language: Language| (language.say("Genesis record").to_owned(), text(language));
+        write_file(disk, path, text_page(&election.title, content.rehearsal, description).as_bytes())?;
     }
-    output.answer("verify", &content, || {
+    output.print_verified("verify", &content, || {
         let language = output.language();
         let rehearsal = match content.rehearsal {
             true => format!("\n  {}", language.say("REHEARSAL, no real election")),
             false => String::new(),
         };
-        format!("{}  {}{rehearsal}\n  {}", standing(true, language), content.title, text(language))
+        format!("{}  {}{rehearsal}\n  {}", headline(true, language), content.title, text(language))
     });
     Ok(())
 }
 
 #[derive(Serialize)]
-struct Signed {
+struct SavedCheckpointOutput {
     checkpoint: CheckpointView,
 }
 
 /// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends it, use `tamga checkpoint
 /// --since-file`.
-fn checkpoint(bytes: &[u8], arguments: &Verify, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let trust = trust(arguments, None, disk)?;
+fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let trust = load_trust(arguments, None, disk)?;
     let verified = trust.verify_checkpoint(bytes).map_err(VerifyError::from)?;
-    let content = Signed { checkpoint: CheckpointView::of(&verified, &trust) };
+    let content = SavedCheckpointOutput { checkpoint: CheckpointView::new(&verified, &trust) };
     let language = output.language();
     let title = &trust.election().title;
     if let Some(path) = &arguments.html {
-        let said = |language: Language| (language.say("Checkpoint").to_owned(), content.checkpoint.line_in(language));
-        write(disk, path, text_page(title, content.checkpoint.rehearsal, said).as_bytes())?;
+        let description =
+            |language: Language| (language.say("Checkpoint").to_owned(), content.checkpoint.describe(language));
+        write_file(disk, path, text_page(title, content.checkpoint.rehearsal, description).as_bytes())?;
     }
-    output.answer("verify", &content, || {
+    output.print_verified("verify", &content, || {
         let name = language.of(&title.ky, &title.ru, &title.en);
-        format!("{}  {name}\n  {}", standing(true, language), content.checkpoint.line_in(language))
+        format!("{}  {name}\n  {}", headline(true, language), content.checkpoint.describe(language))
     });
     Ok(())
 }
 
 /// Downgrades a refutation if the file's line endings had to be repaired. Such a file was altered in transit, so its
 /// failure proves nothing about the ledger.
-fn blamed(error: VerifyError, changes: &[Change]) -> VerifyError {
+fn downgrade_if_altered(error: VerifyError, changes: &[Change]) -> VerifyError {
     if changes.contains(&Change::LineEnds) && error.weight() == Weight::Refuted {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
     }
     error
 }
 
-/// Returns the path of a companion file, such as `FILE.entry` or `FILE.genesis`, that `tamga prove` writes next to a
-/// proof for other tools.
-pub(crate) fn beside(path: &Path, what: &str) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(format!(".{what}"));
-    name.into()
-}
-
 /// Builds the trust from the given files or source, or else from the proof's companion files.
-fn trust(arguments: &Verify, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
+fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
-    let pinned = || place_of_election(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
+    let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
     let place = arguments.source.clone().or_else(pinned);
     let mut source: Option<Box<dyn Source>> = None;
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
-        (Some(path), ..) => (read(&**disk, path, ENTRY_BYTES_MAX)?, None),
+        (Some(path), ..) => (read_input(&**disk, path, ENTRY_BYTES_MAX)?, None),
         (None, Some(place), _) => {
             let files = Files::new(&**source.insert(open_source(place, disk)?));
             (files.genesis(None)?, files.history()?)
         }
         (None, None, Some(path)) => {
-            let history = disk.read(&beside(&arguments.file, "history"), HISTORY_BYTES_MAX as u64);
-            (read(&**disk, path, ENTRY_BYTES_MAX)?, history.ok())
+            let history = disk.read(&companion_path(&arguments.file, "history"), HISTORY_BYTES_MAX as u64);
+            (read_input(&**disk, path, ENTRY_BYTES_MAX)?, history.ok())
         }
         (None, None, None) => {
             let what =
@@ -215,7 +210,7 @@ fn trust(arguments: &Verify, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Re
         }
     };
     if let Some(path) = &arguments.history {
-        history = Some(read(&**disk, path, HISTORY_BYTES_MAX)?);
+        history = Some(read_input(&**disk, path, HISTORY_BYTES_MAX)?);
     }
     let history = history.map(|bytes| History::from_bytes(&bytes)).transpose()?.unwrap_or_default();
     let trust = trust_of(&entry, &arguments.pinned.genesis)?.follow(&history)?;
@@ -226,37 +221,37 @@ fn trust(arguments: &Verify, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Re
 }
 
 /// Whether there is a source for the keys that must sign a checkpoint.
-fn has_source(arguments: &Verify, disk: &Arc<dyn Disk>) -> bool {
+fn has_source(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> bool {
     arguments.source.is_some()
         || arguments.genesis_file.is_some()
-        || place_of_election(&arguments.pinned.genesis, &**disk).is_some()
+        || pinned_name(&arguments.pinned.genesis, &**disk).is_some()
 }
 
-fn read(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, SourceError> {
+fn read_input(disk: &dyn Disk, path: &Path, max: usize) -> Result<Vec<u8>, SourceError> {
     let fault =
         |error: std::io::Error| SourceError::Unreadable { place: path.display().to_string(), what: error.to_string() };
     disk.read(path, max as u64).map_err(fault)
 }
 
-fn content(verified: &VerifiedReceipt, trust: &Trust) -> Content {
+fn build_output(verified: &VerifiedReceipt, trust: &Trust) -> ReceiptOutput {
     let entry = verified.entry();
     let record = record_of(entry);
-    Content {
+    ReceiptOutput {
         record: verified.record_id(),
         leaf: verified.leaf().get(),
         kind: record.as_ref().and_then(|record| Kind::from_number(record.kind)),
         scope: record.as_ref().map(|record| format!("{:?}", record.scope)),
         verdict: entry.verdict.to_string(),
         time_ms: entry.time_ms,
-        checkpoint: CheckpointView::of(verified.checkpoint(), trust),
+        checkpoint: CheckpointView::new(verified.checkpoint(), trust),
     }
 }
 
-fn text(content: &Content, verified: &VerifiedReceipt, trust: &Trust, language: Language) -> String {
+fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &Trust, language: Language) -> String {
     let entry = verified.entry();
     let title = &trust.election().title;
     let mut lines = vec![
-        format!("{}  {}", standing(true, language), language.of(&title.ky, &title.ru, &title.en)),
+        format!("{}  {}", headline(true, language), language.of(&title.ky, &title.ru, &title.en)),
         format!("{} {} ({})", language.say("record"), content.record, kind_name(content.kind, language)),
     ];
     if let Some(record) = record_of(entry) {
@@ -269,7 +264,20 @@ fn text(content: &Content, verified: &VerifiedReceipt, trust: &Trust, language: 
         verdict_in_words(&entry.verdict, language),
         iso_utc(entry.time_ms)
     ));
-    lines.push(content.checkpoint.line_in(language));
+    lines.push(content.checkpoint.describe(language));
     lines.push(content.checkpoint.origin.clone());
     lines.join("\n  ")
+}
+
+/// Describes the changes made in transit that had to be undone before a file could be read.
+fn describe_repairs(changes: &[Change], language: Language) -> String {
+    let what = |change: &Change| match change {
+        Change::Mark => language.say("a mark in front"),
+        Change::LineEnds => language.say("line ends"),
+        Change::Base64 => language.say("base64 text"),
+        _ => language.say("another change"),
+    };
+    let list: Vec<&str> = changes.iter().map(what).collect();
+    let prefix = language.say("the file had been changed on its way and was put right here");
+    format!("{prefix}: {}", list.join(", "))
 }

@@ -1,6 +1,6 @@
 //! Makes commands wait for the first checkpoint. A new node has none until the organisations have signed one.
 
-use crate::output::Output;
+use crate::support::output::Output;
 use std::sync::{Arc, OnceLock};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -13,46 +13,48 @@ use tamga_words::say;
 
 /// The message that every node returns before the first checkpoint.
 const NOTHING_PUBLISHED: &str = "No checkpoint has been published yet";
-const ASK_EVERY: Duration = Duration::from_millis(500);
+const POLL_EVERY: Duration = Duration::from_millis(500);
 
 /// How long to wait for the first checkpoint, and where to report the wait. Nothing waits until this is set.
-static PATIENCE: OnceLock<(Duration, Output)> = OnceLock::new();
+static WAIT_SETTINGS: OnceLock<(Duration, Output)> = OnceLock::new();
 
 /// Sets how long commands wait for the first checkpoint.
-pub(crate) fn wait_for(seconds: u64, output: Output) {
-    let _ = PATIENCE.set((Duration::from_secs(seconds), output));
+pub(crate) fn set_first_checkpoint_wait(seconds: u64, output: Output) {
+    let _ = WAIT_SETTINGS.set((Duration::from_secs(seconds), output));
 }
 
 /// A source wrapper that retries until the node has published its first checkpoint.
-pub(crate) struct Patient(pub(crate) Arc<dyn Source>);
+pub(crate) struct WaitingSource(pub(crate) Arc<dyn Source>);
 
 fn is_unpublished(fetched: &Result<Fetched, SourceError>) -> bool {
     matches!(fetched, Err(SourceError::Unreadable { what, .. }) if what.contains(NOTHING_PUBLISHED))
 }
 
-impl Source for Patient {
+impl Source for WaitingSource {
     fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
         let began = Instant::now();
-        let mut told = false;
+        let mut has_reported = false;
         loop {
             let fetched = self.0.fetch(resource);
-            let Some((patience, output)) = PATIENCE.get().filter(|_| is_unpublished(&fetched)) else { return fetched };
+            let Some((patience, output)) = WAIT_SETTINGS.get().filter(|_| is_unpublished(&fetched)) else {
+                return fetched;
+            };
             if began.elapsed() >= *patience {
                 return fetched;
             }
-            if !told {
+            if !has_reported {
                 let place = self.0.name();
                 let seconds = patience.as_secs();
-                output.remark(&say!(
+                output.print_notice(&say!(
                     output.language(),
                     "{place} has no checkpoint yet: waiting for the organisations to sign the first one, at most \
                      {seconds} s (--wait)",
                     place,
                     seconds
                 ));
-                told = true;
+                has_reported = true;
             }
-            sleep(ASK_EVERY);
+            sleep(POLL_EVERY);
         }
     }
 

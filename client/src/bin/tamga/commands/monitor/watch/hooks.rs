@@ -14,7 +14,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) struct Hooks {
     alarms: Sender<String>,
-    teller: JoinHandle<()>,
+    worker: JoinHandle<()>,
 }
 
 impl Hooks {
@@ -25,7 +25,7 @@ impl Hooks {
         // Only the TLS certificate authenticates the recipient, so it must be checked strictly.
         let webhook = webhook.map(|url| strict_agent(url, TIMEOUT)).transpose()?;
         let (alarms, due) = channel::<String>();
-        let teller = std::thread::spawn(move || {
+        let worker = std::thread::spawn(move || {
             for alarm in due {
                 if let Some((agent, url)) = &webhook
                     && let Err(error) =
@@ -40,10 +40,10 @@ impl Hooks {
                 }
             }
         });
-        Ok(Self { alarms, teller })
+        Ok(Self { alarms, worker })
     }
 
-    pub(super) fn tell(&self, alarm: &Alarm) {
+    pub(super) fn notify(&self, alarm: &Alarm) {
         if let Ok(text) = serde_json::to_string(alarm) {
             // Sending cannot fail, because the delivery thread runs until shutdown.
             let _ = self.alarms.send(text);
@@ -53,7 +53,7 @@ impl Hooks {
     /// Waits until all queued alarms have been delivered.
     pub(super) fn finish(self) {
         drop(self.alarms);
-        let _ = self.teller.join();
+        let _ = self.worker.join();
     }
 }
 

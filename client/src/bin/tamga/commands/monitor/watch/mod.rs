@@ -9,34 +9,36 @@
 mod hooks;
 mod screen;
 
-use crate::args::Watch;
-use crate::failure::{Done, Failure, failed, unfit};
-use crate::output::{Output, open_each_source};
+use super::args::WatchArgs;
+use crate::support::error::{CliResult, Failure, invalid_file, library_error};
+use crate::support::files::read_text;
+use crate::support::output::Output;
+use crate::support::source::open_each_source;
 use hooks::Hooks;
-use screen::Screen;
+use screen::{Screen, format_event};
 use std::io::{IsTerminal as _, Write as _};
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::evidence::Language;
 use tamga_client::monitor::{Event, Monitor, MonitorOptions, Round};
 use tamga_client::source::Source;
 use tamga_client::verify::Weight;
 use tamga_ledger::policy::{Policy, PolicyError};
-use tamga_platform::clock::{Clock, SystemClock};
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_words::Language;
 
 /// The maximum size of a policy file.
 const POLICY_BYTES_MAX: u64 = 1 << 20;
 
-pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     // Each address of a pinned election is watched separately, so that an alarm names the right server.
     let mut sources: Vec<Box<dyn Source>> = Vec::new();
     for place in &arguments.sources {
         sources.extend(open_each_source(place, disk)?.into_iter().map(|source| Box::new(source) as Box<dyn Source>));
     }
-    let hooks = Hooks::new(arguments.webhook.as_deref(), arguments.command.clone()).map_err(failed)?;
-    let options = options(arguments, &**disk, output.language())?;
+    let hooks = Hooks::new(arguments.webhook.as_deref(), arguments.command.clone()).map_err(library_error)?;
+    let options = monitor_options(arguments, &**disk, output.language())?;
     let opened = Monitor::open(
         Arc::clone(disk),
         &arguments.state,
@@ -45,19 +47,19 @@ pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> D
         options,
         SystemClock.now_ms(),
     );
-    let mut monitor = opened.map_err(failed)?;
-    let people = !output.is_json() && !arguments.once && !arguments.plain && std::io::stdout().is_terminal();
+    let mut monitor = opened.map_err(library_error)?;
+    let is_interactive = !output.is_json() && !arguments.once && !arguments.plain && std::io::stdout().is_terminal();
     let language = output.language();
-    let mut screen = if people { Some(Screen::open(language).map_err(failed)?) } else { None };
+    let mut screen = if is_interactive { Some(Screen::open(language).map_err(library_error)?) } else { None };
     let mut lied = false;
     loop {
         shuffle(&mut sources);
-        let round = monitor.round(&sources, SystemClock.now_ms()).map_err(failed)?;
+        let round = monitor.round(&sources, SystemClock.now_ms()).map_err(library_error)?;
         lied |= round.has_lie();
-        round.events.iter().filter_map(Event::alarm).for_each(|alarm| hooks.tell(alarm));
+        round.events.iter().filter_map(Event::alarm).for_each(|alarm| hooks.notify(alarm));
         match &mut screen {
-            Some(screen) => screen.show(&monitor, &round).map_err(failed)?,
-            None => told(&round, output, language),
+            Some(screen) => screen.show(&monitor, &round).map_err(library_error)?,
+            None => print_round(&round, output, language),
         }
         // A user who quits manually has seen the alarms, but a script sees only the exit code.
         let is_script = arguments.once || arguments.exit_on_alarm;
@@ -65,20 +67,20 @@ pub(crate) fn run(arguments: &Watch, disk: &Arc<dyn Disk>, output: &Output) -> D
         if arguments.once || alarmed || !wait(arguments.interval, screen.as_mut()) {
             hooks.finish();
             drop(screen);
-            let blind = round.sources.iter().any(|source| source.size.is_none());
-            return match (lied, blind || alarmed) {
-                (true, _) => Err(Failure::Shown(Weight::Refuted)),
-                (false, true) => Err(Failure::Shown(Weight::Unchecked)),
+            let has_unreadable_source = round.sources.iter().any(|source| source.size.is_none());
+            return match (lied, has_unreadable_source || alarmed) {
+                (true, _) => Err(Failure::Reported(Weight::Refuted)),
+                (false, true) => Err(Failure::Reported(Weight::Unchecked)),
                 (false, false) => Ok(()),
             };
         }
     }
 }
 
-fn options(arguments: &Watch, disk: &dyn Disk, language: Language) -> Result<MonitorOptions, Failure> {
+fn monitor_options(arguments: &WatchArgs, disk: &dyn Disk, language: Language) -> Result<MonitorOptions, Failure> {
     let policy = arguments.policy.as_ref().map(|path| -> Result<Policy, Failure> {
-        let fault = |what: String| unfit(path, what);
-        let text = crate::governance::read_text(disk, path, POLICY_BYTES_MAX)?;
+        let fault = |what: String| invalid_file(path, what);
+        let text = read_text(disk, path, POLICY_BYTES_MAX)?;
         // The format requires a final line feed, which Notepad does not add.
         let text = if text.ends_with('\n') { text } else { text + "\n" };
         let policy: Policy = text.parse().map_err(|error: PolicyError| fault(error.to_string()))?;
@@ -98,7 +100,7 @@ fn options(arguments: &Watch, disk: &dyn Disk, language: Language) -> Result<Mon
 }
 
 /// Prints a round: one line of JSON, or one sentence per event.
-fn told(round: &Round, output: &Output, language: Language) {
+fn print_round(round: &Round, output: &Output, language: Language) {
     let mut out = std::io::stdout().lock();
     if output.is_json() {
         let line = serde_json::to_string(round).unwrap_or_else(|error| format!("{{\"error\": \"{error}\"}}"));
@@ -107,7 +109,7 @@ fn told(round: &Round, output: &Output, language: Language) {
         return;
     }
     for event in &round.events {
-        let _ = writeln!(out, "{}", screen::line(event, language));
+        let _ = writeln!(out, "{}", format_event(event, language));
     }
     let _ = out.flush();
 }

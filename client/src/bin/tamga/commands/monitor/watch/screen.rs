@@ -1,8 +1,7 @@
 //! The monitor's terminal UI. It shows each source's state, the published checkpoint and any alarms. Pressing `q`
 //! quits.
 
-use ratatui::Frame;
-use ratatui::Terminal;
+use crate::support::labels::alarm_label;
 use ratatui::backend::CrosstermBackend;
 use ratatui::crossterm::event::{self, Event as Input, KeyCode, KeyModifiers};
 use ratatui::crossterm::execute;
@@ -11,16 +10,14 @@ use ratatui::layout::{Constraint, Layout};
 use ratatui::style::{Color, Style};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Block, Paragraph, Row, Table, Wrap};
+use ratatui::{Frame, Terminal};
 use std::collections::VecDeque;
 use std::io::{self, Stdout, stdout};
 use std::time::{Duration, Instant};
-use tamga_client::evidence::Language;
 use tamga_client::monitor::{Alarm, Event, Monitor, Round};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
-use crate::words::alarm_word;
-
-/// Lines of history kept.
+/// The number of past events that the screen keeps.
 const LINES_MAX: usize = 200;
 
 pub(super) struct Screen {
@@ -41,11 +38,11 @@ impl Screen {
     pub(super) fn show(&mut self, monitor: &Monitor, round: &Round) -> io::Result<()> {
         for event in &round.events {
             let bad = event.alarm().is_some_and(|alarm| alarm.kind.is_lie());
-            self.lines.push_front((bad, line(event, self.language)));
+            self.lines.push_front((bad, format_event(event, self.language)));
         }
         self.lines.truncate(LINES_MAX);
         let standing = monitor.standing().into_iter();
-        let standing = standing.map(|(kind, about)| format!("{}: {about}", alarm_word(kind, self.language))).collect();
+        let standing = standing.map(|(kind, about)| format!("{}: {about}", alarm_label(kind, self.language))).collect();
         let title = &monitor.trust().election().title;
         let title = match self.language {
             Language::Ky => &title.ky,
@@ -59,8 +56,8 @@ impl Screen {
     fn draw(&mut self) -> io::Result<()> {
         let Self { terminal, lines, last, language } = self;
         if let Some((round, standing, title)) = last {
-            let seen = Seen { round, standing, title, language: *language };
-            terminal.draw(|frame| paint(frame, &seen, lines))?;
+            let view = RoundView { round, standing, title, language: *language };
+            terminal.draw(|frame| paint(frame, &view, lines))?;
         }
         Ok(())
     }
@@ -71,7 +68,7 @@ impl Screen {
         while let Some(left) = until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero()) {
             let Ok(true) = event::poll(left) else { continue };
             match event::read() {
-                Ok(Input::Key(key)) if is_end(key.code, key.modifiers) => return false,
+                Ok(Input::Key(key)) if is_quit_key(key.code, key.modifiers) => return false,
                 Ok(Input::Resize(..)) if self.draw().is_err() => return false,
                 Ok(_) => {}
                 Err(_) => return false,
@@ -89,22 +86,22 @@ impl Drop for Screen {
     }
 }
 
-fn is_end(code: KeyCode, modifiers: KeyModifiers) -> bool {
+fn is_quit_key(code: KeyCode, modifiers: KeyModifiers) -> bool {
     matches!(code, KeyCode::Char('q') | KeyCode::Esc)
         || (code == KeyCode::Char('c') && modifiers.contains(KeyModifiers::CONTROL))
 }
 
 /// The result of the last polling round.
-struct Seen<'a> {
+struct RoundView<'a> {
     round: &'a Round,
     standing: &'a [String],
     title: &'a str,
     language: Language,
 }
 
-fn paint(frame: &mut Frame<'_>, seen: &Seen<'_>, lines: &VecDeque<(bool, String)>) {
-    let round = seen.round;
-    let language = seen.language;
+fn paint(frame: &mut Frame<'_>, view: &RoundView<'_>, lines: &VecDeque<(bool, String)>) {
+    let round = view.round;
+    let language = view.language;
     let sources = u16::try_from(round.sources.len()).unwrap_or(u16::MAX).saturating_add(3);
     let areas = Layout::vertical([
         Constraint::Length(5),
@@ -113,8 +110,8 @@ fn paint(frame: &mut Frame<'_>, seen: &Seen<'_>, lines: &VecDeque<(bool, String)
     ])
     .split(frame.area());
     let [head, table, history] = areas.as_ref() else { return };
-    frame.render_widget(summary(seen), *head);
-    frame.render_widget(table_of(round, language), *table);
+    frame.render_widget(summary_widget(view), *head);
+    frame.render_widget(sources_table(round, language), *table);
     let text: Vec<Line<'_>> = lines.iter().map(|(bad, text)| coloured(*bad, text)).collect();
     let title = language.say(" what happened (q ends) ");
     let block = Block::bordered().title(title);
@@ -126,8 +123,8 @@ fn coloured(bad: bool, text: &str) -> Line<'_> {
     Line::from(Span::styled(text, style))
 }
 
-fn summary<'a>(seen: &Seen<'a>) -> Paragraph<'a> {
-    let Seen { round, standing, title, language } = seen;
+fn summary_widget<'a>(view: &RoundView<'a>) -> Paragraph<'a> {
+    let RoundView { round, standing, title, language } = view;
     let cosigned = round.cosigned_s.map_or_else(String::new, |time_s| {
         let ago_s = (round.at_ms / 1_000).saturating_sub(time_s);
         say!(language, ", latest cosignature {ago_s} s ago", ago_s)
@@ -156,7 +153,7 @@ fn summary<'a>(seen: &Seen<'a>) -> Paragraph<'a> {
     Paragraph::new(lines).wrap(Wrap { trim: false }).block(Block::bordered().title(format!(" {title} ")))
 }
 
-fn table_of(round: &Round, language: Language) -> Table<'_> {
+fn sources_table(round: &Round, language: Language) -> Table<'_> {
     let rows = round.sources.iter().map(|source| {
         let size = source.size.map_or_else(|| "–".to_owned(), |size| size.to_string());
         let row = Row::new([source.name.clone(), size, source.problem.clone().unwrap_or_default()]);
@@ -167,8 +164,8 @@ fn table_of(round: &Round, language: Language) -> Table<'_> {
     Table::new(rows, widths).header(Row::new(head)).block(Block::bordered())
 }
 
-/// An event in one line.
-pub(super) fn line(event: &Event, language: Language) -> String {
+/// Formats an event as one line.
+pub(super) fn format_event(event: &Event, language: Language) -> String {
     match event {
         Event::Alarm(Alarm { kind, about, text, at_ms, .. }) => {
             let word = match kind.is_lie() {
@@ -178,27 +175,27 @@ pub(super) fn line(event: &Event, language: Language) -> String {
             // Details stay in English, with the alarm's slug, for investigators who match them to the evidence files.
             let what = match language {
                 Language::En => kind.slug().to_owned(),
-                _ => format!("{} [{}]", alarm_word(*kind, language), kind.slug()),
+                _ => format!("{} [{}]", alarm_label(*kind, language), kind.slug()),
             };
-            format!("{} {word} {what} ({about}): {text}", utc(*at_ms))
+            format!("{} {word} {what} ({about}): {text}", format_utc(*at_ms))
         }
         Event::Over { kind, about, at_ms } => match language {
-            Language::En => format!("{} over  {} ({about})", utc(*at_ms), kind.slug()),
+            Language::En => format!("{} over  {} ({about})", format_utc(*at_ms), kind.slug()),
             _ => {
                 let over = language.say("over");
-                format!("{} {over}: {} ({about})", utc(*at_ms), alarm_word(*kind, language))
+                format!("{} {over}: {} ({about})", format_utc(*at_ms), alarm_label(*kind, language))
             }
         },
         Event::Checkpoint { size, organisations, source, at_ms } => {
-            let at = utc(*at_ms);
+            let at = format_utc(*at_ms);
             let by = organisations.join(", ");
             say!(language, "{at} published {size} entries, confirmed by {by} ({source})", at, size, by, source)
         }
     }
 }
 
-/// `HH:MM:SS UTC`.
-fn utc(ms: u64) -> String {
+/// Formats a time as `HH:MM:SS UTC`.
+fn format_utc(ms: u64) -> String {
     let second = ms / 1_000 % 86_400;
     format!("{:02}:{:02}:{:02} UTC", second / 3_600, second / 60 % 60, second % 60)
 }

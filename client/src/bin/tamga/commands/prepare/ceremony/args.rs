@@ -1,41 +1,39 @@
-//! How an election is founded.
+//! Arguments of `tamga ceremony`.
 
-use std::path::PathBuf;
-
+use crate::support::args::PassphraseArgs;
 use clap::{Args, Subcommand};
+use std::path::PathBuf;
 use tamga_ledger::ids::ElectionId;
 
-use super::PassphraseArguments;
-
-/// Without a step it says what lies in the folder, what is missing, and the command that comes next.
+/// Arguments of `tamga ceremony`. Without a step, the command reports the state of the folder.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
-pub(crate) struct CeremonyCommand {
+pub(crate) struct CeremonyArgs {
     /// The folder that goes round among the organisations: the definition as `election`, cards, draft, signatures.
     #[arg(default_value = ".", value_name = "DIR")]
     pub(crate) folder: PathBuf,
     #[command(subcommand)]
-    pub(crate) step: Option<Ceremony>,
+    pub(crate) step: Option<CeremonyStep>,
 }
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Ceremony {
+pub(crate) enum CeremonyStep {
     /// Make this organisation's card: its public keys and its nodes', with proofs that they are at hand.
-    Card(CeremonyCard),
+    Card(CeremonyCardArgs),
     /// Assemble a draft of the genesis record from everybody's cards and the election's definition. Needs no secret.
-    Draft(CeremonyDraft),
+    Draft(CeremonyDraftArgs),
     /// Read a draft against the cards and parts you hold yourself, and say in plain words what it founds.
-    Show(Papers),
+    Show(CeremonyFilesArgs),
     /// The same, and sign it with this organisation's record key.
-    Sign(CeremonySign),
+    Sign(CeremonySignArgs),
     /// Put everybody's signatures under the draft.
-    Merge(CeremonyMerge),
+    Merge(CeremonyMergeArgs),
     /// Check a finished genesis record against the id that was read aloud.
-    Check(CeremonyCheck),
+    Check(CeremonyCheckArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CeremonyCard {
+pub(crate) struct CeremonyCardArgs {
     /// Short name: letters, digits, hyphens.
     #[arg(long)]
     pub(crate) name: String,
@@ -52,7 +50,7 @@ pub(crate) struct CeremonyCard {
     #[arg(long, value_name = "DIR")]
     pub(crate) keys: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
+    pub(crate) passphrase: PassphraseArgs,
     /// A card of each of its nodes (tamga-node card).
     #[arg(long = "node", value_name = "FILE", required = true)]
     pub(crate) nodes: Vec<PathBuf>,
@@ -61,9 +59,9 @@ pub(crate) struct CeremonyCard {
     pub(crate) out: PathBuf,
 }
 
-/// What a reader of a draft holds itself.
+/// A genesis draft, and the reviewer's own copies of the files that it must match.
 #[derive(Debug, Clone, Args)]
-pub(crate) struct Papers {
+pub(crate) struct CeremonyFilesArgs {
     /// The folder that goes round, with everything in it; or the draft alone, and each paper by an option.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) draft: PathBuf,
@@ -81,9 +79,9 @@ pub(crate) struct Papers {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CeremonyDraft {
+pub(crate) struct CeremonyDraftArgs {
     #[command(flatten)]
-    pub(crate) papers: Papers,
+    pub(crate) papers: CeremonyFilesArgs,
     /// What the definition does not say: `quorum`, `cluster_epoch`. Without --election it has to say everything (docs/CEREMONY.md).
     #[arg(long, value_name = "TOML")]
     pub(crate) plan: Option<PathBuf>,
@@ -93,9 +91,9 @@ pub(crate) struct CeremonyDraft {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CeremonySign {
+pub(crate) struct CeremonySignArgs {
     #[command(flatten)]
-    pub(crate) papers: Papers,
+    pub(crate) papers: CeremonyFilesArgs,
     /// The id that everybody has read aloud: 64 hexadecimal digits; in groups of four it needs quotation marks around it.
     #[arg(long, env = "TAMGA_GENESIS")]
     pub(crate) id: ElectionId,
@@ -103,14 +101,14 @@ pub(crate) struct CeremonySign {
     #[arg(long = "key", value_name = "FILE", required = true, num_args = 1..)]
     pub(crate) keys: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArguments,
+    pub(crate) passphrase: PassphraseArgs,
     /// Where to write the signature. In a folder: NAME.share.json; the last signature also makes genesis.cbor.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CeremonyMerge {
+pub(crate) struct CeremonyMergeArgs {
     /// The folder that goes round; or the draft.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) draft: PathBuf,
@@ -122,7 +120,7 @@ pub(crate) struct CeremonyMerge {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CeremonyCheck {
+pub(crate) struct CeremonyCheckArgs {
     /// The genesis record.
     pub(crate) genesis_file: PathBuf,
     /// The id that everybody has read aloud.

@@ -1,12 +1,12 @@
 //! The inputs of a ceremony: the election's definition, and a plan for the settings that a definition lacks. A setting
 //! that appears in both must agree, or the ceremony fails.
 
-use super::NAME;
-use crate::args::{ElectionPlace, Papers};
-use crate::election::read_plan;
-use crate::failure::{Failure, failed, said, said_in, unfit};
-use crate::governance::read;
-use crate::output::Output;
+use super::args::CeremonyFilesArgs;
+use super::{FILE_BYTES_MAX, NAME, read_ceremony_json};
+use crate::support::definition::read_plan;
+use crate::support::error::{Failure, invalid_file, library_error, localized_error, usage_error};
+use crate::support::files::{read_file, read_text};
+use crate::support::output::Output;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::path::{Path, PathBuf};
@@ -27,38 +27,39 @@ const PLAN_BYTES_MAX: u64 = 256 * 1024;
 /// The maximum size of a decree file.
 const DECREE_BYTES_MAX: u64 = 64 << 20;
 /// The file that `tamga election parts` writes next to the parts.
-const STATED_FILE: &str = "definition.json";
+const SETTINGS_FILE: &str = "definition.json";
 
 /// The definition's settings that are not in its parts. They let an organisation that has only the parts check the rest
 /// of the draft too.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Beside {
+pub(crate) struct SettingsFile {
     parts: Vec<Digest>,
     stated: Stated,
 }
 
-impl Beside {
+impl SettingsFile {
     /// Returns the file's name and contents.
-    pub(crate) fn of(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
+    pub(crate) fn render(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
         let stated = Stated::by_plan(&plan.file().genesis_plan(Vec::new()));
-        let text = serde_json::to_string_pretty(&Self { parts: digests(plan.parts()), stated }).map_err(failed)?;
-        Ok((STATED_FILE, text + "\n"))
+        let text =
+            serde_json::to_string_pretty(&Self { parts: part_digests(plan.parts()), stated }).map_err(library_error)?;
+        Ok((SETTINGS_FILE, text + "\n"))
     }
 
     /// Returns the title of the election that a part belongs to, if `definition.json` is next to it.
     pub(crate) fn title(disk: &dyn Disk, part: &Path) -> Option<String> {
-        let bytes = disk.read(&part.with_file_name(STATED_FILE), super::FILE_BYTES_MAX).ok()?;
-        let beside: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
-        beside["stated"]["title"].as_str().map(str::to_owned)
+        let bytes = disk.read(&part.with_file_name(SETTINGS_FILE), FILE_BYTES_MAX).ok()?;
+        let settings: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
+        settings["stated"]["title"].as_str().map(str::to_owned)
     }
 }
 
-fn digests(parts: &[DefinitionPart]) -> Vec<Digest> {
+fn part_digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
 /// One participant's copies of the cards, parts and definition.
-pub(super) struct Held {
+pub(super) struct CeremonyInputs {
     pub(super) cards: Vec<OrganisationCard>,
     pub(super) parts: Vec<DefinitionPart>,
     /// The definition's settings outside its parts, or `None` if only the parts are available.
@@ -67,19 +68,19 @@ pub(super) struct Held {
     plan: Option<GenesisPlan>,
 }
 
-impl Held {
-    pub(super) fn read(disk: &Arc<dyn Disk>, papers: &Papers, output: &Output) -> Result<Self, Failure> {
-        let card = |path: &PathBuf| super::json(disk, path, "an organisation's card");
-        let cards = papers.cards.iter().map(card).collect::<Result<_, _>>()?;
-        let parts = papers.parts.iter().map(|path| part(disk, path)).collect::<Result<Vec<_>, _>>()?;
-        let Some(definition) = &papers.election else {
-            let stated = stated_beside(disk, &papers.parts, &parts)?;
+impl CeremonyInputs {
+    pub(super) fn read(disk: &Arc<dyn Disk>, files: &CeremonyFilesArgs, output: &Output) -> Result<Self, Failure> {
+        let card = |path: &PathBuf| read_ceremony_json(disk, path, "an organisation's card");
+        let cards = files.cards.iter().map(card).collect::<Result<_, _>>()?;
+        let parts = files.parts.iter().map(|path| read_definition_part(disk, path)).collect::<Result<Vec<_>, _>>()?;
+        let Some(definition) = &files.election else {
+            let stated = read_settings_file(disk, &files.parts, &parts)?;
             return Ok(Self { cards, parts, stated, plan: None });
         };
-        let election = read_plan(NAME, &ElectionPlace { definition: definition.clone() }, &**disk, output)?;
-        if !parts.is_empty() && digests(&parts) != digests(election.parts()) {
+        let election = read_plan(NAME, definition, &**disk, output)?;
+        if !parts.is_empty() && part_digests(&parts) != part_digests(election.parts()) {
             let path = definition.display();
-            return Err(said!("the files of --part are not the parts of {path}: name one of both", path));
+            return Err(usage_error!("the files of --part are not the parts of {path}: name one of both", path));
         }
         let plan = election.file().genesis_plan(Vec::new());
         let parts = election.parts().to_vec();
@@ -99,16 +100,16 @@ impl Held {
     /// plan file on its own.
     pub(super) fn plan(&self, disk: &Arc<dyn Disk>, path: Option<&Path>) -> Result<GenesisPlan, Failure> {
         let Some(path) = path else {
-            return self.plan.clone().ok_or_else(|| failed("a plan or a definition is needed"));
+            return self.plan.clone().ok_or_else(|| library_error("a plan or a definition is needed"));
         };
-        let text = crate::governance::read_text(&**disk, path, PLAN_BYTES_MAX)?;
-        let file: PlanFile = toml::from_str(&text).map_err(|error| unfit(path, error))?;
+        let text = read_text(&**disk, path, PLAN_BYTES_MAX)?;
+        let file: PlanFile = toml::from_str(&text).map_err(|error| invalid_file(path, error))?;
         let decree = file.decree.as_ref().map(|decree| decree.read(disk, path)).transpose()?;
         if let Some(stated) = &self.stated
             && let Some(contradiction) = file.stated(decree.as_ref()).contradiction(stated)
         {
             let path = path.display();
-            return Err(said_in(|language| format!("{path}: {}", contradiction.in_words(language))));
+            return Err(localized_error(|language| format!("{path}: {}", contradiction.in_words(language))));
         }
         match &self.plan {
             Some(plan) => Ok(GenesisPlan {
@@ -116,9 +117,9 @@ impl Held {
                 cluster_epoch: file.cluster_epoch.unwrap_or(plan.cluster_epoch),
                 ..plan.clone()
             }),
-            None => file.whole(decree).map_err(|missing| {
+            None => file.complete_plan(decree).map_err(|missing| {
                 let path = path.display();
-                said!(
+                usage_error!(
                     "{path}: {missing} is missing; name the definition (--election), and no plan is needed",
                     path,
                     missing
@@ -128,22 +129,27 @@ impl Held {
     }
 }
 
-fn part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionPart, Failure> {
-    let bytes = read(disk, path, RECORD_BYTES_MAX as u64)?;
+fn read_definition_part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionPart, Failure> {
+    let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
     DefinitionPart::from_bytes(&bytes).map_err(|_| {
         let path = path.display();
-        said!("{path} is no definition part", path)
+        usage_error!("{path} is no definition part", path)
     })
 }
 
 /// Reads `definition.json` from the first part's folder, if it exists and belongs to these parts.
-fn stated_beside(disk: &Arc<dyn Disk>, paths: &[PathBuf], parts: &[DefinitionPart]) -> Result<Option<Stated>, Failure> {
+fn read_settings_file(
+    disk: &Arc<dyn Disk>,
+    paths: &[PathBuf],
+    parts: &[DefinitionPart],
+) -> Result<Option<Stated>, Failure> {
     let folder = paths.first().and_then(|path| path.parent());
-    let Some(path) = folder.map(|folder| folder.join(STATED_FILE)).filter(|path| path.is_file()) else {
+    let Some(path) = folder.map(|folder| folder.join(SETTINGS_FILE)).filter(|path| path.is_file()) else {
         return Ok(None);
     };
-    let beside: Beside = super::json(disk, &path, "what `tamga election parts` writes beside the parts")?;
-    Ok((beside.parts == digests(parts)).then_some(beside.stated))
+    let settings: SettingsFile =
+        read_ceremony_json(disk, &path, "what `tamga election parts` writes beside the parts")?;
+    Ok((settings.parts == part_digests(parts)).then_some(settings.stated))
 }
 
 /// The commission's settings, as a TOML file. The organisations come from the cards. Everything except `quorum` and
@@ -180,10 +186,10 @@ struct DecreeFile {
 impl DecreeFile {
     fn read(&self, disk: &Arc<dyn Disk>, plan: &Path) -> Result<Decree, Failure> {
         let path = plan.parent().unwrap_or_else(|| Path::new(".")).join(&self.file);
-        let text = read(disk, &path, DECREE_BYTES_MAX)?;
+        let text = read_file(disk, &path, DECREE_BYTES_MAX)?;
         if text.trim_ascii().is_empty() {
             let path = path.display();
-            return Err(said!("{path} is empty: everybody would sign the digest of nothing", path));
+            return Err(usage_error!("{path} is empty: everybody would sign the digest of nothing", path));
         }
         Ok(Decree {
             number: self.number.clone(),
@@ -208,7 +214,7 @@ impl PlanFile {
     }
 
     /// Returns the complete plan, or the name of the first missing setting.
-    fn whole(&self, decree: Option<Decree>) -> Result<GenesisPlan, &'static str> {
+    fn complete_plan(&self, decree: Option<Decree>) -> Result<GenesisPlan, &'static str> {
         Ok(GenesisPlan {
             real: self.real.ok_or("real")?,
             title: self.title.clone().ok_or("title")?,

@@ -1,83 +1,81 @@
-//! The definition of an election, from its files to the ledger.
+//! Arguments of `tamga election`.
 
-use std::path::PathBuf;
-
+use crate::support::args::{SourceArgs, SubmitAllArgs};
 use clap::{Args, Subcommand};
+use std::path::PathBuf;
 use tamga_client::author::iso_date;
 use toml::value::{Date, Datetime};
-
-use super::{Place, SubmitAll};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ElectionCommand {
     /// Report every fault by file, line and column. Exit codes: 0 none, 1 some, 2 could not check.
-    Check(ElectionPlace),
+    Check(DefinitionArgs),
     /// Show what a definition says.
-    Show(ElectionPlace),
+    Show(DefinitionArgs),
     /// List the definitions that come with the program.
     List,
     /// Copy a definition that comes with the program into a new folder: to change it there, or to rehearse it on another day.
-    Copy(ElectionCopy),
+    Copy(ElectionCopyArgs),
     /// Take candidates and stations out of spreadsheets into the files of a definition. Nothing is written of a table that has a
     /// fault.
-    Import(ElectionImport),
+    Import(ElectionImportArgs),
     /// Write the definition's parts as files: what the founders of the election sign the digests of, and what is submitted.
     Parts {
         #[command(flatten)]
-        place: ElectionPlace,
+        place: DefinitionArgs,
         /// Folder for part-0.cbor, part-1.cbor …, and for definition.json: what else the definition says, which
         /// `tamga ceremony` compares with a draft.
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
     },
     /// Submit the definition's parts to a founded election, signed by the commission.
-    Submit(ElectionSubmit),
+    Submit(ElectionSubmitArgs),
     /// Write the definition of a second round from the ledger of the first: the two candidates of each constituency in which nobody
     /// had a majority, its stations, units, forms and hours on another day, and the keys that are to be registered again.
-    SecondRound(SecondRoundArguments),
+    SecondRound(SecondRoundArgs),
     /// Before you sign a second round, compare its candidates and carried keys with your own audit of the first round.
     /// Exit codes: 0 they agree, 1 they differ, 2 could not check.
-    VerifySecondRound(VerifySecondRound),
+    VerifySecondRound(VerifySecondRoundArgs),
     /// Audit both rounds and list the keys that are revoked in the first but valid in the second. Exit codes: 0 none,
     /// 1 some, 2 could not check.
-    Revocations(BothRounds),
+    Revocations(BothRoundsArgs),
     /// Revoke in the second round every key that the first round has revoked. Any one organisation can do this.
-    CopyRevocations(CopyRevocations),
+    CopyRevocations(CopyRevocationsArgs),
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct VerifySecondRound {
+pub(crate) struct VerifySecondRoundArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// The definition of the second round: its folder or its main file.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) definition: PathBuf,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct BothRounds {
+pub(crate) struct BothRoundsArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// The address, folder or pinned name of the first round. Its digest is taken from the second round.
     #[arg(value_name = "FIRST-ROUND")]
     pub(crate) first_round: String,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct CopyRevocations {
+pub(crate) struct CopyRevocationsArgs {
     #[command(flatten)]
-    pub(crate) rounds: BothRounds,
+    pub(crate) rounds: BothRoundsArgs,
     #[command(flatten)]
-    pub(crate) submit: SubmitAll,
+    pub(crate) submit: SubmitAllArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ElectionCopy {
+pub(crate) struct ElectionCopyArgs {
     /// Its code: see `tamga election list`.
     pub(crate) code: String,
     /// The day of voting: `today`, or like 2027-02-07. The embargo moves with it. Today every station is open from 00:00 to 23:59.
-    #[arg(long, value_name = "DATE", value_parser = day)]
-    pub(crate) day: Option<AskedDay>,
+    #[arg(long, value_name = "DATE", value_parser = parse_day)]
+    pub(crate) day: Option<VotingDay>,
     /// When every station opens, those abroad too, by the clock of the definition: 08:00.
     #[arg(long, value_name = "HH:MM", requires = "day")]
     pub(crate) opens: Option<String>,
@@ -90,7 +88,7 @@ pub(crate) struct ElectionCopy {
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ElectionImport {
+pub(crate) struct ElectionImportArgs {
     /// The definition: its folder or its main file.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) definition: PathBuf,
@@ -112,42 +110,42 @@ pub(crate) struct ElectionImport {
     pub(crate) ignore_column: Vec<String>,
 }
 
-/// A day as it is typed.
+/// The value of `--day`: either `today` or a date.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum AskedDay {
+pub(crate) enum VotingDay {
     Today,
-    Of(Date),
+    Date(Date),
 }
 
-fn day(text: &str) -> Result<AskedDay, String> {
-    if text == "today" { Ok(AskedDay::Today) } else { date(text).map(AskedDay::Of) }
+fn parse_day(text: &str) -> Result<VotingDay, String> {
+    if text == "today" { Ok(VotingDay::Today) } else { parse_date(text).map(VotingDay::Date) }
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ElectionSubmit {
+pub(crate) struct ElectionSubmitArgs {
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// The definition: its folder or its main file. Or its parts, in their order: part-0.cbor part-1.cbor …
     #[arg(required = true, num_args = 1..=256, value_name = "DIR|PART")]
     pub(crate) parts: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) submit: SubmitAll,
+    pub(crate) submit: SubmitAllArgs,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct ElectionPlace {
+pub(crate) struct DefinitionArgs {
     /// A definition: its folder or its main file; or the code of one that comes with the program.
     #[arg(value_name = "DIR|FILE|CODE")]
     pub(crate) definition: PathBuf,
 }
 
 #[derive(Debug, Args)]
-pub(crate) struct SecondRoundArguments {
+pub(crate) struct SecondRoundArgs {
     /// The first round.
     #[command(flatten)]
-    pub(crate) place: Place,
+    pub(crate) place: SourceArgs,
     /// The day of the second round, like 2027-02-07.
-    #[arg(long, value_name = "DATE", value_parser = date)]
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
     pub(crate) day: Date,
     /// The text of the act that appoints the second round. A rehearsal may do without.
     #[arg(long, value_name = "FILE", requires_all = ["decree_number", "decree_date"])]
@@ -163,7 +161,7 @@ pub(crate) struct SecondRoundArguments {
     pub(crate) out: PathBuf,
 }
 
-fn date(text: &str) -> Result<Date, String> {
+fn parse_date(text: &str) -> Result<Date, String> {
     let read = iso_date(text)
         .map_err(|error| error.to_string())?
         .parse::<Datetime>()

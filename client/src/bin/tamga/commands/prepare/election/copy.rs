@@ -1,10 +1,11 @@
 //! `tamga election copy` copies a built-in definition to a new folder, optionally moving it to the day of a rehearsal.
 
-use super::{MAIN_FILE, NAME, from_disk};
-use crate::args::{AskedDay, ElectionCopy};
-use crate::failure::{Done, failed, said};
-use crate::governance::write;
-use crate::output::Output;
+use super::NAME;
+use super::args::{ElectionCopyArgs, VotingDay};
+use crate::support::definition::{MAIN_FILE, read_plan_file};
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::files::write_file;
+use crate::support::output::Output;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -19,27 +20,27 @@ use toml::value::{Date, Datetime};
 const WHOLE_DAY: [&str; 2] = ["00:00", "23:59"];
 
 #[derive(Serialize)]
-struct Copied<'a> {
+struct CopyOutput<'a> {
     folder: &'a Path,
     files: Vec<&'a str>,
 }
 
-pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let code = &arguments.code;
     let out = &arguments.out;
     let Some(shipped) = shipped_election(code) else {
         let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
-        return Err(said!("“{code}” does not come with the program; these do: {known}", code, known));
+        return Err(usage_error!("“{code}” does not come with the program; these do: {known}", code, known));
     };
     // Ignore hidden files such as `.DS_Store`: the folder looks empty to the person who created it.
     if disk.list(out).is_ok_and(|names| names.iter().any(|name| !name.starts_with('.'))) {
         let out = out.display();
-        return Err(said!("{out} is not empty: nothing was changed; name a new folder", out));
+        return Err(usage_error!("{out} is not empty: nothing was changed; name a new folder", out));
     }
     let files = match arguments.day {
         None => Some(shipped.files.iter().map(|(name, bytes)| (*name, bytes.to_vec())).collect()),
         Some(day) => {
-            let whole = if day == AskedDay::Today { Some(WHOLE_DAY) } else { None };
+            let whole = if day == VotingDay::Today { Some(WHOLE_DAY) } else { None };
             let hours = match (&arguments.opens, &arguments.closes) {
                 (None, None) => whole.map(|[opens, closes]| (opens.to_owned(), closes.to_owned())),
                 (opens, closes) => {
@@ -50,23 +51,23 @@ pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Outpu
                 }
             };
             let day = match day {
-                AskedDay::Of(day) => day,
-                AskedDay::Today => today()?,
+                VotingDay::Date(day) => day,
+                VotingDay::Today => today()?,
             };
             on_another_day(&shipped, &AnotherDay { day, hours })
         }
     };
-    let files: Vec<(&str, Vec<u8>)> = files.ok_or_else(|| said!("a time of day is written like 08:00"))?;
-    disk.create_dir_all(out).map_err(failed)?;
+    let files: Vec<(&str, Vec<u8>)> = files.ok_or_else(|| usage_error!("a time of day is written like 08:00"))?;
+    disk.create_dir_all(out).map_err(library_error)?;
     for (name, bytes) in &files {
-        write(disk, &out.join(name), bytes)?;
+        write_file(disk, &out.join(name), bytes)?;
     }
     // Invalid hours are reported with line numbers, as in any definition.
     let main = out.join(MAIN_FILE);
-    if let Err(problems) = from_disk(&main, &**disk)? {
-        return Err(failed(problems));
+    if let Err(problems) = read_plan_file(&main, &**disk)? {
+        return Err(library_error(problems));
     }
-    let copied = Copied { folder: out, files: files.iter().map(|(name, _)| *name).collect() };
+    let copied = CopyOutput { folder: out, files: files.iter().map(|(name, _)| *name).collect() };
     output.print(NAME, "written", &copied, || {
         let main = main.display();
         say!(
@@ -80,8 +81,8 @@ pub(super) fn run(arguments: &ElectionCopy, disk: &Arc<dyn Disk>, output: &Outpu
 }
 
 /// Returns today's date in Bishkek, the time zone of the built-in definitions.
-fn today() -> Result<Date, crate::failure::Failure> {
+fn today() -> Result<Date, Failure> {
     let now = time_in_words(SystemClock.now_ms());
     let day = now.get(..10).and_then(|day| day.parse::<Datetime>().ok()).and_then(|day| day.date);
-    day.ok_or_else(|| failed(format!("the clock says {now}")))
+    day.ok_or_else(|| library_error(format!("the clock says {now}")))
 }

@@ -1,30 +1,26 @@
 //! `tamga election import`: imports candidates and stations from spreadsheets into a definition's files.
 
-use super::omitted::{OmittedView, list_rows};
-use super::{MAIN_FILE, NAME, from_disk};
-use crate::args::ElectionImport;
-use crate::failure::{Done, Failure, said, unfit, unread};
-use crate::governance::{read_text, write};
-use crate::output::Output;
+use super::NAME;
+use super::args::ElectionImportArgs;
+use crate::support::definition::{MAIN_FILE, read_plan_file};
+use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
+use crate::support::files::{read_text, write_file};
+use crate::support::import_report::{OmittedView, format_skipped_totals, report_import_error};
+use crate::support::output::Output;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::document::{DOCUMENT_BYTES_MAX, Problems};
 use tamga_client::election::import::{
-    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportError, ImportTarget, RowFault, RowFaults, STATIONS_FILE,
-    StationList, TERRITORIES_FILE, TerritoryImport, includes, known_constituencies, read_candidates_for,
-    read_stations_for, with_list,
+    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportTarget, STATIONS_FILE, StationList, TERRITORIES_FILE,
+    TerritoryImport, includes, known_constituencies, read_candidates_for, read_stations_for, with_list,
 };
-use tamga_client::evidence::Language;
 use tamga_client::streams::FileReader;
 use tamga_client::verify::Weight;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Format, Table};
-use tamga_words::say;
-
-/// The maximum number of invalid rows printed as text. JSON output has all of them.
-const FAULTS_SHOWN_MAX: usize = 100;
+use tamga_words::{Language, say};
 
 /// An imported list, with the rows and columns that were left out.
 #[derive(Serialize)]
@@ -37,7 +33,7 @@ struct ImportedList<T> {
 
 /// The imported lists, and the problems that remain in the definition.
 #[derive(Serialize)]
-struct Taken {
+struct ElectionImportOutput {
     files: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     candidates: Option<ImportedList<Ballots>>,
@@ -49,16 +45,9 @@ struct Taken {
     problems: Problems,
 }
 
-#[derive(Serialize)]
-struct Faults<'a> {
-    table: String,
-    #[serde(flatten)]
-    faults: &'a RowFaults,
-}
-
-pub(super) fn run(arguments: &ElectionImport, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if arguments.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
-        return Err(said!("--sheet is of one table: take candidates and stations one after the other"));
+        return Err(usage_error!("--sheet is of one table: take candidates and stations one after the other"));
     }
     let format = Format { sheet: arguments.sheet.clone(), ..Format::default() };
     let given = &arguments.definition;
@@ -67,81 +56,62 @@ pub(super) fn run(arguments: &ElectionImport, disk: &Arc<dyn Disk>, output: &Out
     let main = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
     let mut files = DefinitionFiles::new();
     files.insert(main.clone(), read_text(&**disk, &path, DOCUMENT_BYTES_MAX)?);
-    for name in includes(&files[&main]).map_err(|error| unfit(&path, error))? {
+    for name in includes(&files[&main]).map_err(|error| invalid_file(&path, error))? {
         let text = read_text(&**disk, &folder.join(&name), DOCUMENT_BYTES_MAX)?;
         files.insert(name, text);
     }
     let before = files.clone();
-    let mut taken =
-        Taken { files: Vec::new(), candidates: None, stations: None, territories: None, problems: Problems::default() };
+    let mut imported = ElectionImportOutput {
+        files: Vec::new(),
+        candidates: None,
+        stations: None,
+        territories: None,
+        problems: Problems::default(),
+    };
     let put = |files: &mut DefinitionFiles, list, file, text| {
-        with_list(files, &main, (list, file, text)).map_err(|error| unfit(&path, error))
+        with_list(files, &main, (list, file, text)).map_err(|error| invalid_file(&path, error))
     };
     let open = |table: &Path| {
-        let file = FileReader::open(&**disk, table).map_err(|error| unread(table, error))?;
-        Table::open(file, &format).map_err(|error| unfit(table, error))
+        let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
+        Table::open(file, &format).map_err(|error| invalid_file(table, error))
     };
     if let Some(table) = &arguments.candidates {
         let known = known_constituencies(&before);
-        let made = read_candidates_for(
+        let result = read_candidates_for(
             open(table)?,
             &known,
             arguments.seats,
             &arguments.ignore_column,
             &ImportTarget::from_files(&files),
         );
-        let (list, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
+        let (list, omitted) = result.map_err(|error| report_import_error(NAME, table, error, output))?;
         put(&mut files, "constituency", CONSTITUENCIES_FILE, list.file.clone())?;
-        taken.candidates = Some(ImportedList { list, omitted: omitted.into() });
+        imported.candidates = Some(ImportedList { list, omitted: omitted.into() });
     }
     if let Some(table) = &arguments.stations {
-        let made = read_stations_for(open(table)?, &arguments.ignore_column, &ImportTarget::from_files(&files));
-        let (list, territories, omitted) = made.map_err(|error| refused(NAME, table, error, output))?;
+        let result = read_stations_for(open(table)?, &arguments.ignore_column, &ImportTarget::from_files(&files));
+        let (list, territories, omitted) = result.map_err(|error| report_import_error(NAME, table, error, output))?;
         put(&mut files, "stations", STATIONS_FILE, list.file.clone())?;
         if let Some(territories) = &territories {
             put(&mut files, "territory", TERRITORIES_FILE, territories.file.clone())?;
         }
-        taken.territories = territories;
-        taken.stations = Some(ImportedList { list, omitted: omitted.into() });
+        imported.territories = territories;
+        imported.stations = Some(ImportedList { list, omitted: omitted.into() });
     }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
         let path = folder.join(name);
-        write(disk, &path, text.as_bytes())?;
-        taken.files.push(path.display().to_string());
+        write_file(disk, &path, text.as_bytes())?;
+        imported.files.push(path.display().to_string());
     }
-    if let Err(problems) = from_disk(&path, &**disk)? {
-        taken.problems = problems;
+    if let Err(problems) = read_plan_file(&path, &**disk)? {
+        imported.problems = problems;
     }
-    let clean = taken.problems.is_empty();
-    output.print(NAME, if clean { "written" } else { "faults" }, &taken, || taken.text(output.language()));
-    if clean { Ok(()) } else { Err(Failure::Shown(Weight::Refuted)) }
+    let clean = imported.problems.is_empty();
+    output.print(NAME, if clean { "written" } else { "faults" }, &imported, || imported.text(output.language()));
+    if clean { Ok(()) } else { Err(Failure::Reported(Weight::Refuted)) }
 }
 
-/// Reports a failed import, either as a list of invalid rows or as one error about the whole table. Nothing has been
-/// written at this point.
-pub(crate) fn refused(command: &str, table: &Path, error: ImportError, output: &Output) -> Failure {
-    let faults = match error {
-        ImportError::Rows(faults) => faults,
-        other => return unfit(table, other),
-    };
-    let language = output.language();
-    let table = table.display();
-    let content = Faults { table: table.to_string(), faults: &faults };
-    output.print(command, "faults", &content, || {
-        let row = language.say("row");
-        let line =
-            |(line, fault): &(u64, RowFault)| format!("{table}, {row} {line}: {}", language.fault(&fault.to_string()));
-        let mut lines: Vec<String> = faults.list.iter().take(FAULTS_SHOWN_MAX).map(line).collect();
-        if faults.list.len() > FAULTS_SHOWN_MAX {
-            lines.push(format!("{} {}", language.say("and more:"), faults.list.len() - FAULTS_SHOWN_MAX));
-        }
-        let lines = lines.join("\n");
-        format!("{lines}\n{}", language.say("Nothing was written."))
-    });
-    Failure::Shown(Weight::Refuted)
-}
-
-impl Taken {
+impl ElectionImportOutput {
     fn text(&self, language: Language) -> String {
         let mut text = String::new();
         if let Some(ImportedList { list, omitted }) = &self.candidates {
@@ -186,16 +156,16 @@ impl Taken {
                 );
             }
             text += &omitted.text(language);
-            text += &left_out(totals, language);
-            text += &taken_from_above(from_above, language);
+            text += &format_skipped_totals(totals, language);
+            text += &format_inherited_rows(from_above, language);
         }
         if let Some(ImportedList { list, omitted }) = &self.stations {
             let StationList { stations, first_and_last, totals, from_above, .. } = list;
             let (first, last) = first_and_last.unwrap_or_default();
             text += &say!(language, "{stations} stations, from {first} to {last}\n", stations, first, last);
             text += &omitted.text(language);
-            text += &left_out(totals, language);
-            text += &taken_from_above(from_above, language);
+            text += &format_skipped_totals(totals, language);
+            text += &format_inherited_rows(from_above, language);
         }
         match &self.territories {
             Some(TerritoryImport { regions: 0, .. }) => {
@@ -225,17 +195,8 @@ impl Taken {
     }
 }
 
-/// Returns a message that lists the rows skipped as totals, or an empty string if there are none.
-pub(crate) fn left_out(lines: &[u64], language: Language) -> String {
-    if lines.is_empty() {
-        return String::new();
-    }
-    let rows = list_rows(lines);
-    say!(language, "left out, because they are sums: rows {rows}\n", rows)
-}
-
 /// Returns a message that lists the rows that inherited their constituency from the row above, or an empty string.
-fn taken_from_above(lines: &[u64], language: Language) -> String {
+fn format_inherited_rows(lines: &[u64], language: Language) -> String {
     if lines.is_empty() {
         return String::new();
     }

@@ -1,31 +1,29 @@
 //! `tamga election`: works with the files that define an election. Only `submit` and the commands about
 //! a second round need a ledger.
 
+pub(crate) mod args;
 mod copy;
 mod import;
-mod omitted;
 mod rounds;
 mod second_round;
 mod show;
 
-pub(crate) use import::{left_out, refused};
-pub(crate) use omitted::OmittedView;
-
-use crate::args::{ElectionCommand, ElectionPlace, ElectionSubmit};
-use crate::ceremony::Beside;
-use crate::failure::{Done, Failure, failed, said, said_in, unread};
-use crate::governance::{read as read_file, write};
-use crate::output::{Output, open_source};
-use crate::submit::submit_all;
+use super::ceremony::plan::SettingsFile;
+use crate::support::definition::read_plan;
+use crate::support::error::{CliResult, library_error, localized_error, usage_error};
+use crate::support::files::{read_file, write_file};
+use crate::support::output::Output;
+use crate::support::source::open_source;
+use crate::support::submit_all::submit_all;
+use args::{DefinitionArgs, ElectionCommand, ElectionSubmitArgs};
+use rounds::{copy_revocations, list_revocations, verify_second_round};
 use serde::Serialize;
-use show::{Shown, Summary};
+use show::{DefinitionDetails, DefinitionSummary};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::Scribe;
-use tamga_client::document::DOCUMENT_BYTES_MAX;
-use tamga_client::document::Problems;
-use tamga_client::election::{ElectionPlan, Folder, shipped_election, shipped_elections};
-use tamga_client::verify::{Opened, Weight};
+use tamga_client::election::{shipped_election, shipped_elections};
+use tamga_client::verify::Opened;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::{Body as _, DefinitionPart};
@@ -34,31 +32,29 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 
 const NAME: &str = "election";
-/// A definition's main file, which names the others.
-pub(crate) const MAIN_FILE: &str = "election.toml";
 
-pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
         ElectionCommand::Check(place) => {
-            let election = read_plan(NAME, place, &**disk, output)?;
-            let content = Summary::of(&election);
+            let election = read_plan(NAME, &place.definition, &**disk, output)?;
+            let content = DefinitionSummary::new(&election);
             output.print(NAME, "clean", &content, || content.text(output.language()));
             Ok(())
         }
         ElectionCommand::Show(place) => {
-            let election = read_plan(NAME, place, &**disk, output)?;
-            let content = Shown::of(&election);
+            let election = read_plan(NAME, &place.definition, &**disk, output)?;
+            let content = DefinitionDetails::new(&election);
             output.print(NAME, "shown", &content, || content.text(output.language()));
             Ok(())
         }
         ElectionCommand::Copy(arguments) => copy::run(arguments, disk, output),
         ElectionCommand::Import(arguments) => import::run(arguments, disk, output),
-        ElectionCommand::Parts { place, out } => parts(place, out, disk, output),
-        ElectionCommand::Submit(arguments) => submit(arguments, disk, output),
+        ElectionCommand::Parts { place, out } => write_parts(place, out, disk, output),
+        ElectionCommand::Submit(arguments) => submit_definition(arguments, disk, output),
         ElectionCommand::SecondRound(arguments) => second_round::run(arguments, disk, output),
-        ElectionCommand::VerifySecondRound(arguments) => rounds::verify(arguments, disk, output),
-        ElectionCommand::Revocations(arguments) => rounds::list_revocations(arguments, disk, output),
-        ElectionCommand::CopyRevocations(arguments) => rounds::copy_revocations(arguments, disk, output),
+        ElectionCommand::VerifySecondRound(arguments) => verify_second_round(arguments, disk, output),
+        ElectionCommand::Revocations(arguments) => list_revocations(arguments, disk, output),
+        ElectionCommand::CopyRevocations(arguments) => copy_revocations(arguments, disk, output),
         ElectionCommand::List => {
             let codes: Vec<&str> = shipped_elections().iter().map(|election| election.code).collect();
             #[derive(Serialize)]
@@ -72,21 +68,21 @@ pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Ou
 }
 
 #[derive(Serialize)]
-struct Parts {
+struct PartsOutput {
     /// Each part's path and its digest in the genesis record, in order.
     parts: Vec<(String, Digest)>,
 }
 
-fn parts(place: &ElectionPlace, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let election = read_plan(NAME, place, &**disk, output)?;
-    disk.create_dir_all(out).map_err(failed)?;
-    let (name, beside) = Beside::of(&election)?;
-    write(disk, &out.join(name), beside.as_bytes())?;
-    let mut content = Parts { parts: Vec::new() };
+fn write_parts(place: &DefinitionArgs, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let election = read_plan(NAME, &place.definition, &**disk, output)?;
+    disk.create_dir_all(out).map_err(library_error)?;
+    let (name, settings) = SettingsFile::render(&election)?;
+    write_file(disk, &out.join(name), settings.as_bytes())?;
+    let mut content = PartsOutput { parts: Vec::new() };
     for (number, part) in election.parts().iter().enumerate() {
         let path = out.join(format!("part-{number}.cbor"));
         let bytes = part.to_bytes();
-        write(disk, &path, &bytes)?;
+        write_file(disk, &path, &bytes)?;
         content.parts.push((path.display().to_string(), part_digest(&bytes)));
     }
     output.print(NAME, "written", &content, || {
@@ -96,7 +92,7 @@ fn parts(place: &ElectionPlace, out: &Path, disk: &Arc<dyn Disk>, output: &Outpu
 }
 
 /// Submits the definition's parts. They must match the genesis record's list and order, or nodes would refuse them.
-fn submit(arguments: &ElectionSubmit, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
     let due = &opened.trust.election().parts;
@@ -107,11 +103,10 @@ fn submit(arguments: &ElectionSubmit, disk: &Arc<dyn Disk>, output: &Output) -> 
                 || definition.extension().is_some_and(|end| end == "toml")
                 || definition.to_str().and_then(shipped_election).is_some() =>
         {
-            let place = ElectionPlace { definition: definition.clone() };
-            parts.extend_from_slice(read_plan(NAME, &place, &**disk, output)?.parts());
+            parts.extend_from_slice(read_plan(NAME, definition, &**disk, output)?.parts());
             if parts.iter().map(|part| part_digest(&part.to_bytes())).ne(due.iter().copied()) {
                 let definition = definition.display();
-                return Err(said!(
+                return Err(usage_error!(
                     "{definition}: this election was not founded on this definition; take the one that all have signed",
                     definition
                 ));
@@ -124,10 +119,14 @@ fn submit(arguments: &ElectionSubmit, disk: &Arc<dyn Disk>, output: &Output) -> 
                 if due.get(position) != Some(&digest) {
                     let file = path.display();
                     if due.contains(&digest) {
-                        return Err(said!("{file} stands at the wrong place: name the parts in their order", file));
+                        return Err(usage_error!(
+                            "{file} stands at the wrong place: name the parts in their order",
+                            file
+                        ));
                     }
-                    let (title, found) = (&opened.trust.election().title, Beside::title(&**disk, path));
-                    return Err(said_in(|language| {
+                    let title = &opened.trust.election().title;
+                    let found = SettingsFile::title(&**disk, path);
+                    return Err(localized_error(|language| {
                         let own = language.of(&title.ky, &title.ru, &title.en);
                         let found = found.as_deref().unwrap_or("?");
                         say!(
@@ -139,57 +138,15 @@ fn submit(arguments: &ElectionSubmit, disk: &Arc<dyn Disk>, output: &Output) -> 
                         )
                     }));
                 }
-                parts.push(DefinitionPart::from_bytes(&bytes).map_err(failed)?);
+                parts.push(DefinitionPart::from_bytes(&bytes).map_err(library_error)?);
             }
         }
     }
     if parts.len() != due.len() {
-        return Err(said!("the genesis record lists {due} parts: name all of them", due = due.len()));
+        return Err(usage_error!("the genesis record lists {due} parts: name all of them", due = due.len()));
     }
-    let draft = |scribe: &Scribe, commission: PublicKey| {
-        parts.iter().map(|part| scribe.draft(Scope::Election, &[commission], part)).collect()
+    let draft = |builder: &Scribe, commission: PublicKey| {
+        parts.iter().map(|part| builder.draft(Scope::Election, &[commission], part)).collect()
     };
     submit_all(NAME, &opened, &arguments.submit, draft, disk, output)
-}
-
-/// The errors found in a definition.
-#[derive(Serialize)]
-struct Faults<'a> {
-    definition: String,
-    #[serde(flatten)]
-    problems: &'a Problems,
-}
-
-/// Reads and validates a definition, printing any errors under the name of `command`.
-pub(crate) fn read_plan(
-    command: &str,
-    place: &ElectionPlace,
-    disk: &dyn Disk,
-    output: &Output,
-) -> Result<ElectionPlan, Failure> {
-    let path = &place.definition;
-    let result = match path.to_str().and_then(shipped_election) {
-        Some(shipped) => ElectionPlan::shipped(shipped.code),
-        None if path.is_dir() => from_disk(&path.join(MAIN_FILE), disk)?,
-        None => from_disk(path, disk)?,
-    };
-    result.map_err(|problems| {
-        let content = Faults { definition: path.display().to_string(), problems: &problems };
-        let total = problems.total;
-        output.print(command, "faults", &content, || {
-            let language = output.language();
-            say!(language, "{problems}\nFaults: {total}", problems = language.fault(&problems.to_string()), total)
-        });
-        Failure::Shown(Weight::Refuted)
-    })
-}
-
-/// Reads a definition from disk. An unreadable main file is the outer error; problems in the definition are the inner.
-fn from_disk(path: &Path, disk: &dyn Disk) -> Result<Result<ElectionPlan, Problems>, Failure> {
-    let (folder, name) = Folder::of(disk, path);
-    if let Err(error) = disk.read(path, DOCUMENT_BYTES_MAX) {
-        let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
-        return Err(unread(path, error).and(&known));
-    }
-    Ok(ElectionPlan::read(&folder, &name))
 }

@@ -1,12 +1,15 @@
 //! Commands that compare the two rounds of an election: `verify-second-round`, `revocations` and `copy-revocations`.
 
-use super::{NAME, read_plan};
-use crate::args::{BothRounds, CopyRevocations, ElectionPlace, Going, VerifySecondRound};
-use crate::failure::{Done, Failure, failed, said};
-use crate::memory::go_on_to;
-use crate::output::{Output, open_source, scratch};
-use crate::report::{audited, refused};
-use crate::submit::submit_all;
+use super::NAME;
+use super::args::{BothRoundsArgs, CopyRevocationsArgs, VerifySecondRoundArgs};
+use crate::support::args::AuditCacheArgs;
+use crate::support::audit::{report_failed_audit, require_audit};
+use crate::support::audit_cache::resume_audit_with_earlier;
+use crate::support::definition::read_plan;
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::output::Output;
+use crate::support::source::{open_source, scratch_space};
+use crate::support::submit_all::submit_all;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,7 +28,7 @@ use tamga_words::say;
 const SHOWN_MAX: usize = 20;
 
 #[derive(Serialize)]
-struct Comparison {
+struct RoundComparison {
     /// The size of the first round's checkpoint that the definition names.
     size: u64,
     carried_keys: usize,
@@ -35,31 +38,36 @@ struct Comparison {
 }
 
 /// Audits the first round and compares a second round's definition with it.
-pub(super) fn verify(arguments: &VerifySecondRound, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    let plan = read_plan(NAME, &ElectionPlace { definition: arguments.definition.clone() }, &**disk, output)?;
-    let size = plan.follows().ok_or_else(|| said!("this definition is not a second round: it has no [follows]"))?.size;
+pub(super) fn verify_second_round(
+    arguments: &VerifySecondRoundArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let plan = read_plan(NAME, &arguments.definition, &**disk, output)?;
+    let size =
+        plan.follows().ok_or_else(|| usage_error!("this definition is not a second round: it has no [follows]"))?.size;
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let language = output.language();
-    let earlier = Some(TreeSize::new(size).map_err(failed)?).filter(|size| *size < opened.size());
-    let (audit, checkpoint) = go_on_to(&opened, &Going::default(), earlier, output)?;
+    let earlier = Some(TreeSize::new(size).map_err(library_error)?).filter(|size| *size < opened.size());
+    let (audit, checkpoint) = resume_audit_with_earlier(&opened, &AuditCacheArgs::default(), earlier, output)?;
     if !audit.report.ok {
-        return Err(refused(NAME, checkpoint, audit.report, language, output));
+        return Err(report_failed_audit(NAME, checkpoint, audit.report, language, output));
     }
     if audit.state.size().get() < size {
-        return Err(said!("this source has not reached size {size} of the first round: try another node", size));
+        return Err(usage_error!("this source has not reached size {size} of the first round: try another node", size));
     }
     let carried = plan.definition().carried_keys().map_or(&[][..], |carried| &carried.keys);
     let is_revoked = |id: &KeyId| audit.state.key(id).is_some_and(|key| key.revoked.is_some_and(|leaf| leaf >= size));
     let found = discrepancies(&plan, audit.earlier.as_ref().unwrap_or(&audit.state));
-    let content = Comparison {
+    let content = RoundComparison {
         size,
         carried_keys: carried.len(),
         discrepancies: found.iter().map(ToString::to_string).collect(),
         revoked_since: carried.iter().map(|key| key.key.id()).filter(is_revoked).collect(),
     };
     if !found.is_empty() {
-        return Err(output.refutation(NAME, &content, || {
+        return Err(output.report_refutation(NAME, &content, || {
             let lines: Vec<String> =
                 content.discrepancies.iter().take(SHOWN_MAX).map(|one| language.fault(one)).collect();
             say!(
@@ -70,7 +78,7 @@ pub(super) fn verify(arguments: &VerifySecondRound, disk: &Arc<dyn Disk>, output
             )
         }));
     }
-    output.answer(NAME, &content, || {
+    output.print_verified(NAME, &content, || {
         let keys = carried.len();
         let mut text =
             say!(language, "The definition agrees with your audit of the first round. Keys carried over: {keys}", keys);
@@ -96,42 +104,43 @@ struct UncopiedRevocation {
 
 /// Audits both rounds, then calls `then` with the first round, the second round and the uncopied revocations.
 fn with_uncopied(
-    arguments: &BothRounds,
+    arguments: &BothRoundsArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
-    then: impl FnOnce(&Opened<'_>, &Opened<'_>, Vec<UncopiedRevocation>) -> Done,
-) -> Done {
+    then: impl FnOnce(&Opened<'_>, &Opened<'_>, Vec<UncopiedRevocation>) -> CliResult,
+) -> CliResult {
     let second_source = open_source(&arguments.place.source, disk)?;
-    let second = Opened::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
-    let (_, second_state) = audited(NAME, &second, output.language(), output)?;
+    let second = Opened::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let (_, second_state) = require_audit(NAME, &second, output.language(), output)?;
     let carried = second_state.definition().carried_keys();
-    let carried = carried.ok_or_else(|| said!("this election carries no keys over: name the second round first"))?;
+    let carried =
+        carried.ok_or_else(|| usage_error!("this election carries no keys over: name the second round first"))?;
     let first_source = open_source(&arguments.first_round, disk)?;
-    let first = Opened::open(&*first_source, &carried.election)?.with_scratch(scratch(disk));
-    let (_, first_state) = audited(NAME, &first, output.language(), output)?;
+    let first = Opened::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));
+    let (_, first_state) = require_audit(NAME, &first, output.language(), output)?;
     let uncopied = second_state.uncopied_revocations(&first_state);
     then(&first, &second, uncopied.into_iter().map(|(key, leaf)| UncopiedRevocation { key, leaf }).collect())
 }
 
 /// Lists the revocations of the first round that the second round lacks.
-pub(super) fn list_revocations(arguments: &BothRounds, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    with_uncopied(arguments, disk, output, |_, _, uncopied| report(&uncopied, output))
+pub(super) fn list_revocations(arguments: &BothRoundsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    with_uncopied(arguments, disk, output, |_, _, uncopied| print_uncopied(&uncopied, output))
 }
 
-fn report(uncopied: &[UncopiedRevocation], output: &Output) -> Done {
+fn print_uncopied(uncopied: &[UncopiedRevocation], output: &Output) -> CliResult {
     #[derive(Serialize)]
-    struct Report<'a> {
+    struct RevocationsOutput<'a> {
         uncopied: &'a [UncopiedRevocation],
     }
     let language = output.language();
-    let content = Report { uncopied };
+    let content = RevocationsOutput { uncopied };
     if uncopied.is_empty() {
-        output.answer(NAME, &content, || {
+        output.print_verified(NAME, &content, || {
             language.say("No key revoked in the first round is valid in the second.").to_owned()
         });
         return Ok(());
     }
-    Err(output.refutation(NAME, &content, || {
+    Err(output.report_refutation(NAME, &content, || {
         let line = |UncopiedRevocation { key, leaf }: &UncopiedRevocation| {
             say!(
                 language,
@@ -146,27 +155,27 @@ fn report(uncopied: &[UncopiedRevocation], output: &Output) -> Done {
 }
 
 /// Submits a copy of each revocation that the second round lacks.
-pub(super) fn copy_revocations(arguments: &CopyRevocations, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     with_uncopied(&arguments.rounds, disk, output, |first, second, uncopied| {
         if uncopied.is_empty() {
-            return report(&uncopied, output);
+            return print_uncopied(&uncopied, output);
         }
         let mut by_leaf: BTreeMap<u64, Vec<KeyId>> = BTreeMap::new();
         uncopied.iter().for_each(|one| by_leaf.entry(one.leaf).or_default().push(one.key));
-        let copies = by_leaf.into_iter().map(|(leaf, keys)| copy_of(first, leaf, keys));
+        let copies = by_leaf.into_iter().map(|(leaf, keys)| build_carried_revocation(first, leaf, keys));
         let copies = copies.collect::<Result<Vec<_>, _>>()?;
-        let draft = |scribe: &Scribe, organisation: PublicKey| {
-            copies.iter().map(|copy| scribe.draft(Scope::Election, &[organisation], copy)).collect()
+        let draft = |builder: &Scribe, organisation: PublicKey| {
+            copies.iter().map(|copy| builder.draft(Scope::Election, &[organisation], copy)).collect()
         };
         submit_all(NAME, second, &arguments.submit, draft, disk, output)
     })
 }
 
 /// Builds the record that repeats the first round's revocation at `leaf` for these keys, which must be ascending.
-fn copy_of(first: &Opened<'_>, leaf: u64, keys: Vec<KeyId>) -> Result<CarriedRevocation, Failure> {
-    let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(failed)?)?;
+fn build_carried_revocation(first: &Opened<'_>, leaf: u64, keys: Vec<KeyId>) -> Result<CarriedRevocation, Failure> {
+    let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(library_error)?)?;
     let body = record_of(verified.entry()).map(|record| record.body).unwrap_or_default();
-    let reason = KeyRevocation::from_any_version(&body).map_err(failed)?.reason;
+    let reason = KeyRevocation::from_any_version(&body).map_err(library_error)?.reason;
     Ok(CarriedRevocation {
         revocation: KeyRevocation { keys, reason },
         genesis: first.genesis.clone(),

@@ -1,37 +1,38 @@
 //! `tamga election second-round`: the definition of a second round from the audited ledger of the first.
 
-use super::{MAIN_FILE, NAME};
-use crate::args::SecondRoundArguments;
-use crate::failure::{Done, failed, said};
-use crate::governance::{read, write};
-use crate::output::{Output, open_source, scratch};
-use crate::report::audited;
+use super::NAME;
+use super::args::SecondRoundArgs;
+use crate::support::audit::require_audit;
+use crate::support::definition::MAIN_FILE;
+use crate::support::error::{CliResult, library_error, usage_error};
+use crate::support::files::{read_file, write_file};
+use crate::support::output::Output;
+use crate::support::source::{open_source, scratch_space};
 use std::sync::Arc;
 use tamga_client::election::{Appointed, SecondRound, second_round};
-use tamga_client::evidence::Language;
 use tamga_client::verify::Opened;
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Maximum size of the decree file.
 const DECREE_BYTES_MAX: u64 = 64 << 20;
-/// The act's file in the new folder.
+/// The name of the decree's file in the new folder, without its extension.
 const DECREE_FILE: &str = "decree";
 
-pub(super) fn run(arguments: &SecondRoundArguments, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let main = arguments.out.join(MAIN_FILE);
     if main.exists() {
         let main = main.display();
-        return Err(said!("{main} is there already: name another folder", main));
+        return Err(usage_error!("{main} is there already: name another folder", main));
     }
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
-    let (_, state) = audited(NAME, &opened, output.language(), output)?;
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
     let election = opened.trust.election();
-    let act = arguments.decree.as_ref().map(|path| read(disk, path, DECREE_BYTES_MAX)).transpose()?;
+    let act = arguments.decree.as_ref().map(|path| read_file(disk, path, DECREE_BYTES_MAX)).transpose()?;
     if act.is_none() && election.real == 1 {
-        return Err(said!("the second round of a real election needs the act that appoints it: --decree"));
+        return Err(usage_error!("the second round of a real election needs the act that appoints it: --decree"));
     }
     let number = arguments.decree_number.clone().unwrap_or_else(|| "the result of the first round".to_owned());
     let today = iso_utc(state.time_ms()).chars().take(10).collect();
@@ -40,19 +41,26 @@ pub(super) fn run(arguments: &SecondRoundArguments, disk: &Arc<dyn Disk>, output
     let file = extension.map_or(DECREE_FILE.to_owned(), |extension| format!("{DECREE_FILE}.{extension}"));
     let appointed = Appointed { day: arguments.day, number, date, file };
     let language = output.language();
-    let made = second_round(&state, election, appointed, act).map_err(|error| failed(error.in_words(language)))?;
-    disk.create_dir_all(&arguments.out).map_err(failed)?;
-    for file in &made.files {
-        write(disk, &arguments.out.join(&file.name), &file.bytes)?;
+    let result =
+        second_round(&state, election, appointed, act).map_err(|error| library_error(error.in_words(language)))?;
+    disk.create_dir_all(&arguments.out).map_err(library_error)?;
+    for file in &result.files {
+        write_file(disk, &arguments.out.join(&file.name), &file.bytes)?;
     }
-    output.print(NAME, "written", &made, || text(&made, arguments, election.rules_version, language));
+    output
+        .print(NAME, "written", &result, || format_second_round(&result, arguments, election.rules_version, language));
     Ok(())
 }
 
-fn text(made: &SecondRound, arguments: &SecondRoundArguments, rules_version: u32, language: Language) -> String {
-    let SecondRound { stations, voters, keys, .. } = made;
+fn format_second_round(
+    result: &SecondRound,
+    arguments: &SecondRoundArgs,
+    rules_version: u32,
+    language: Language,
+) -> String {
+    let SecondRound { stations, voters, keys, .. } = result;
     let out = arguments.out.display();
-    let candidates = made.candidates.join(", ");
+    let candidates = result.candidates.join(", ");
     let mut text = say!(
         language,
         "{out}: a second round, {candidates}; {stations} stations, {voters} voters on their rolls",
@@ -61,10 +69,10 @@ fn text(made: &SecondRound, arguments: &SecondRoundArguments, rules_version: u32
         stations,
         voters
     );
-    if !made.sealed {
+    if !result.sealed {
         text += language.say("\nThe first round's result is not sealed yet: it may still change");
     }
-    if made.fewer_stations {
+    if result.fewer_stations {
         text += language.say("\nSome stations do not vote again: take their voters out of the table");
     }
     text += language.say("\n\nNext:");

@@ -5,19 +5,18 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_client::document::Problem;
 use tamga_client::election::{ElectionPlan, Follows, NotOnBallot, Rules, Voting, describe_choices, describe_extras};
-use tamga_client::evidence::Language;
 use tamga_ledger::definition::{Definition, LegalChoices, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
 use tamga_platform::calendar::iso_utc;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Bishkek has been on UTC+6 without daylight saving time since 2005.
 const BISHKEK_MINUTES: i64 = 6 * 60;
 
 /// Summary statistics of a definition.
 #[derive(Serialize)]
-pub(super) struct Summary<'a> {
+pub(super) struct DefinitionSummary<'a> {
     #[serde(skip)]
     definition: &'a Definition,
     rules_version: u32,
@@ -39,7 +38,7 @@ pub(super) struct Summary<'a> {
     parts: usize,
     /// Whether a seat needs more than half of the votes of all who take part.
     majority: bool,
-    /// The first round, where this is a second one.
+    /// The first round, if this election is a second round.
     #[serde(skip_serializing_if = "Option::is_none")]
     follows: Option<Follows>,
     regions: usize,
@@ -56,8 +55,8 @@ pub(super) struct Summary<'a> {
     notices: Vec<Problem>,
 }
 
-impl<'a> Summary<'a> {
-    pub(super) fn of(plan: &'a ElectionPlan) -> Self {
+impl<'a> DefinitionSummary<'a> {
+    pub(super) fn new(plan: &'a ElectionPlan) -> Self {
         let election = plan.file();
         let definition = &election.definition;
         let of_kind = |kind: u8| definition.stations.iter().filter(|station| station.station_kind == kind).count();
@@ -151,27 +150,27 @@ impl<'a> Summary<'a> {
 
 /// The full definition, except for the thousands of stations.
 #[derive(Serialize)]
-pub(super) struct Shown<'a> {
+pub(super) struct DefinitionDetails<'a> {
     #[serde(flatten)]
-    summary: Summary<'a>,
+    summary: DefinitionSummary<'a>,
     decree: &'a Decree,
     embargo_ms: u64,
     official_hours: &'a [OfficialHour],
     rules: Rules,
     same_sex_max: u32,
-    /// Opening and closing time, ms UTC, and how many stations have them.
+    /// Each pair of opening and closing times (milliseconds since the Unix epoch), with its number of stations.
     voting: Vec<((u64, u64), usize)>,
-    /// The same hours, with the stations' time zones.
+    /// The voting hours, with the stations' time zones.
     hours: &'a [Voting],
     constituency_list: &'a [tamga_ledger::kinds::Constituency],
     not_on_ballot: &'a [NotOnBallot],
-    form_list: Vec<FormShown<'a>>,
+    form_list: Vec<FormView<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     territory_list: &'a [Territory],
 }
 
 #[derive(Serialize)]
-struct FormShown<'a> {
+struct FormView<'a> {
     code: &'a str,
     version: u32,
     source: &'a str,
@@ -180,10 +179,10 @@ struct FormShown<'a> {
     relations: Vec<(&'a str, &'static str, String)>,
 }
 
-impl<'a> Shown<'a> {
-    pub(super) fn of(plan: &'a ElectionPlan) -> Self {
+impl<'a> DefinitionDetails<'a> {
+    pub(super) fn new(plan: &'a ElectionPlan) -> Self {
         let election = plan.file();
-        let forms = election.forms.iter().map(|file| FormShown {
+        let forms = election.forms.iter().map(|file| FormView {
             code: &file.form.code,
             version: file.form.version,
             source: &file.source,
@@ -198,13 +197,13 @@ impl<'a> Shown<'a> {
                 .collect(),
         });
         Self {
-            summary: Summary::of(plan),
+            summary: DefinitionSummary::new(plan),
             decree: &election.decree,
             embargo_ms: election.embargo_ms,
             official_hours: &election.official_hours,
             rules: election.rules,
             same_sex_max: election.definition.seat_rule.same_sex_max,
-            voting: voting(&election.definition.stations),
+            voting: count_by_hours(&election.definition.stations),
             hours: plan.voting(),
             constituency_list: &election.definition.constituencies,
             not_on_ballot: &election.not_on_ballot,
@@ -218,7 +217,8 @@ impl<'a> Shown<'a> {
         let hours = self.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
         let number = &self.decree.number;
         let date = &self.decree.date;
-        let embargo = format!("{} ({})", by_clock(self.embargo_ms, BISHKEK_MINUTES), language.say("Bishkek time"));
+        let embargo =
+            format!("{} ({})", format_local_time(self.embargo_ms, BISHKEK_MINUTES), language.say("Bishkek time"));
         let members = self.rules.member_quorum;
         let cell = self.rules.cell_papers_min;
         let _ = write!(text, "\n\n");
@@ -242,8 +242,8 @@ impl<'a> Shown<'a> {
                 writeln!(text, "{}", say!(language, "At most {most} of one sex are elected in a constituency", most));
         }
         for Voting { opens_ms, closes_ms, offset_minutes: ahead, stations } in self.hours {
-            let opens = by_clock(*opens_ms, BISHKEK_MINUTES);
-            let closes = by_clock(*closes_ms, BISHKEK_MINUTES);
+            let opens = format_local_time(*opens_ms, BISHKEK_MINUTES);
+            let closes = format_local_time(*closes_ms, BISHKEK_MINUTES);
             let line = if *ahead == BISHKEK_MINUTES {
                 say!(
                     language,
@@ -259,8 +259,8 @@ impl<'a> Shown<'a> {
                     language,
                     "Voting {there_opens} to {there_closes} by the clock there (UTC{offset}), which is {opens} to \
                      {closes} in Bishkek: {stations} stations",
-                    there_opens = by_clock(*opens_ms, *ahead),
-                    there_closes = by_clock(*closes_ms, *ahead),
+                    there_opens = format_local_time(*opens_ms, *ahead),
+                    there_closes = format_local_time(*closes_ms, *ahead),
                     offset,
                     opens,
                     closes,
@@ -271,18 +271,18 @@ impl<'a> Shown<'a> {
         }
         for one in self.constituency_list {
             let Title { ky, ru, en } = &one.title;
-            let title = in_all([language.of(ky, ru, en), ky, ru, en]);
+            let title = join_translations([language.of(ky, ru, en), ky, ru, en]);
             let _ = writeln!(text, "\n{title} ({}: {})", language.say("seats"), one.seats);
             for candidate in &one.candidates {
                 let sex = if candidate.sex == 1 { language.say("w") } else { language.say("m") };
-                let _ = writeln!(text, "  {:>3} {sex}  {}", candidate.position, name(candidate, language));
+                let _ = writeln!(text, "  {:>3} {sex}  {}", candidate.position, candidate_name(candidate, language));
             }
             for other in self.not_on_ballot.iter().filter(|other| other.constituency == one.number) {
                 let _ = writeln!(text, "    –    {} ({})", other.name_ru, other.status);
             }
         }
         text += &list_territories(self.summary.definition, language);
-        for FormShown { code, version, source, lines, relations } in &self.form_list {
+        for FormView { code, version, source, lines, relations } in &self.form_list {
             let _ = writeln!(
                 text,
                 "\n{}",
@@ -301,7 +301,7 @@ impl<'a> Shown<'a> {
 fn list_territories(definition: &Definition, language: Language) -> String {
     let line = |territory: &Territory, indent: &str| {
         let Title { ky, ru, en } = &territory.title;
-        let title = in_all([language.of(ky, ru, en), ky, ru, en]);
+        let title = join_translations([language.of(ky, ru, en), ky, ru, en]);
         let stations = definition.stations_in(territory.number).len();
         format!(
             "{indent}{:>3}  {}\n",
@@ -317,28 +317,28 @@ fn list_territories(definition: &Definition, language: Language) -> String {
     text
 }
 
-fn name(candidate: &Candidate, language: Language) -> String {
+fn candidate_name(candidate: &Candidate, language: Language) -> String {
     let Candidate { name_ky: ky, name_ru: ru, .. } = candidate;
-    in_all([language.of(ky, ru, ru), ky, ru, ru])
+    join_translations([language.of(ky, ru, ru), ky, ru, ru])
 }
 
 /// Joins a name's distinct translations, the reader's language first, so that a mistranslation is noticed before
 /// genesis.
-fn in_all(names: [&str; 4]) -> String {
-    let other = |place: usize| !names[..place].contains(&names[place]);
-    let shown = (0..names.len()).filter(|place| other(*place)).map(|place| names[place]);
-    shown.collect::<Vec<_>>().join(" / ")
+fn join_translations(names: [&str; 4]) -> String {
+    let is_new = |index: usize| !names[..index].contains(&names[index]);
+    let distinct = (0..names.len()).filter(|index| is_new(*index)).map(|index| names[index]);
+    distinct.collect::<Vec<_>>().join(" / ")
 }
 
 /// Counts the stations for each pair of opening and closing times, in order, so that a wrong time zone stands out.
-fn voting(stations: &[Station]) -> Vec<((u64, u64), usize)> {
+fn count_by_hours(stations: &[Station]) -> Vec<((u64, u64), usize)> {
     let mut hours: BTreeMap<(u64, u64), usize> = BTreeMap::new();
     stations.iter().for_each(|station| *hours.entry((station.opens_ms, station.closes_ms)).or_default() += 1);
     hours.into_iter().collect()
 }
 
 /// Formats a time like `2026-05-17 08:00`, in a zone that is `ahead` minutes ahead of UTC.
-fn by_clock(ms: u64, ahead: i64) -> String {
+fn format_local_time(ms: u64, ahead: i64) -> String {
     let text = iso_utc(ms.saturating_add_signed(ahead * 60_000));
     text.get(..16).map_or(text.clone(), |text| text.replace('T', " "))
 }

@@ -1,34 +1,33 @@
 //! Drafts the proofs of a protocol's hidden counts (rules version 4).
 
-use crate::args::ProofArguments;
-use crate::counts::seed;
-use crate::day::{hidden_counts, known_definition};
-use crate::drafting::scribe;
-use crate::duplicates::accepted_records;
-use crate::failure::{Failure, failed, said};
-use crate::output::Output;
-use crate::second_signature::require_rules_4;
+use super::counts::read_seed;
+use crate::commands::record::day_args::ProofArgs;
+use crate::support::error::{Failure, draft_error, library_error, usage_error};
+use crate::support::ledger::{
+    read_accepted_records, read_published_record, record_builder, require_definition, require_rules_4,
+};
+use crate::support::output::Output;
 use std::sync::Arc;
 use tamga_client::author::Draft;
 use tamga_client::counting::{Opening, ShareRecipients, hide_cells};
-use tamga_client::verify::{Opened, find_record, prove};
+use tamga_client::drafting::collect_hidden_counts;
+use tamga_client::verify::{Opened, prove};
 use tamga_ledger::commitment::commit;
 use tamga_ledger::entry::Payload;
-use tamga_ledger::ids::{PublicKey, RecordId};
+use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Body as _, Kind, Protocol};
-use tamga_ledger::record::{Record, Scope, UnitId};
-use tamga_ledger::submission::record_of;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 
 /// Reads the holders: the last Holders record before the Roll seal. Its entry is verified, because whoever chose these
 /// keys could read the shares.
-pub(crate) fn share_recipients(opened: &Opened<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
-    let unnamed = || said!("the ledger has not named any holders yet");
-    let roll_seal = accepted_records(opened, Kind::Seal, output)?.first().map_or(u64::MAX, |seal| seal.leaf);
-    let mut leaves = accepted_records(opened, Kind::Holders, output)?.into_iter().map(|holders| holders.leaf);
+fn read_share_recipients(opened: &Opened<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
+    let unnamed = || usage_error!("the ledger has not named any holders yet");
+    let roll_seal = read_accepted_records(opened, Kind::Seal, output)?.first().map_or(u64::MAX, |seal| seal.leaf);
+    let mut leaves = read_accepted_records(opened, Kind::Holders, output)?.into_iter().map(|holders| holders.leaf);
     let leaf = leaves.rfind(|leaf| *leaf < roll_seal).ok_or_else(unnamed)?;
-    let (_, receipt) = prove(opened, LeafIndex::new(leaf).map_err(failed)?)?;
+    let (_, receipt) = prove(opened, LeafIndex::new(leaf).map_err(library_error)?)?;
     match &receipt.entry().payload {
         Payload::Full(signed) if receipt.entry().verdict.is_accepted() => {
             ShareRecipients::from_record(&signed.record).ok_or_else(unnamed)
@@ -37,14 +36,8 @@ pub(crate) fn share_recipients(opened: &Opened<'_>, output: &Output) -> Result<S
     }
 }
 
-/// Reads a published record with its receipt.
-pub(crate) fn published_record(opened: &Opened<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
-    let leaf = find_record(opened, id, |_, _| {})?;
-    Ok(record_of(prove(opened, leaf)?.1.entry()))
-}
-
 /// Drafts the proofs that follow `protocol`. A cell that a correction leaves unchanged keeps its earlier proof.
-pub(crate) fn draft_for_protocol(
+pub(crate) fn draft_protocol_proofs(
     protocol: &Draft,
     mut openings: Vec<Opening>,
     signers: &[PublicKey],
@@ -53,7 +46,8 @@ pub(crate) fn draft_for_protocol(
 ) -> Result<Vec<Draft>, Failure> {
     let Scope::Unit(unit) = protocol.record().scope else { return Ok(Vec::new()) };
     if let Some(earlier) = protocol.record().supersedes.0.filter(|_| !openings.is_empty()) {
-        let earlier = published_record(opened, &earlier)?.and_then(|record| Protocol::from_bytes(&record.body).ok());
+        let earlier =
+            read_published_record(opened, &earlier)?.and_then(|record| Protocol::from_bytes(&record.body).ok());
         let cells = earlier.map(|protocol| protocol.cells).unwrap_or_default();
         openings.retain(|opening| {
             let commitment = commit(&opening.counts, &opening.blinding);
@@ -64,8 +58,8 @@ pub(crate) fn draft_for_protocol(
 }
 
 /// Drafts new proofs for a protocol that is already in the ledger, from its seed and its hidden counts.
-pub(crate) fn draft_again(
-    arguments: &ProofArguments,
+pub(super) fn redraft_proofs(
+    arguments: &ProofArgs,
     (scope, signers): (Scope, &[PublicKey]),
     opened: &Opened<'_>,
     disk: &Arc<dyn Disk>,
@@ -73,14 +67,14 @@ pub(crate) fn draft_again(
 ) -> Result<Vec<Draft>, Failure> {
     require_rules_4(opened)?;
     let Scope::Unit(unit) = scope else {
-        return Err(said!("a protocol is a unit's: give --station and --unit"));
+        return Err(usage_error!("a protocol is a unit's: give --station and --unit"));
     };
-    let counts = hidden_counts(&arguments.remote, None)?;
-    let seed = seed(&arguments.seed, disk)?;
-    let hidden = hide_cells(&seed, opened.trust.election_id(), unit, &known_definition(opened)?, &counts, None);
-    let (_, openings) = hidden.map_err(failed)?;
+    let counts = collect_hidden_counts(&arguments.remote, None).map_err(draft_error)?;
+    let seed = read_seed(&arguments.seed, disk)?;
+    let hidden = hide_cells(&seed, opened.trust.election_id(), unit, &require_definition(opened)?, &counts, None);
+    let (_, openings) = hidden.map_err(library_error)?;
     if openings.is_empty() {
-        return Err(said!("a cell without ballots needs no proof"));
+        return Err(usage_error!("a cell without ballots needs no proof"));
     }
     draft_proofs(unit, &openings, signers, opened, output)
 }
@@ -95,5 +89,7 @@ fn draft_proofs(
     if openings.is_empty() {
         return Ok(Vec::new());
     }
-    scribe(opened).draft_cell_proofs(signers, unit, &share_recipients(opened, output)?, openings).map_err(failed)
+    record_builder(opened)
+        .draft_cell_proofs(signers, unit, &read_share_recipients(opened, output)?, openings)
+        .map_err(library_error)
 }

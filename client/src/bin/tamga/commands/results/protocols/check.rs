@@ -1,100 +1,90 @@
-//! `tamga protocols`: checks tables of protocols against a form's control relations, without a ledger or a network.
+//! `tamga protocols check` tests a table of protocols against a form's control relations. `draft` and `form` help to
+//! prepare its inputs. None of them needs a ledger or a network.
 
-mod compare;
-mod enter;
 mod text;
-mod typed;
 
-pub(crate) use typed::the_form;
-
-use crate::args::{Protocols, ProtocolsCheck, ProtocolsDraft};
-use crate::failure::{Done, Failure, failed, said, unfit, unread};
-use crate::governance::{read_text, write};
-use crate::output::{Output, advance};
+use super::args::{ProtocolsCheckArgs, ProtocolsDraftArgs};
+use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
+use crate::support::files::{read_text, write_file};
+use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, swapped_lines};
 use tamga_client::election::{FormFile, shipped_form, shipped_forms};
-use tamga_client::evidence::Language;
 use tamga_client::protocols::{
-    Broken, CheckError, Finding, Mapping, Notice, RelationReport, Report, RowFault, Unlikely, check, draft_of,
+    Broken, CheckError, Finding, Mapping, Notice, RelationReport, Report, RowFault, check, draft_of,
 };
 use tamga_client::report::no_formula;
 use tamga_client::streams::{FileReader, StagedFile};
 use tamga_client::verify::Weight;
-use tamga_ledger::kinds::{Form as ProtocolForm, Protocol};
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
+use tamga_words::Language;
+use text::format_check;
 
 const NAME: &str = "protocols";
 /// The maximum size of a form or mapping file.
 const FILE_BYTES_MAX: u64 = 1 << 20;
 /// The buffer size for reading the table and writing the findings.
 const BUFFER_BYTES: usize = 1 << 18;
-
-pub(crate) fn run(arguments: &Protocols, disk: &Arc<dyn Disk>, output: &Output) -> Done {
-    match arguments {
-        Protocols::Check(arguments) => check_table(arguments, disk, output),
-        Protocols::Compare(arguments) => compare::run(arguments, disk, output),
-        Protocols::Enter(arguments) => enter::run(arguments, disk, output),
-        Protocols::Draft(arguments) => draft_mapping(arguments, &**disk),
-        Protocols::Form { form } => print_form(form.as_deref(), &**disk),
-    }
-}
-
-/// Describes why a protocol fails its form, and names two lines if swapping them would fix it.
-pub(crate) fn explain_broken(
-    error: &AuthorError,
-    form: &ProtocolForm,
-    protocol: &Protocol,
-    language: Language,
-) -> String {
-    let what = language.fault(&error.to_string());
-    match swapped_lines(form, protocol).filter(|_| matches!(error, AuthorError::RelationsBroken(_))) {
-        Some((one, other)) => format!("{what}\n{}", Unlikely::Exchanged { one, other }.in_words(language)),
-        None => what,
-    }
-}
+/// The columns of the CSV file of findings.
+const CSV_HEADER: [&str; 13] = [
+    "line",
+    "region",
+    "constituency",
+    "commission",
+    "precinct",
+    "finding",
+    "code",
+    "hard",
+    "expression",
+    "left",
+    "right",
+    "column",
+    "what",
+];
 
 /// Returns the name and text of a form, given a built-in form's code or a file path.
-fn form_text(disk: &dyn Disk, form: &str) -> Result<(String, String), Failure> {
+fn read_form_text(disk: &dyn Disk, form: &str) -> Result<(String, String), Failure> {
     if let Some(shipped) = shipped_form(form) {
         return Ok((shipped.name.to_owned(), shipped.text.to_owned()));
     }
     let known = shipped_forms().iter().map(|form| form.code).collect::<Vec<_>>().join(", ");
-    let text = read_text(disk, Path::new(form), FILE_BYTES_MAX).map_err(|failure| failure.and(&known))?;
+    let text =
+        read_text(disk, Path::new(form), FILE_BYTES_MAX).map_err(|failure| failure.with_builtin_names(&known))?;
     Ok((form.to_owned(), text))
 }
 
 fn read_form(disk: &dyn Disk, form: &str) -> Result<FormFile, Failure> {
-    let (name, text) = form_text(disk, form)?;
-    FormFile::parse(&name, &text).map_err(|problems| said!("the form cannot be used\n{problems}", problems))
+    let (name, text) = read_form_text(disk, form)?;
+    FormFile::parse(&name, &text).map_err(|problems| usage_error!("the form cannot be used\n{problems}", problems))
 }
 
-fn print_form(form: Option<&str>, disk: &dyn Disk) -> Done {
+pub(super) fn print_form(form: Option<&str>, disk: &dyn Disk) -> CliResult {
     let text = match form {
-        Some(form) => form_text(disk, form)?.1,
+        Some(form) => read_form_text(disk, form)?.1,
         None => shipped_forms().iter().map(|form| format!("{}\n", form.code)).collect(),
     };
     let _ = io::stdout().write_all(text.as_bytes());
     Ok(())
 }
 
-fn draft_mapping(arguments: &ProtocolsDraft, disk: &dyn Disk) -> Done {
+/// Runs `tamga protocols draft`, which prints a column mapping for the user to complete.
+pub(super) fn draft_mapping(arguments: &ProtocolsDraftArgs, disk: &dyn Disk) -> CliResult {
     let form = read_form(disk, &arguments.form)?;
-    let unread = |error: io::Error| unread(&arguments.file, error);
+    let unread = |error: io::Error| read_error(&arguments.file, error);
     let table = FileReader::open(disk, &arguments.file).map_err(unread)?;
-    let text = draft_of(&form.form, table, &arguments.of.format()).map_err(|error| unfit(&arguments.file, error))?;
+    let text =
+        draft_of(&form.form, table, &arguments.input.format()).map_err(|error| invalid_file(&arguments.file, error))?;
     let _ = io::stdout().write_all(text.as_bytes());
     Ok(())
 }
 
 /// The output of `tamga protocols check`.
 #[derive(Serialize)]
-struct Content {
+struct CheckOutput {
     file: String,
     form: String,
     form_version: u32,
@@ -113,7 +103,7 @@ struct Content {
     malformed_and_broken: u64,
     /// The number of violating rows for each relation code. Relations that always hold are listed with zero.
     broken: BTreeMap<String, u64>,
-    relations: Vec<RelationContent>,
+    relations: Vec<RelationOutput>,
     malformed_by_kind: BTreeMap<&'static str, u64>,
     malformed_rows: Vec<RowFault>,
     /// Warnings about figures that are possible but unlikely.
@@ -124,28 +114,28 @@ struct Content {
 }
 
 #[derive(Serialize)]
-struct RelationContent {
+struct RelationOutput {
     #[serde(flatten)]
     report: RelationReport,
     places: Vec<Broken>,
 }
 
 /// Collects findings: the first few are kept for display, and all are written to the output file.
-struct Findings<'a> {
+struct FindingCollector<'a> {
     form: &'a FormFile,
     list: usize,
     kept: usize,
     not_listed: u64,
     broken: Vec<Vec<Broken>>,
     faults: Vec<RowFault>,
-    out: Out,
+    out: FindingsFile,
     /// The line of the last fault, until a broken relation is found in the same row.
     last_malformed: Option<u64>,
     malformed_and_broken: u64,
 }
 
 /// The output file that receives all findings.
-enum Out {
+enum FindingsFile {
     Nowhere,
     /// Machine-readable CSV, written as findings arrive.
     Plain(Box<csv::Writer<BufWriter<StagedFile>>>),
@@ -153,10 +143,10 @@ enum Out {
     Sheet(Table, Language),
 }
 
-impl Out {
+impl FindingsFile {
     fn create(path: Option<&Path>, disk: &dyn Disk, language: Language) -> io::Result<Self> {
         let Some(path) = path else { return Ok(Self::Nowhere) };
-        if path.extension().and_then(|ending| ending.to_str()).and_then(Form::of_ending) == Some(Form::Workbook) {
+        if path.extension().and_then(|extension| extension.to_str()).and_then(Form::of_ending) == Some(Form::Workbook) {
             let names = [
                 language.say("Station"),
                 language.say("Commission"),
@@ -169,7 +159,7 @@ impl Out {
         }
         let file = StagedFile::create(disk, path)?;
         let mut out = csv::Writer::from_writer(BufWriter::with_capacity(BUFFER_BYTES, file));
-        out.write_record(OUT_HEADER)?;
+        out.write_record(CSV_HEADER)?;
         Ok(Self::Plain(Box::new(out)))
     }
 
@@ -177,18 +167,20 @@ impl Out {
         match self {
             Self::Nowhere => {}
             Self::Plain(out) => {
-                let cells = record(form, finding);
+                let cells = csv_row(form, finding);
                 out.write_record(cells.iter().map(|cell| no_formula(cell).into_owned())).map_err(io::Error::other)?;
             }
             // One row over the sheet limit is enough for the final write to fail, so stop storing rows there.
-            Self::Sheet(table, language) if table.rows().len() <= ROWS_MAX => table.push(row(form, finding, *language)),
+            Self::Sheet(table, language) if table.rows().len() <= ROWS_MAX => {
+                table.push(workbook_row(form, finding, *language))
+            }
             Self::Sheet(..) => {}
         }
         Ok(())
     }
 
-    fn finish(self, path: Option<&Path>, disk: &Arc<dyn Disk>) -> Done {
-        let unwritten = |error: &dyn std::fmt::Display| said!("findings cannot be written: {error}", error);
+    fn finish(self, path: Option<&Path>, disk: &Arc<dyn Disk>) -> CliResult {
+        let unwritten = |error: &dyn std::fmt::Display| usage_error!("findings cannot be written: {error}", error);
         match (self, path) {
             (Self::Plain(out), _) => {
                 let file = (*out).into_inner().map_err(|error| unwritten(&error.error()))?;
@@ -196,7 +188,7 @@ impl Out {
                 file.finish(&**disk).map_err(|error| unwritten(&error))
             }
             (Self::Sheet(table, _), Some(path)) => {
-                write(disk, path, &table.write(Form::Workbook).map_err(|error| unwritten(&error))?)
+                write_file(disk, path, &table.write(Form::Workbook).map_err(|error| unwritten(&error))?)
             }
             _ => Ok(()),
         }
@@ -204,7 +196,7 @@ impl Out {
 }
 
 /// Formats a finding as a workbook row.
-fn row(form: &FormFile, finding: &Finding, language: Language) -> [Cell; 7] {
+fn workbook_row(form: &FormFile, finding: &Finding, language: Language) -> [Cell; 7] {
     let (place, what, column) = match finding {
         Finding::Fault(fault) => (&fault.place, fault.what.in_words(language), fault.column.as_deref()),
         Finding::Broken(Broken { place, relation, left, right }) => {
@@ -219,24 +211,7 @@ fn row(form: &FormFile, finding: &Finding, language: Language) -> [Cell; 7] {
     [precinct, commission, constituency, region, what.into(), column, place.line.into()]
 }
 
-/// The columns of the CSV file of findings.
-const OUT_HEADER: [&str; 13] = [
-    "line",
-    "region",
-    "constituency",
-    "commission",
-    "precinct",
-    "finding",
-    "code",
-    "hard",
-    "expression",
-    "left",
-    "right",
-    "column",
-    "what",
-];
-
-impl Findings<'_> {
+impl FindingCollector<'_> {
     fn take(&mut self, finding: Finding) -> io::Result<()> {
         self.out.take(self.form, &finding)?;
         match &finding {
@@ -262,7 +237,7 @@ impl Findings<'_> {
     }
 }
 
-fn record(form: &FormFile, finding: &Finding) -> Vec<String> {
+fn csv_row(form: &FormFile, finding: &Finding) -> Vec<String> {
     let place = match finding {
         Finding::Broken(broken) => &broken.place,
         Finding::Fault(fault) => &fault.place,
@@ -292,20 +267,20 @@ fn record(form: &FormFile, finding: &Finding) -> Vec<String> {
     cells
 }
 
-fn check_table(arguments: &ProtocolsCheck, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let form = read_form(&**disk, &arguments.form)?;
     let mapping_name = arguments.mapping.display().to_string();
     let mapping = Mapping::parse(&mapping_name, &read_text(&**disk, &arguments.mapping, FILE_BYTES_MAX)?, &form.form);
-    let mapping = mapping.map_err(|problems| said!("the mapping cannot be used\n{problems}", problems))?;
-    let mapping = mapping.with_sheet(arguments.of.sheet.as_deref());
-    let unread = |error: io::Error| unread(&arguments.file, error);
+    let mapping = mapping.map_err(|problems| usage_error!("the mapping cannot be used\n{problems}", problems))?;
+    let mapping = mapping.with_sheet(arguments.input.sheet.as_deref());
+    let unread = |error: io::Error| read_error(&arguments.file, error);
     let table = FileReader::open(&**disk, &arguments.file).map_err(unread)?;
     let bytes = table.len_bytes().map_err(unread)?;
     let path = arguments.out.as_deref();
-    let out = Out::create(path, &**disk, output.language());
-    let out = out.map_err(|error| said!("findings cannot be written: {error}", error))?;
+    let out = FindingsFile::create(path, &**disk, output.language());
+    let out = out.map_err(|error| usage_error!("findings cannot be written: {error}", error))?;
     let broken = form.form.relations.iter().map(|_| Vec::new()).collect();
-    let mut findings = Findings {
+    let mut findings = FindingCollector {
         form: &form,
         list: arguments.list,
         kept: 0,
@@ -321,22 +296,27 @@ fn check_table(arguments: &ProtocolsCheck, disk: &Arc<dyn Disk>, output: &Output
     let report = check(table, &form, &mapping, |finding| findings.take(finding), |done, _| advance(&bar, done, bytes));
     bar.finish_and_clear();
     let report = report.map_err(|error| match error {
-        CheckError::Columns(problems) => said!("the mapping does not fit the table\n{problems}", problems),
-        other => failed(other),
+        CheckError::Columns(problems) => usage_error!("the mapping does not fit the table\n{problems}", problems),
+        other => library_error(other),
     })?;
-    std::mem::replace(&mut findings.out, Out::Nowhere).finish(path, disk)?;
+    std::mem::replace(&mut findings.out, FindingsFile::Nowhere).finish(path, disk)?;
     let clean = report.is_clean();
-    let content = content(arguments, &form, report, findings);
+    let content = build_output(arguments, &form, report, findings);
     let outcome = if clean { "clean" } else { "findings" };
-    output.print(NAME, outcome, &content, || text::of(&content, output.language()));
+    output.print(NAME, outcome, &content, || format_check(&content, output.language()));
     // Findings exit with 1. Exit code 2 would mean that the table could not be checked.
-    if clean { Ok(()) } else { Err(Failure::Shown(Weight::Refuted)) }
+    if clean { Ok(()) } else { Err(Failure::Reported(Weight::Refuted)) }
 }
 
-fn content(arguments: &ProtocolsCheck, form: &FormFile, report: Report, findings: Findings<'_>) -> Content {
+fn build_output(
+    arguments: &ProtocolsCheckArgs,
+    form: &FormFile,
+    report: Report,
+    findings: FindingCollector<'_>,
+) -> CheckOutput {
     let relations = report.relations.into_iter().zip(findings.broken);
-    let relations: Vec<_> = relations.map(|(report, places)| RelationContent { report, places }).collect();
-    Content {
+    let relations: Vec<_> = relations.map(|(report, places)| RelationOutput { report, places }).collect();
+    CheckOutput {
         file: arguments.file.display().to_string(),
         form: form.form.code.clone(),
         form_version: form.form.version,

@@ -1,19 +1,20 @@
 //! `tamga protocols compare`: compares a table of an observer's own protocol copies with the ledger.
 
-use super::typed::{LeftOut, read_typed, the_form};
-use crate::args::ProtocolsCompare;
-use crate::day::known_definition;
-use crate::drafting::listed;
-use crate::failure::{Done, Failure};
-use crate::output::{CheckpointView, Output, open_source, scratch, standing};
-use crate::report::{audited_from, entries_read};
-use crate::sheet::SheetFile;
+use super::args::ProtocolsCompareArgs;
+use super::typed::{SkippedRows, read_protocol_table};
+use crate::support::audit::require_audit_with;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure};
+use crate::support::labels::abbreviate_list;
+use crate::support::ledger::{require_definition, scan_entries, select_form};
+use crate::support::output::{Output, headline};
+use crate::support::source::{open_source, scratch_space};
+use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::election::import::{RowFault, TypedProtocol};
-use tamga_client::evidence::Language;
 use tamga_client::report::Figure;
 use tamga_client::verify::{Opened, Weight};
 use tamga_ledger::definition::Definition;
@@ -24,68 +25,68 @@ use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 const NAME: &str = "protocols";
 /// The maximum number of units printed as text. `--json` and `--out` have all of them.
-const SHOWN: usize = 20;
+const UNITS_SHOWN_MAX: usize = 20;
 
 #[derive(Serialize)]
-struct Content {
+struct ComparisonOutput {
     checkpoint: CheckpointView,
     /// The number of copies that were compared with a protocol.
     compared: usize,
-    /// How many of those included votes. For the others, only the form's lines were compared.
+    /// The number of compared copies that included votes. For the others, only the form's lines were compared.
     with_votes: usize,
     /// Illegible figures, each with its row. They were not compared.
     illegible: Vec<(u64, RowFault)>,
     /// The copies that differ, largest vote difference first.
-    differing: Vec<Differing>,
+    differing: Vec<DifferingCopy>,
     /// Copies of units whose protocol is not in the ledger.
     without_protocol: Vec<String>,
     #[serde(flatten)]
-    left_out: LeftOut,
+    left_out: SkippedRows,
 }
 
 #[derive(Serialize)]
-struct Differing {
+struct DifferingCopy {
     row: u64,
     unit: String,
     #[serde(skip)]
     id: UnitId,
     /// The protocol's leaf in the ledger.
     leaf: u64,
-    figures: Vec<Apart>,
+    figures: Vec<FigureDifference>,
     /// Another protocol of the unit that matches the copy: either a superseded one or the machine count.
     #[serde(skip_serializing_if = "Option::is_none")]
-    same_as: Option<SameAs>,
+    same_as: Option<MatchingProtocol>,
 }
 
 #[derive(Clone, Copy, Serialize)]
-struct SameAs {
+struct MatchingProtocol {
     leaf: u64,
     basis: ProtocolBasis,
 }
 
 #[derive(Serialize)]
-struct Apart {
+struct FigureDifference {
     figure: Figure,
     copy: u64,
     ledger: u64,
 }
 
-impl Differing {
+impl DifferingCopy {
     /// Returns the sort key. Differences in votes rank above differences in lines, because votes decide seats.
     fn rank(&self) -> (u64, u64) {
         let most = |votes: bool| {
-            let apart = self.figures.iter().filter(|one| matches!(one.figure, Figure::Line(_)) != votes);
-            apart.map(|one| one.copy.abs_diff(one.ledger)).max().unwrap_or(0)
+            let differences = self.figures.iter().filter(|one| matches!(one.figure, Figure::Line(_)) != votes);
+            differences.map(|one| one.copy.abs_diff(one.ledger)).max().unwrap_or(0)
         };
         (most(true), most(false))
     }
 }
 
-impl SameAs {
+impl MatchingProtocol {
     /// Describes the matching protocol. Whether the change was justified is left to the reader.
     fn in_words(self, language: Language) -> String {
         let leaf = self.leaf;
@@ -105,21 +106,22 @@ impl SameAs {
     }
 }
 
-pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch(disk));
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // Report errors in the input files before starting a long audit.
-    let file = SheetFile::asked(&arguments.sheet)?;
-    let known = &known_definition(&opened)?;
-    let form = the_form(known, arguments.form.as_deref())?;
-    let (typed, left_out) = read_typed((&arguments.table, &arguments.of.format()), (known, form), true, disk, output)?;
-    let (checkpoint, state) = audited_from(&arguments.going, NAME, &opened, output.language(), output)?;
+    let file = SpreadsheetFile::from_args(&arguments.sheet)?;
+    let definition = &require_definition(&opened)?;
+    let form = select_form(definition, arguments.form.as_deref())?;
+    let (typed, left_out) =
+        read_protocol_table((&arguments.table, &arguments.input.format()), (definition, form), true, disk, output)?;
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();
     let mut compared = 0;
     let mut with_votes = 0;
     for copy in &typed.protocols {
-        let Some(one) = differences(copy, form, &state) else {
+        let Some(one) = compare_copy(copy, form, &state) else {
             let unit = copy.unit.to_string();
             if !without_protocol.contains(&unit) {
                 without_protocol.push(unit);
@@ -134,40 +136,41 @@ pub(super) fn run(arguments: &ProtocolsCompare, disk: &Arc<dyn Disk>, output: &O
         }
     }
     if !differing.is_empty() {
-        entries_read(&opened, output, |entries| {
+        scan_entries(&opened, output, |entries| {
             for (leaf, entry) in entries {
-                find_same(&mut differing, &typed.protocols, (leaf, &entry), form, &state);
+                find_matching_protocol(&mut differing, &typed.protocols, (leaf, &entry), form, &state);
             }
         })?;
     }
     differing.sort_by_key(|one| Reverse(one.rank()));
     let illegible = typed.illegible;
-    let content = Content { checkpoint, compared, with_votes, illegible, differing, without_protocol, left_out };
+    let content =
+        ComparisonOutput { checkpoint, compared, with_votes, illegible, differing, without_protocol, left_out };
     if let Some(file) = file {
-        file.write(&[content.table(known, form, output.language())], disk)?;
+        file.write(&[content.table(definition, form, output.language())], disk)?;
     }
     let (outcome, done) = match (compared, content.differing.len()) {
-        (0, _) => ("unchecked", Err(Failure::Shown(Weight::Unchecked))),
+        (0, _) => ("unchecked", Err(Failure::Reported(Weight::Unchecked))),
         (_, 0) => ("clean", Ok(())),
-        _ => ("findings", Err(Failure::Shown(Weight::Refuted))),
+        _ => ("findings", Err(Failure::Reported(Weight::Refuted))),
     };
-    output.print(NAME, outcome, &content, || content.text(known, form, output.language()));
+    output.print(NAME, outcome, &content, || content.text(definition, form, output.language()));
     done
 }
 
 /// Compares a copy with the protocol in force. Returns `None` if the unit has no protocol.
-fn differences(copy: &TypedProtocol, form: &Form, state: &State) -> Option<Differing> {
+fn compare_copy(copy: &TypedProtocol, form: &Form, state: &State) -> Option<DifferingCopy> {
     let protocol = state.unit(copy.unit)?.protocol(Basis::Hand)?;
-    let home = home(copy.unit, state);
+    let home = home_constituency(copy.unit, state);
     let papers = protocol.cells.get(&home).map_or(0, |(papers, _)| u64::from(*papers));
-    let figures = apart(copy, form, (&protocol.lines, &protocol.counts), (home, papers));
+    let figures = differing_figures(copy, form, (&protocol.lines, &protocol.counts), (home, papers));
     let row = copy.row;
     let unit = copy.unit.to_string();
     let leaf = protocol.leaf;
-    Some(Differing { row, unit, id: copy.unit, leaf, figures, same_as: None })
+    Some(DifferingCopy { row, unit, id: copy.unit, leaf, figures, same_as: None })
 }
 
-fn home(unit: UnitId, state: &State) -> u32 {
+fn home_constituency(unit: UnitId, state: &State) -> u32 {
     state.definition().station(unit.station).map_or(0, |station| station.constituency)
 }
 
@@ -175,39 +178,39 @@ fn home(unit: UnitId, state: &State) -> u32 {
 ///
 /// When there are few ballots, the ledger shows only their number. In that case the copy's total is compared instead,
 /// and lines that show how ballots were filled in are skipped.
-fn apart(
+fn differing_figures(
     copy: &TypedProtocol,
     form: &Form,
     (lines, counts): (&[LineValue], &[u64]),
     (home, papers): (u32, u64),
-) -> Vec<Apart> {
+) -> Vec<FigureDifference> {
     let hidden = counts.is_empty();
-    let tells = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
+    let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
     let mut figures = Vec::new();
-    for (code, value) in copy.lines.iter().filter(|(code, _)| !(hidden && tells(code))) {
+    for (code, value) in copy.lines.iter().filter(|(code, _)| !(hidden && discloses(code))) {
         let line = lines.iter().find(|line| line.code == *code);
         if let Some(line) = line.filter(|line| line.value != *value) {
-            figures.push(Apart { figure: Figure::Line(code.clone()), copy: *value, ledger: line.value });
+            figures.push(FigureDifference { figure: Figure::Line(code.clone()), copy: *value, ledger: line.value });
         }
     }
     for ((place, copy), ledger) in (1..).zip(&copy.counts).zip(counts) {
         if let Some(copy) = copy.filter(|copy| copy != ledger) {
-            figures.push(Apart { figure: Figure::Position(place), copy, ledger: *ledger });
+            figures.push(FigureDifference { figure: Figure::Position(place), copy, ledger: *ledger });
         }
     }
     if hidden && !copy.counts.is_empty() {
         // There is no total if any count is illegible.
         let sum = copy.counts.iter().try_fold(0_u64, |sum, count| Some(sum.saturating_add((*count)?)));
         if let Some(copy) = sum.filter(|sum| *sum != papers) {
-            figures.push(Apart { figure: Figure::Papers(home), copy, ledger: papers });
+            figures.push(FigureDifference { figure: Figure::Papers(home), copy, ledger: papers });
         }
     }
     figures
 }
 
 /// Sets `same_as` if the entry is another protocol of a differing unit and matches all the figures of its copy.
-fn find_same(
-    differing: &mut [Differing],
+fn find_matching_protocol(
+    differing: &mut [DifferingCopy],
     copies: &[TypedProtocol],
     (leaf, entry): (u64, &[u8]),
     form: &Form,
@@ -219,20 +222,20 @@ fn find_same(
     let Ok(protocol) = Protocol::from_bytes(&record.body) else { return };
     let Some(basis) = ProtocolBasis::from_number(protocol.basis) else { return };
     for one in differing.iter_mut().filter(|one| record.scope == Scope::Unit(one.id)) {
-        let home = home(one.id, state);
+        let home = home_constituency(one.id, state);
         let papers = protocol.cells.iter().find(|cell| cell.constituency == home);
         let papers = papers.map_or(0, |cell| u64::from(cell.papers));
         let copy = copies.iter().find(|copy| copy.row == one.row);
-        let same = |copy| apart(copy, form, (&protocol.lines, &protocol.counts), (home, papers)).is_empty();
+        let same = |copy| differing_figures(copy, form, (&protocol.lines, &protocol.counts), (home, papers)).is_empty();
         // If both counts match, assume that the copy is of the members' paper protocol, not the machine's.
-        if copy.is_some_and(same) && one.same_as.is_none_or(|known| known.basis == ProtocolBasis::Machine) {
-            one.same_as = Some(SameAs { leaf, basis });
+        if copy.is_some_and(same) && one.same_as.is_none_or(|definition| definition.basis == ProtocolBasis::Machine) {
+            one.same_as = Some(MatchingProtocol { leaf, basis });
         }
     }
 }
 
 /// Returns a figure's label as it is printed on the paper form.
-fn figure_word(figure: &Figure, unit: UnitId, known: &Definition, form: &Form, language: Language) -> String {
+fn figure_label(figure: &Figure, unit: UnitId, definition: &Definition, form: &Form, language: Language) -> String {
     match figure {
         Figure::Line(code) => {
             let title = form.lines.iter().find(|line| line.code == *code).map(|line| &line.title);
@@ -240,7 +243,8 @@ fn figure_word(figure: &Figure, unit: UnitId, known: &Definition, form: &Form, l
             format!("{code}. {title}")
         }
         Figure::Position(position) => {
-            let home = known.station(unit.station).and_then(|station| known.constituency(station.constituency));
+            let home =
+                definition.station(unit.station).and_then(|station| definition.constituency(station.constituency));
             let candidates = home.map_or(&[][..], |home| &home.candidates);
             let place = (*position as usize).saturating_sub(1);
             match candidates.get(place) {
@@ -253,11 +257,11 @@ fn figure_word(figure: &Figure, unit: UnitId, known: &Definition, form: &Form, l
     }
 }
 
-impl Content {
-    fn text(&self, known: &Definition, form: &Form, language: Language) -> String {
+impl ComparisonOutput {
+    fn text(&self, definition: &Definition, form: &Form, language: Language) -> String {
         let compared = self.compared;
         let differing = self.differing.len();
-        let mut text = format!("{}\n  {}\n", standing(true, language), self.checkpoint.line_in(language));
+        let mut text = format!("{}\n  {}\n", headline(true, language), self.checkpoint.describe(language));
         let _ =
             writeln!(text, "{}", say!(language, "{compared} copies compared, {differing} differ", compared, differing));
         if self.with_votes < compared {
@@ -272,17 +276,17 @@ impl Content {
         if !self.illegible.is_empty() {
             let row = language.say("row");
             let one = |(line, fault): &(u64, RowFault)| format!("{row} {line}: {}", language.fault(&fault.to_string()));
-            let figures = listed(&self.illegible.iter().map(one).collect::<Vec<_>>());
+            let figures = abbreviate_list(&self.illegible.iter().map(one).collect::<Vec<_>>());
             let what = say!(language, "figures that cannot be read, and were NOT compared: {figures}", figures);
             let _ = writeln!(text, "{what}");
         }
-        for one in self.differing.iter().take(SHOWN) {
+        for one in self.differing.iter().take(UNITS_SHOWN_MAX) {
             let unit = &one.unit;
             let row = one.row;
             let leaf = one.leaf;
             let _ = writeln!(text, "{}", say!(language, "unit {unit} (row {row}; entry {leaf})", unit, row, leaf));
-            for Apart { figure, copy, ledger } in &one.figures {
-                let figure = figure_word(figure, one.id, known, form, language);
+            for FigureDifference { figure, copy, ledger } in &one.figures {
+                let figure = figure_label(figure, one.id, definition, form, language);
                 let line = say!(language, "{figure}: copy {copy}, ledger {ledger}", figure, copy, ledger);
                 let _ = writeln!(text, "  {line}");
             }
@@ -290,8 +294,8 @@ impl Content {
                 let _ = writeln!(text, "  {}", same_as.in_words(language));
             }
         }
-        if differing > SHOWN {
-            let _ = writeln!(text, "… {} {}", language.say("and more:"), differing - SHOWN);
+        if differing > UNITS_SHOWN_MAX {
+            let _ = writeln!(text, "… {} {}", language.say("and more:"), differing - UNITS_SHOWN_MAX);
         }
         if !self.without_protocol.is_empty() {
             let what = language.say("no protocol in the ledger yet");
@@ -302,7 +306,7 @@ impl Content {
     }
 
     /// Builds a table with one row for each figure that differs.
-    fn table(&self, known: &Definition, form: &Form, language: Language) -> Table {
+    fn table(&self, definition: &Definition, form: &Form, language: Language) -> Table {
         let columns = [
             Column::from(language.say("Title of the station")).name(),
             Column::from(language.say("Figure")).name(),
@@ -316,11 +320,11 @@ impl Content {
         ];
         let mut table = Table::new(language.say("Copies that differ"), language, columns);
         for one in &self.differing {
-            let title = known.station(one.id.station).map(|station| &station.title);
-            for Apart { figure, copy, ledger } in &one.figures {
+            let title = definition.station(one.id.station).map(|station| &station.title);
+            for FigureDifference { figure, copy, ledger } in &one.figures {
                 table.push([
                     title.into(),
-                    figure_word(figure, one.id, known, form, language).into(),
+                    figure_label(figure, one.id, definition, form, language).into(),
                     one.id.station.into(),
                     one.id.unit.into(),
                     Cell::from(*copy),

@@ -7,18 +7,21 @@
 //! All drafts also go into one file, which is signed and submitted with one command each. Under rules version 4 there
 //! is only that file, because it also holds the proofs, and there are no parts.
 
-use super::explain_broken;
-use super::typed::{LeftOut, read_typed, the_form, unusable_table};
-use crate::args::{BasisName, Figures, ProtocolArguments, ProtocolsEnter};
-use crate::counts::made_seed;
-use crate::day::{known_definition, protocol_of};
-use crate::drafting::{ready_all, scribe};
-use crate::failure::{Done, Failure, failed, said, unread, unwritten};
-use crate::governance::{record_key, write};
-use crate::output::{Output, open_source};
-use crate::proofs::draft_for_protocol;
-use crate::second_signature::{has_rules_4, named_or_commission, require_second_signer};
-use crate::words::verdict_in_words;
+use super::args::ProtocolsEnterArgs;
+use super::typed::{SkippedRows, read_protocol_table, report_unusable_table};
+use crate::commands::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
+use crate::commands::record::draft::counts::create_seed_if_missing;
+use crate::commands::record::draft::proofs::draft_protocol_proofs;
+use crate::commands::record::draft::protocol::{build_protocol, explain_broken_protocol};
+use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use crate::support::files::write_file;
+use crate::support::keys::load_record_key;
+use crate::support::labels::translate_verdict;
+use crate::support::ledger::{has_rules_4, record_builder, require_definition, select_form};
+use crate::support::output::Output;
+use crate::support::preview::number_drafts;
+use crate::support::signers::{require_second_signer, signers_or_commission};
+use crate::support::source::open_source;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -26,13 +29,12 @@ use std::sync::Arc;
 use tamga_client::author::{DraftSet, check_protocol};
 use tamga_client::counting::Opening;
 use tamga_client::election::import::{ImportError, RowFault, RowFaults, TypedProtocol, complete};
-use tamga_client::evidence::Language;
 use tamga_client::verify::Opened;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 const NAME: &str = "protocols";
 /// The maximum number of drafts per run. Nodes reserve up to 128 sequence numbers ahead, and the ledger refuses a
@@ -42,16 +44,16 @@ const DRAFTS_MAX: usize = 100;
 const SET_FILE: &str = "protocols.drafts";
 
 #[derive(Serialize)]
-struct Entered {
-    drafts: Vec<Written>,
+struct EnterOutput {
+    drafts: Vec<DraftFileView>,
     /// The file with all drafts.
     file: PathBuf,
     #[serde(flatten)]
-    left_out: LeftOut,
+    left_out: SkippedRows,
 }
 
 #[derive(Serialize)]
-struct Written {
+struct DraftFileView {
     row: u64,
     unit: String,
     file: String,
@@ -61,61 +63,62 @@ struct Written {
     expected: Option<String>,
 }
 
-pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
-    let signers = named_or_commission(&opened, &arguments.by, disk)?;
+    let signers = signers_or_commission(&opened, &arguments.by, disk)?;
     require_second_signer(&opened, &signers)?;
     if arguments.secrets.is_none() && !has_rules_4(&opened) {
-        return Err(said!("give --secrets: the totals cannot be opened without the files in that folder"));
+        return Err(usage_error!("give --secrets: the totals cannot be opened without the files in that folder"));
     }
-    let known = known_definition(&opened)?;
-    let form = the_form(&known, arguments.form.as_deref())?;
+    let definition = require_definition(&opened)?;
+    let form = select_form(&definition, arguments.form.as_deref())?;
     let (typed, left_out) =
-        read_typed((&arguments.table, &arguments.of.format()), (&known, form), false, disk, output)?;
+        read_protocol_table((&arguments.table, &arguments.input.format()), (&definition, form), false, disk, output)?;
     // Draft nothing if the table has any error.
-    let unusable = |error| unusable_table(&arguments.table, error, output);
-    complete(&typed, &known, form).map_err(unusable)?;
+    let unusable = |error| report_unusable_table(&arguments.table, error, output);
+    complete(&typed, &definition, form).map_err(unusable)?;
     let rows = typed.protocols.len();
     if rows > DRAFTS_MAX {
         let most = DRAFTS_MAX;
-        return Err(said!(
+        return Err(usage_error!(
             "the table has {rows} protocols, and at most {most} are drafted at once: divide it",
             rows,
             most
         ));
     }
-    let scans = scans(&typed.protocols, &arguments.scans, disk)?.map_err(unusable)?;
-    let key = arguments.reserve_with.as_ref().map(|path| record_key(disk, path, &arguments.passphrase)).transpose()?;
+    let scans = find_scans(&typed.protocols, &arguments.scans, disk)?.map_err(unusable)?;
+    let key =
+        arguments.reserve_with.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase)).transpose()?;
     for folder in std::iter::once(&arguments.out).chain(&arguments.secrets) {
-        disk.create_dir_all(folder).map_err(|error| unwritten(folder, error))?;
+        disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
     let mut drafts = Vec::new();
     for (one, scan) in typed.protocols.iter().zip(&scans) {
-        let (body, openings) = transcribe(one, scan, arguments, (&opened, &known, form), disk)?;
-        let protocol = scribe(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(failed)?;
-        let proofs = draft_for_protocol(&protocol, openings, &signers, &opened, output)?;
+        let (body, openings) = transcribe(one, scan, arguments, (&opened, &definition, form), disk)?;
+        let protocol = record_builder(&opened).draft(Scope::Unit(one.unit), &signers, &body).map_err(library_error)?;
+        let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
     }
     if drafts.len() > DRAFTS_MAX {
-        return Err(said!(
+        return Err(usage_error!(
             "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: divide the table",
             count = drafts.len(),
             most = DRAFTS_MAX
         ));
     }
-    let drafts = ready_all(&opened, drafts, (arguments.sequence, key.as_ref()), output)?;
-    let mut entered = Entered { drafts: Vec::new(), file: arguments.out.join(SET_FILE), left_out };
-    let set = DraftSet::new(drafts.iter().map(|(draft, _)| draft.clone()).collect()).map_err(failed)?;
-    write(disk, &entered.file, &set.to_bytes())?;
+    let drafts = number_drafts(&opened, drafts, (arguments.sequence, key.as_ref()), output)?;
+    let mut entered = EnterOutput { drafts: Vec::new(), file: arguments.out.join(SET_FILE), left_out };
+    let set = DraftSet::new(drafts.iter().map(|(draft, _)| draft.clone()).collect()).map_err(library_error)?;
+    write_file(disk, &entered.file, &set.to_bytes())?;
     let protocols = drafts.iter().filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
     for (one, (draft, outlook)) in typed.protocols.iter().zip(protocols) {
         let mut path = entered.file.clone();
         if !has_rules_4(&opened) {
-            path = file(&arguments.out, one.unit, "cbor");
-            write(disk, &path, draft.bytes())?;
+            path = unit_file(&arguments.out, one.unit, "cbor");
+            write_file(disk, &path, draft.bytes())?;
         }
-        entered.drafts.push(Written {
+        entered.drafts.push(DraftFileView {
             row: one.row,
             unit: one.unit.to_string(),
             file: path.display().to_string(),
@@ -127,13 +130,13 @@ pub(super) fn run(arguments: &ProtocolsEnter, disk: &Arc<dyn Disk>, output: &Out
     Ok(())
 }
 
-impl Entered {
+impl EnterOutput {
     fn text(&self, language: Language) -> String {
         let mut text = self.left_out.text(language);
-        for Written { row, unit, file, expected, .. } in &self.drafts {
+        for DraftFileView { row, unit, file, expected, .. } in &self.drafts {
             let expected = expected
                 .as_ref()
-                .map_or_else(String::new, |expected| format!("  {}", verdict_in_words(expected, language)));
+                .map_or_else(String::new, |expected| format!("  {}", translate_verdict(expected, language)));
             let _ = writeln!(text, "{} {row}  {unit:<8} → {file}{expected}", language.say("row"));
         }
         let drafts = self.drafts.len();
@@ -146,23 +149,24 @@ impl Entered {
     }
 }
 
-fn file(folder: &Path, unit: UnitId, ending: &str) -> PathBuf {
-    folder.join(format!("{}-{}.{ending}", unit.station, unit.unit))
+fn unit_file(folder: &Path, unit: UnitId, extension: &str) -> PathBuf {
+    folder.join(format!("{}-{}.{extension}", unit.station, unit.unit))
 }
 
 /// Finds each unit's scan: `12-1.pdf`, or `12.pdf` for a station's first unit. Reports all missing scans together.
-fn scans(
+fn find_scans(
     protocols: &[TypedProtocol],
     folder: &Path,
     disk: &Arc<dyn Disk>,
 ) -> Result<Result<Vec<PathBuf>, ImportError>, Failure> {
-    let names = disk.list(folder).map_err(|error| unread(folder, error))?;
+    let names = disk.list(folder).map_err(|error| read_error(folder, error))?;
     let mut found = Vec::new();
     let mut missing = RowFaults::default();
     for TypedProtocol { row, unit: UnitId { station, unit }, .. } in protocols {
         let short = (*unit == 1).then(|| format!("{station}."));
-        let called = [Some(format!("{station}-{unit}.")), short];
-        let scan = called.iter().flatten().find_map(|start| names.iter().find(|name| name.starts_with(start.as_str())));
+        let prefixes = [Some(format!("{station}-{unit}.")), short];
+        let scan =
+            prefixes.iter().flatten().find_map(|start| names.iter().find(|name| name.starts_with(start.as_str())));
         match scan {
             Some(name) => found.push(folder.join(name)),
             None => {
@@ -178,15 +182,15 @@ fn scans(
 fn transcribe(
     one: &TypedProtocol,
     scan: &Path,
-    arguments: &ProtocolsEnter,
+    arguments: &ProtocolsEnterArgs,
     (opened, known, form): (&Opened<'_>, &Definition, &Form),
     disk: &Arc<dyn Disk>,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
-    let secret = |ending: &str| arguments.secrets.as_ref().map(|folder| file(folder, one.unit, ending));
+    let secret = |extension: &str| arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, extension));
     let seed = secret("seed");
     // Never replace an existing seed: it is the only way to open what was committed with it.
     if let Some(seed) = &seed {
-        made_seed(seed, disk)?;
+        create_seed_if_missing(seed, disk)?;
     }
     // No count is missing here: an incomplete table was rejected earlier.
     let counts: Vec<u64> = one.counts.iter().flatten().copied().collect();
@@ -194,9 +198,10 @@ fn transcribe(
     let home = known.shown_constituency(one.unit.station);
     // With few ballots the counts could reveal how individuals voted, so they are committed but not shown.
     let hidden = papers > 0 && papers < u64::from(opened.trust.election().cell_papers_min);
-    let tells = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
-    let lines = one.lines.iter().map(|(code, value)| (code.clone(), if hidden && tells(code) { 0 } else { *value }));
-    let figures = Figures {
+    let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
+    let lines =
+        one.lines.iter().map(|(code, value)| (code.clone(), if hidden && discloses(code) { 0 } else { *value }));
+    let figures = FiguresArgs {
         form: Some(form.code.clone()),
         form_version: form.version,
         lines: lines.collect(),
@@ -205,7 +210,7 @@ fn transcribe(
         dissenting: Vec::new(),
         scan: Some(scan.to_owned()),
     };
-    let protocol = ProtocolArguments {
+    let protocol = ProtocolArgs {
         figures,
         basis: BasisName::Transcribed,
         remote: if hidden { vec![(home, counts)] } else { Vec::new() },
@@ -216,10 +221,10 @@ fn transcribe(
         explanation: 0,
     };
     let scope = Scope::Unit(one.unit);
-    let (body, openings) = protocol_of(&protocol, scope, opened, known, disk)?;
+    let (body, openings) = build_protocol(&protocol, scope, opened, known, disk)?;
     // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
     if let Err(error) = check_protocol(form, &body) {
-        eprintln!("tamga: WARNING: row {}: {}", one.row, explain_broken(&error, form, &body, Language::En));
+        eprintln!("tamga: WARNING: row {}: {}", one.row, explain_broken_protocol(&error, form, &body, Language::En));
     }
     Ok((body, openings))
 }

@@ -1,35 +1,24 @@
 //! Reads tables of protocols for an election whose definition is in the ledger.
 
-use crate::election::{OmittedView, refused};
-use crate::failure::{Failure, said};
-use crate::governance::read;
-use crate::output::Output;
+use crate::support::error::{Failure, usage_error};
+use crate::support::files::read_file;
+use crate::support::import_report::{OmittedView, report_import_error};
+use crate::support::output::Output;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::election::import::{ImportError, TypedProtocols, read_protocols};
-use tamga_client::evidence::Language;
 use tamga_client::verify::Weight;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{BOOK_BYTES_MAX, Format, Omissions, Table};
-use tamga_words::say;
-
-/// Returns the newest version of the named form, or of the election's only form.
-pub(crate) fn the_form<'a>(known: &'a Definition, code: Option<&str>) -> Result<&'a Form, Failure> {
-    let named = || known.forms().values().filter(|form| code.is_none_or(|code| form.code == code));
-    let newest = named().max_by_key(|form| form.version);
-    newest.filter(|newest| named().all(|form| form.code == newest.code)).ok_or_else(|| {
-        let all = known.forms().values().map(|form| form.code.as_str()).collect::<Vec<_>>().join(", ");
-        said!("name one form of the election with --form: {all}", all)
-    })
-}
+use tamga_words::{Language, say};
 
 /// The rows and columns of a table that were not read.
 #[derive(Serialize)]
-pub(super) struct LeftOut {
+pub(super) struct SkippedRows {
     /// Rows without any figure.
     blank: Vec<u64>,
     /// Rows that are totals.
@@ -38,7 +27,7 @@ pub(super) struct LeftOut {
     omitted: OmittedView,
 }
 
-impl LeftOut {
+impl SkippedRows {
     fn new(typed: &TypedProtocols, omitted: Omissions) -> Self {
         let omitted = OmittedView::from(omitted).with_unused_columns(typed.unused.clone());
         Self { blank: typed.blank.clone(), sums: typed.totals.clone(), omitted }
@@ -62,30 +51,34 @@ impl LeftOut {
 
 /// Reads a table of protocols. `several` allows more than one row per unit, which is right for observers' copies but
 /// not for the protocols that a commission enters.
-pub(super) fn read_typed(
+pub(super) fn read_protocol_table(
     (table, format): (&Path, &Format),
     (known, form): (&Definition, &Form),
     several: bool,
     disk: &Arc<dyn Disk>,
     output: &Output,
-) -> Result<(TypedProtocols, LeftOut), Failure> {
-    let bytes = read(disk, table, BOOK_BYTES_MAX)?;
+) -> Result<(TypedProtocols, SkippedRows), Failure> {
+    let bytes = read_file(disk, table, BOOK_BYTES_MAX)?;
     let opened = Table::open(&bytes[..], format).map_err(ImportError::from);
     let typed = opened.and_then(|rows| read_protocols(rows, known, form, several));
-    let (typed, omitted) = typed.map_err(|error| unusable_table(table, error, output))?;
+    let (typed, omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
     if typed.protocols.is_empty() {
         let table = table.display();
         let columns = typed.unused.join(", ");
-        return Err(said!("{table}: no row has a figure; columns that were not read: {columns}", table, columns));
+        return Err(usage_error!(
+            "{table}: no row has a figure; columns that were not read: {columns}",
+            table,
+            columns
+        ));
     }
-    let left_out = LeftOut::new(&typed, omitted);
+    let left_out = SkippedRows::new(&typed, omitted);
     Ok((typed, left_out))
 }
 
 /// Reports every error in a table. The outcome is "unchecked", because nothing was compared or drafted.
-pub(super) fn unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
-    match refused("protocols", table, error, output) {
-        Failure::Shown(_) => Failure::Shown(Weight::Unchecked),
+pub(super) fn report_unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
+    match report_import_error("protocols", table, error, output) {
+        Failure::Reported(_) => Failure::Reported(Weight::Unchecked),
         other => other,
     }
 }

@@ -1,35 +1,35 @@
 //! Prints one constituency: its counts, its winners, and what could still change them.
 
-use super::territories::turnout_line;
-use super::{coverage, list, missing};
-use crate::drafting::listed;
+use super::{format_coverage, format_missing_units, join_list};
+use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
 use std::fmt::Write as _;
-use tamga_client::evidence::Language;
 use tamga_client::report::{advisory_note, is_single_office, majority_in_words, outcome_lines};
 use tamga_client::verify::ConstituencyView;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{BasisResult, CertainResult, ConstituencyResult, Elected, Flip, Outcome, Seats, Shares};
-use tamga_words::{results as words, say};
+use tamga_ledger::tally::{
+    BasisResult, CertainResult, ConstituencyResult, Elected, Flip, Outcome, Seats, Shares, Turnout,
+};
+use tamga_words::{Language, results as words, say};
 
 /// Returns a constituency's heading. An election for one office has no constituency to mention.
-pub(crate) fn heading(known: &Constituency, definition: &Definition, language: Language) -> String {
-    let title = language.of(&known.title.ky, &known.title.ru, &known.title.en);
+pub(super) fn constituency_heading(constituency: &Constituency, definition: &Definition, language: Language) -> String {
+    let title = language.of(&constituency.title.ky, &constituency.title.ru, &constituency.title.en);
     match is_single_office(definition) {
         true => title.to_owned(),
-        false => format!("{} {} {title}", language.say("Constituency"), known.number),
+        false => format!("{} {} {title}", language.say("Constituency"), constituency.number),
     }
 }
 
 /// Returns the label of each ballot position: the candidates, "against all" and "invalid".
-pub(super) fn choices(known: &Constituency, language: Language) -> Vec<&str> {
-    let names = known.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
+pub(super) fn position_labels(constituency: &Constituency, language: Language) -> Vec<&str> {
+    let names = constituency.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
     names.chain([language.say("against all"), language.say("invalid")]).collect()
 }
 
 /// Everything that is printed about one constituency.
-pub(super) struct Section<'a> {
+pub(super) struct ConstituencySection<'a> {
     pub(super) definition: &'a Definition,
     pub(super) known: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
@@ -38,23 +38,23 @@ pub(super) struct Section<'a> {
     pub(super) language: Language,
 }
 
-impl Section<'_> {
+impl ConstituencySection<'_> {
     pub(super) fn text(&self) -> String {
         let Self { definition, known, row, view, certain, language } = *self;
-        let mut lines = vec![heading(known, definition, language)];
+        let mut lines = vec![constituency_heading(known, definition, language)];
         let reported = |result: &BasisResult| match certain.advisory {
-            true => basis(result, language),
+            true => format_basis(result, language),
             // Version 4 opens no machine total, and its bound says whether the hand total is outstanding.
-            false => format!("{} {}", language.say("units"), coverage(result.coverage)),
+            false => format!("{} {}", language.say("units"), format_coverage(result.coverage)),
         };
-        let lacking = missing(&view.missing_by_hand, "; ", language);
+        let lacking = format_missing_units(&view.missing_by_hand, "; ", language);
         lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), reported(&row.hand)));
         let machine = reported(&row.machine);
-        let lacking = missing(&view.missing_by_machine, "; ", language);
+        let lacking = format_missing_units(&view.missing_by_machine, "; ", language);
         let preliminary = language.say("preliminary");
         lines.push(format!("{:<10} {machine} ({preliminary}){lacking}", language.say("by machine")));
         lines.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
-        format!("{}\n\n{}", lines.join("\n  "), standing(row, view, certain, language))
+        format!("{}\n\n{}", lines.join("\n  "), format_seat_holders(row, view, certain, language))
     }
 
     /// Formats the result under rules version 4.
@@ -101,7 +101,7 @@ impl Section<'_> {
             _ => &[],
         };
         lines.extend(self.count_lines(&shares, elected));
-        lines.push(seats(row, view, known.seats, language));
+        lines.push(format_seats(row, view, known.seats, language));
         if definition.needs_majority() && row.recounts().is_empty() {
             lines.extend(majority_in_words(known, row, language));
         }
@@ -125,20 +125,20 @@ impl Section<'_> {
             let mark = if elected.iter().any(|one| one.position == position) { "*" } else { " " };
             let hand = row.hand.counts.get(place).copied().unwrap_or(0);
             let machine = row.machine.counts.get(place).copied().unwrap_or(0);
-            let share = percent(shares, place, language);
+            let share = format_share(shares, place, language);
             format!(
                 "{mark} {position:>3}  {name:<32}  {by_hand} {hand:>8} {share:>8}  {by_machine} {machine:>8}{struck}"
             )
         };
-        choices(known, language).into_iter().enumerate().map(line).collect()
+        position_labels(known, language).into_iter().enumerate().map(line).collect()
     }
 }
 
-fn seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language: Language) -> String {
+fn format_seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language: Language) -> String {
     let recounts = row.recounts();
     match &row.seats {
         _ if !recounts.is_empty() => {
-            let units = listed(&recounts);
+            let units = abbreviate_list(&recounts);
             say!(language, "seats: papers are being counted again in {units}, nobody can be named yet", units)
         }
         _ if row.standing.second_round.is_some() => {
@@ -146,8 +146,8 @@ fn seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language
         }
         Seats::Filled { elected } => {
             let given = elected.len();
-            let said = say!(language, "{given} of {seats} seats given (*)", given, seats);
-            said + &closest(view, language)
+            let description = say!(language, "{given} of {seats} seats given (*)", given, seats);
+            description + &format_closest_margin(view, language)
         }
         Seats::Incomplete => language.say("seats: counts are missing, nobody can be named yet").to_owned(),
         Seats::Annulled => language.say("ANNULLED: an act in force says that the vote here is void").to_owned(),
@@ -158,27 +158,32 @@ fn seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, language
             papers
         ),
         Seats::NeedsLot { tied, .. } => {
-            let tied = list(tied.iter());
+            let tied = join_list(tied.iter());
             say!(language, "a tie between positions {tied} decides a seat: a lot is due", tied)
         }
     }
 }
 
 /// Describes who holds the seats now, and what could change that.
-fn standing(row: &ConstituencyResult, view: &ConstituencyView, certain: &CertainResult, language: Language) -> String {
+fn format_seat_holders(
+    row: &ConstituencyResult,
+    view: &ConstituencyView,
+    certain: &CertainResult,
+    language: Language,
+) -> String {
     let mut text = String::new();
     if let Some(declared) = &row.standing.declared {
         let fits = if declared.as_computed { language.say("as computed") } else { language.say("NOT as computed") };
         let what = language.say("declared elected by the act at leaf");
-        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, list(declared.positions.iter()));
+        let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, join_list(declared.positions.iter()));
     }
     if row.elected().is_some_and(|elected| elected != row.standing.seated) {
         let what = language.say("seats are held by");
-        let _ = writeln!(text, "  {what}: {}", list(row.standing.seated.iter()));
+        let _ = writeln!(text, "  {what}: {}", join_list(row.standing.seated.iter()));
     }
     if !row.standing.vacant.is_empty() {
         let what = language.say("given back, no successor yet");
-        let _ = writeln!(text, "  {what}: {}", list(row.standing.vacant.iter()));
+        let _ = writeln!(text, "  {what}: {}", join_list(row.standing.vacant.iter()));
     }
     if certain.advisory && row.hand.remote_uncertain > 0 {
         let papers = row.hand.remote_uncertain;
@@ -191,14 +196,14 @@ fn standing(row: &ConstituencyResult, view: &ConstituencyView, certain: &Certain
     if !view.flips.is_empty() {
         let station = language.say("station");
         let back = language.say("reinstated");
-        let named = |flip: &Flip| {
+        let describe_flip = |flip: &Flip| {
             let place = flip
                 .unit
                 .map_or_else(|| format!("{station} {}", flip.station), |unit| format!("{}/{unit}", flip.station));
             if flip.annulled_now { format!("{place} ({back})") } else { place }
         };
         let what = language.say("without one of these the outcome is another");
-        let _ = writeln!(text, "  {what}: {}", list(view.flips.iter().map(named)));
+        let _ = writeln!(text, "  {what}: {}", join_list(view.flips.iter().map(describe_flip)));
     }
     if !text.is_empty() {
         text.push('\n');
@@ -207,7 +212,7 @@ fn standing(row: &ConstituencyResult, view: &ConstituencyView, certain: &Certain
 }
 
 /// Describes the elected candidate with the smallest margin.
-fn closest(view: &ConstituencyView, language: Language) -> String {
+fn format_closest_margin(view: &ConstituencyView, language: Language) -> String {
     let margins = view.margins.iter().flatten();
     let elected = margins.filter(|margin| margin.elected);
     let least = elected.filter_map(|margin| Some((margin.votes?, margin.position))).min();
@@ -240,14 +245,19 @@ fn shares_with_base(
 }
 
 /// Formats one share. Returns an empty string if there is none.
-pub(super) fn percent(shares: &Shares, place: usize, language: Language) -> String {
+pub(super) fn format_share(shares: &Shares, place: usize, language: Language) -> String {
     let Shares::Shown { hundredths } = shares else { return String::new() };
     hundredths.get(place).map_or_else(String::new, |share| language.share(*share))
 }
 
-fn basis(result: &BasisResult, language: Language) -> String {
+fn format_basis(result: &BasisResult, language: Language) -> String {
     let remote = if result.remote_opened { language.say("in") } else { language.say("not yet in") };
     let units = language.say("units");
     let cast = language.say("papers cast elsewhere");
-    format!("{units} {}, {cast} {remote}", coverage(result.coverage))
+    format!("{units} {}, {cast} {remote}", format_coverage(result.coverage))
+}
+
+pub(super) fn turnout_line(turnout: &Turnout, language: Language) -> String {
+    let share = turnout.hundredths.map_or_else(|| "-".to_owned(), |share| language.share(share));
+    say!(language, "Turnout: {share} ({voters} of {roll})", share, voters = turnout.voters, roll = turnout.roll)
 }

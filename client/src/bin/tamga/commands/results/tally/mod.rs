@@ -1,26 +1,25 @@
 //! `tamga results`: prints the election's results, but only if the ledger passes its audit.
 
 mod constituency;
+mod since;
 mod territories;
 
-pub(crate) use constituency::heading;
-
-use crate::args::Results;
-use crate::drafting::listed;
-use crate::duplicates::survivor_in_words;
-use crate::failure::{Done, failed, no_constituency, said};
-use crate::memory::go_on_to;
-use crate::output::{CheckpointView, Output, open_source, scratch, standing as verdict};
-use crate::report::refused;
-use crate::sheet::SheetFile;
-use crate::words::{about_word, effect_word, issuer_word, withheld_word};
-use constituency::Section;
+use super::args::ResultsArgs;
+use crate::support::audit::report_failed_audit;
+use crate::support::audit_cache::resume_audit_with_earlier;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, library_error, unknown_constituency, usage_error};
+use crate::support::labels::{abbreviate_list, describe_surviving_copy};
+use crate::support::output::{Output, headline};
+use crate::support::source::{open_source, scratch_space};
+use crate::support::spreadsheet::SpreadsheetFile;
+use constituency::ConstituencySection;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
-use tamga_client::evidence::Language;
 use tamga_client::report::{
-    Stamp, SurvivingCopy, all_result_tables, is_single_office, surviving_copies, withheld_word_v4,
+    Stamp, SurvivingCopy, about_word, all_result_tables, effect_word, is_single_office, issuer_word, surviving_copies,
+    withheld_word, withheld_word_v4,
 };
 use tamga_client::verify::{CertainView, Opened, ResultsView, cited, results};
 use tamga_ledger::definition::Definition;
@@ -28,17 +27,18 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Coverage, Shares};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
-use tamga_words::say;
+use tamga_words::{Language, say};
+use territories::{format_territory, format_territory_overview};
 
 #[derive(Serialize)]
-struct Content {
+struct ResultsOutput {
     checkpoint: CheckpointView,
     /// The number of entries that the results are based on: the checkpoint's size, or an earlier size if requested.
     size: u64,
     results: ResultsView,
-    /// The result since rules version 4, and advisory before.
+    /// The outcome that outstanding ballots cannot change. It is official from rules version 4, and advisory before.
     certain: CertainView,
-    /// Empty unless the election requires a majority.
+    /// The shares that decide each seat. Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     deciding_shares: Vec<DecidingShares>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -49,29 +49,29 @@ struct Content {
 #[derive(Serialize)]
 struct DecidingShares {
     constituency: u32,
-    /// The base of the shares: all ballots counted by hand, or since rules version 4 what the definition names.
+    /// The base of the shares: all ballots counted by hand, or from rules version 4 the base that the definition sets.
     took_part: u64,
     shares: Shares,
 }
 
-pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let place = &arguments.place;
-    let file = SheetFile::asked(&arguments.sheet)?;
+    let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch(disk));
+    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     if let Some(since) = arguments.since {
         let newest_ms = opened.trust.election().official_hours.last().map_or(0, |hour| hour.at_ms);
-        return crate::since::run(arguments, since.on_day_of(newest_ms), &opened, output);
+        return since::run(arguments, since.on_day_of(newest_ms), &opened, output);
     }
-    let earlier = arguments.size.or(arguments.before).map(TreeSize::new).transpose().map_err(failed)?;
-    let (audited, checkpoint) = go_on_to(&opened, &arguments.going, earlier, output)?;
+    let earlier = arguments.size.or(arguments.before).map(TreeSize::new).transpose().map_err(library_error)?;
+    let (audited, checkpoint) = resume_audit_with_earlier(&opened, &arguments.cache, earlier, output)?;
     if !audited.report.ok {
-        return Err(refused("results", checkpoint, audited.report, output.language(), output));
+        return Err(report_failed_audit("results", checkpoint, audited.report, output.language(), output));
     }
     let checkpoint = match earlier {
         None => {
             let from_audit = checkpoint.from_audit;
-            CheckpointView { from_audit, ..CheckpointView::of(&cited(&opened, &audited.state)?, &opened.trust) }
+            CheckpointView { from_audit, ..CheckpointView::new(&cited(&opened, &audited.state)?, &opened.trust) }
         }
         Some(_) => checkpoint,
     };
@@ -80,7 +80,7 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
         Some(size) => audited.earlier.ok_or_else(|| {
             let covered = opened.size().get();
             let asked = size.get();
-            said!("the checkpoint covers {covered} entries, not {asked}", covered, asked)
+            usage_error!("the checkpoint covers {covered} entries, not {asked}", covered, asked)
         })?,
     };
     // Entries may follow the Archive seal, but they do not change the results.
@@ -89,14 +89,14 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
     let mut certain = CertainView::new(&state);
     if let Some(number) = arguments.territory {
         if state.definition().territory(number).is_none() {
-            return Err(said!("there is no territory {number}", number));
+            return Err(usage_error!("there is no territory {number}", number));
         }
         keep_territory(&mut results, &mut certain, state.definition(), number);
     }
     if let Some(number) = arguments.constituency {
         keep_constituency(&mut results, &mut certain, number);
         if results.constituencies.is_empty() {
-            return Err(no_constituency(number));
+            return Err(unknown_constituency(number));
         }
     }
     let by_majority = results.tally.constituencies.iter().filter(|_| state.definition().needs_majority());
@@ -110,7 +110,7 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
         })
         .collect();
     let surviving_copies = surviving_copies(state.acts(), state.time_ms());
-    let content = Content { checkpoint, size, results, certain, deciding_shares, surviving_copies };
+    let content = ResultsOutput { checkpoint, size, results, certain, deciding_shares, surviving_copies };
     if let Some(file) = file {
         let stamp = Stamp {
             election: content.checkpoint.election.to_string(),
@@ -124,7 +124,9 @@ pub(crate) fn run(arguments: &Results, disk: &Arc<dyn Disk>, output: &Output) ->
         tables.sort_by_key(|(name, _)| arguments.territory.is_none() || *name != "territories.csv");
         file.write(&tables.into_iter().map(|(_, table)| table).collect::<Vec<_>>(), disk)?;
     }
-    output.answer("results", &content, || text(&content, state.definition(), arguments, output.language()));
+    output.print_verified("results", &content, || {
+        format_results(&content, state.definition(), arguments, output.language())
+    });
     Ok(())
 }
 
@@ -148,10 +150,15 @@ fn keep_territory(results: &mut ResultsView, certain: &mut CertainView, definiti
     results.differences.retain(|one| definition.territory_contains(number, one.unit.station));
 }
 
-fn text(content: &Content, definition: &Definition, arguments: &Results, language: Language) -> String {
-    let Content { checkpoint, size, results, certain, surviving_copies, .. } = content;
+fn format_results(
+    content: &ResultsOutput,
+    definition: &Definition,
+    arguments: &ResultsArgs,
+    language: Language,
+) -> String {
+    let ResultsOutput { checkpoint, size, results, certain, surviving_copies, .. } = content;
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
-    let mut text = format!("{}  {final_or_not}\n  {}\n", verdict(true, language), checkpoint.line_in(language));
+    let mut text = format!("{}  {final_or_not}\n  {}\n", headline(true, language), checkpoint.describe(language));
     if *size != checkpoint.size {
         let _ = writeln!(
             text,
@@ -160,8 +167,8 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
         );
     }
     if let Some(number) = arguments.territory {
-        let details = territories::details(&certain.territories, number, definition, language);
-        return format!("{text}\n{details}{}", places(results, certain, language));
+        let details = format_territory(&certain.territories, number, definition, language);
+        return format!("{text}\n{details}{}", format_units(results, certain, language));
     }
     let on_roll = language.say("voters on the roll");
     let _ = writeln!(text, "\n{} ({on_roll}: {})", language.say("Turnout"), results.roll);
@@ -196,29 +203,29 @@ fn text(content: &Content, definition: &Definition, arguments: &Results, languag
         "{}: {} {}, {} {}{blocked}{}\n",
         language.say("Protocols"),
         language.say_as("results", "machine"),
-        coverage(tally.machine_protocols),
+        format_coverage(tally.machine_protocols),
         language.say_as("results", "hand"),
-        coverage(tally.hand_protocols),
-        missing(&results.without_hand_protocol, "\n  ", language),
+        format_coverage(tally.hand_protocols),
+        format_missing_units(&results.without_hand_protocol, "\n  ", language),
     );
-    text += &legal(results, surviving_copies, language);
+    text += &format_legal(results, surviving_copies, language);
     for (row, view) in tally.constituencies.iter().zip(&results.constituencies) {
         let number = row.constituency;
         if let Some((known, certain)) = definition.constituency(number).zip(certain.constituency(number)) {
-            text += &Section { definition, known, row, view, certain, language }.text();
+            text += &ConstituencySection { definition, known, row, view, certain, language }.text();
         }
     }
     if arguments.constituency.is_some() {
-        text += &places(results, certain, language);
+        text += &format_units(results, certain, language);
     } else {
-        text += &territories::overview(&certain.territories, 0, definition, language);
+        text += &format_territory_overview(&certain.territories, 0, definition, language);
     }
-    text += &differences(results, definition, arguments.differences, language);
+    text += &format_differences(results, definition, arguments.differences, language);
     text
 }
 
 /// Formats the legal acts and the pending matters that could still change the results.
-fn legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language) -> String {
+fn format_legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language) -> String {
     let tally = &results.tally;
     let mut text = String::new();
     for act in &results.acts {
@@ -237,15 +244,15 @@ fn legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language)
         let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
     }
     for survivor in survivors {
-        let _ = writeln!(text, "{}", survivor_in_words(survivor, language));
+        let _ = writeln!(text, "{}", describe_surviving_copy(survivor, language));
     }
     if !tally.annulled.is_empty() {
         let what = language.say("Annulled units, in no sum");
-        let _ = writeln!(text, "{what}: {}", list(tally.annulled.iter()));
+        let _ = writeln!(text, "{what}: {}", join_list(tally.annulled.iter()));
     }
     if !tally.awaiting_recount.is_empty() {
         let what = language.say("Waiting for a recount");
-        let _ = writeln!(text, "{what}: {}", list(tally.awaiting_recount.iter()));
+        let _ = writeln!(text, "{what}: {}", join_list(tally.awaiting_recount.iter()));
     }
     if tally.open_cases > 0 {
         let what = language.say("Undecided cases");
@@ -257,27 +264,28 @@ fn legal(results: &ResultsView, survivors: &[SurvivingCopy], language: Language)
     text
 }
 
-fn list<T: ToString>(items: impl Iterator<Item = T>) -> String {
+fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
     items.map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats each unit's counts for its own constituency.
-fn places(results: &ResultsView, certain: &CertainView, language: Language) -> String {
+fn format_units(results: &ResultsView, certain: &CertainView, language: Language) -> String {
     let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
     let own = language.say("Units (own papers)");
     let mut text = format!("{own}\n");
     let by_hand = language.say("hand");
     let by_machine = language.say("machine");
     for unit in &results.units {
-        let shown =
-            |counts: &Option<Vec<u64>>| counts.as_ref().map_or_else(|| "-".to_owned(), |counts| list(counts.iter()));
+        let format_counts = |counts: &Option<Vec<u64>>| {
+            counts.as_ref().map_or_else(|| "-".to_owned(), |counts| join_list(counts.iter()))
+        };
         let annulled =
             if unit.annulled_by.is_empty() { String::new() } else { format!("  {}", language.say("ANNULLED")) };
         let why = unit
             .withheld
             .map_or_else(String::new, |why| format!("  {}: {}", language.say("withheld"), explain(why, language)));
-        let hand = shown(&unit.hand);
-        let machine = shown(&unit.machine);
+        let hand = format_counts(&unit.hand);
+        let machine = format_counts(&unit.machine);
         let _ =
             writeln!(text, "  {:<8} {by_hand} {hand}  {by_machine} {machine}{why}{annulled}", unit.unit.to_string());
     }
@@ -285,7 +293,7 @@ fn places(results: &ResultsView, certain: &CertainView, language: Language) -> S
     text
 }
 
-fn differences(results: &ResultsView, definition: &Definition, most: usize, language: Language) -> String {
+fn format_differences(results: &ResultsView, definition: &Definition, most: usize, language: Language) -> String {
     let differ = results.differences.len();
     let Coverage { n, of: all } = results.compared;
     let mut text = if is_single_office(definition) {
@@ -311,15 +319,15 @@ fn differences(results: &ResultsView, definition: &Definition, most: usize, lang
     text
 }
 
-fn coverage(coverage: Coverage) -> String {
+fn format_coverage(coverage: Coverage) -> String {
     format!("{} / {}", coverage.n, coverage.of)
 }
 
 /// Lists the units that have not reported yet, or returns an empty string if there are none.
-fn missing(units: &[UnitId], lead: &str, language: Language) -> String {
+fn format_missing_units(units: &[UnitId], prefix: &str, language: Language) -> String {
     if units.is_empty() {
         return String::new();
     }
     let what = language.say("waiting for units");
-    format!("{lead}{what} {}", listed(units))
+    format!("{prefix}{what} {}", abbreviate_list(units))
 }

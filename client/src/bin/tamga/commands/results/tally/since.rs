@@ -1,37 +1,37 @@
 //! `tamga results --since` shows what has changed since a given time, and the acts recorded since then.
 
-use crate::args::Results;
-use crate::failure::{Done, Failure, failed, no_constituency};
-use crate::output::{CheckpointView, Output, advance};
-use crate::report::refused;
-use crate::results::heading;
-use crate::words::{about_word, effect_word, issuer_word};
+use super::constituency::constituency_heading;
+use crate::commands::results::args::ResultsArgs;
+use crate::support::audit::report_failed_audit;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, Failure, library_error, unknown_constituency};
+use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_client::author::time_in_words;
-use tamga_client::evidence::Language;
+use tamga_client::report::{about_word, effect_word, issuer_word};
 use tamga_client::verify::{ActView, Opened, audit_keeping, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 #[derive(Serialize)]
-struct Changes {
+struct ChangesOutput {
     checkpoint: CheckpointView,
-    /// Entries that the ledger had then.
+    /// The number of entries that the ledger had at the requested time.
     since_size: u64,
-    /// Time of the last of them, ms UTC.
+    /// The time of the last of those entries, in milliseconds since the Unix epoch.
     since_ms: u64,
-    /// Acts recorded since.
+    /// The acts that were recorded after the requested time.
     acts: Vec<ActView>,
     /// The constituencies whose figures changed.
-    constituencies: Vec<Changed>,
+    constituencies: Vec<ConstituencyChange>,
 }
 
 #[derive(Serialize)]
-struct Changed {
+struct ConstituencyChange {
     before: ConstituencyResult,
     after: ConstituencyResult,
 }
@@ -40,8 +40,8 @@ struct Changed {
 fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
     let size = opened.size();
     let times = |index: u64| -> Result<Vec<u64>, Failure> {
-        let bundle = opened.files.entries(index, size).map_err(failed)?;
-        bundle.entries.iter().map(|entry| Ok(Entry::from_bytes(entry).map_err(failed)?.time_ms)).collect()
+        let bundle = opened.files.entries(index, size).map_err(library_error)?;
+        bundle.entries.iter().map(|entry| Ok(Entry::from_bytes(entry).map_err(library_error)?.time_ms)).collect()
     };
     let mut from = 0;
     let mut to = size.get().div_ceil(TILE_WIDTH);
@@ -51,19 +51,19 @@ fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
         if times(middle)?.first().is_some_and(|first| *first <= time_ms) { from = middle } else { to = middle }
     }
     let within = times(from)?.iter().take_while(|time| **time <= time_ms).count() as u64;
-    TreeSize::new(from * TILE_WIDTH + within).map_err(failed)
+    TreeSize::new(from * TILE_WIDTH + within).map_err(library_error)
 }
 
 /// Audits the ledger, and shows what has changed in it since `time_ms`.
-pub(crate) fn run(arguments: &Results, time_ms: u64, opened: &Opened<'_>, output: &Output) -> Done {
+pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &Opened<'_>, output: &Output) -> CliResult {
     let since = size_at(opened, time_ms)?;
     let bar = output.progress("auditing entries");
     let audited = audit_keeping(opened, Some(since), |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let audited = audited?;
-    let checkpoint = CheckpointView::of(&opened.checkpoint, &opened.trust);
+    let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     if !audited.report.ok {
-        return Err(refused("results", checkpoint, audited.report, output.language(), output));
+        return Err(report_failed_audit("results", checkpoint, audited.report, output.language(), output));
     }
     let definition = audited.state.definition();
     let after = results(&audited.state);
@@ -71,28 +71,29 @@ pub(crate) fn run(arguments: &Results, time_ms: u64, opened: &Opened<'_>, output
         .earlier
         .as_ref()
         .map_or_else(Default::default, |state| (results(state).tally.constituencies, state.time_ms()));
-    let wanted = |row: &&ConstituencyResult| arguments.constituency.is_none_or(|number| row.constituency == number);
+    let is_selected =
+        |row: &&ConstituencyResult| arguments.constituency.is_none_or(|number| row.constituency == number);
     if let Some(number) = arguments.constituency.filter(|number| definition.constituency(*number).is_none()) {
-        return Err(no_constituency(number));
+        return Err(unknown_constituency(number));
     }
     let changed = |after: &ConstituencyResult| {
         let same = before.iter().find(|one| one.constituency == after.constituency).cloned();
         let before =
             same.unwrap_or_else(|| ConstituencyResult { constituency: after.constituency, ..Default::default() });
-        (before != *after).then(|| Changed { before, after: after.clone() })
+        (before != *after).then(|| ConstituencyChange { before, after: after.clone() })
     };
-    let changes = Changes {
+    let changes = ChangesOutput {
         checkpoint,
         since_size: since.get(),
         since_ms,
         acts: after.acts.iter().filter(|act| act.leaf >= since.get()).cloned().collect(),
-        constituencies: after.tally.constituencies.iter().filter(wanted).filter_map(changed).collect(),
+        constituencies: after.tally.constituencies.iter().filter(is_selected).filter_map(changed).collect(),
     };
-    output.answer("results-since", &changes, || text(&changes, definition, output.language()));
+    output.print_verified("results-since", &changes, || format_changes(&changes, definition, output.language()));
     Ok(())
 }
 
-fn text(changes: &Changes, definition: &Definition, language: Language) -> String {
+fn format_changes(changes: &ChangesOutput, definition: &Definition, language: Language) -> String {
     let then = time_in_words(changes.since_ms);
     let size = changes.since_size;
     let mut text = say!(language, "Changes since {then}, when the ledger had {size} entries\n", then, size);
@@ -106,9 +107,9 @@ fn text(changes: &Changes, definition: &Definition, language: Language) -> Strin
     if changes.constituencies.is_empty() {
         let _ = writeln!(text, "{}", language.say("No constituency has other figures."));
     }
-    for Changed { before, after } in &changes.constituencies {
-        let Some(known) = definition.constituency(after.constituency) else { continue };
-        let _ = writeln!(text, "\n{}", heading(known, definition, language));
+    for ConstituencyChange { before, after } in &changes.constituencies {
+        let Some(constituency) = definition.constituency(after.constituency) else { continue };
+        let _ = writeln!(text, "\n{}", constituency_heading(constituency, definition, language));
         for (word, before, after) in [
             (language.say("by hand"), &before.hand, &after.hand),
             (language.say("by machine"), &before.machine, &after.machine),
@@ -119,7 +120,7 @@ fn text(changes: &Changes, definition: &Definition, language: Language) -> Strin
             let was = before.coverage;
             let is = after.coverage;
             let _ = writeln!(text, "  {word}: {} {} / {} → {} / {}", language.say("units"), was.n, was.of, is.n, is.of);
-            let names = known.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
+            let names = constituency.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
             let names = names.chain([language.say("against all"), language.say("invalid")]);
             for (place, name) in names.enumerate() {
                 let count = |counts: &[u64]| counts.get(place).copied().unwrap_or(0);

@@ -1,15 +1,14 @@
 //! Prints turnout and the shown counts by territory.
 
-use super::constituency::{choices, percent};
-use super::coverage;
+use super::constituency::{format_share, position_labels, turnout_line};
+use super::format_coverage;
 use std::fmt::Write as _;
-use tamga_client::evidence::Language;
 use tamga_ledger::definition::{Definition, Territory};
-use tamga_ledger::tally::{TerritoryCounts, TerritoryResult, Turnout};
-use tamga_words::{results as words, say};
+use tamga_ledger::tally::{TerritoryCounts, TerritoryResult};
+use tamga_words::{Language, results as words, say};
 
 /// Formats one line for each territory directly below `parent`. The parent of the regions is 0.
-pub(super) fn overview(
+pub(super) fn format_territory_overview(
     results: &[TerritoryResult],
     parent: u32,
     definition: &Definition,
@@ -17,12 +16,17 @@ pub(super) fn overview(
 ) -> String {
     let mut text = String::new();
     for result in results {
-        let Some(known) = definition.territory(result.territory).filter(|known| known.parent == parent) else {
+        let Some(defined) = definition.territory(result.territory).filter(|defined| defined.parent == parent) else {
             continue;
         };
         let turnout = result.turnout.hundredths.map_or_else(String::new, |share| language.share(share));
-        let protocols = coverage(result.protocols);
-        let _ = writeln!(text, "  {:>3}  {:<32}  {turnout:>8}  {protocols}", known.number, title(known, language));
+        let protocols = format_coverage(result.protocols);
+        let _ = writeln!(
+            text,
+            "  {:>3}  {:<32}  {turnout:>8}  {protocols}",
+            defined.number,
+            territory_title(defined, language)
+        );
     }
     if text.is_empty() {
         return text;
@@ -32,43 +36,43 @@ pub(super) fn overview(
 }
 
 /// Formats one territory in full, followed by an overview of its districts.
-pub(super) fn details(results: &[TerritoryResult], number: u32, definition: &Definition, language: Language) -> String {
+pub(super) fn format_territory(
+    results: &[TerritoryResult],
+    number: u32,
+    definition: &Definition,
+    language: Language,
+) -> String {
     let result = results.iter().find(|result| result.territory == number);
     let Some((result, known)) = result.zip(definition.territory(number)) else { return String::new() };
-    let mut text = format!("{} {number} {}\n", language.say("Territory"), title(known, language));
+    let mut text = format!("{} {number} {}\n", language.say("Territory"), territory_title(known, language));
     let _ = writeln!(text, "  {}", turnout_line(&result.turnout, language));
-    let _ = writeln!(text, "  {}: {}", language.say("Protocols of the hand count"), coverage(result.protocols));
+    let _ = writeln!(text, "  {}: {}", language.say("Protocols of the hand count"), format_coverage(result.protocols));
     for shown in &result.constituencies {
-        text += &counts(shown, definition, language);
+        text += &format_counts(shown, definition, language);
     }
     if result.hidden_ballots > 0 {
         let ballots = result.hidden_ballots;
         let note = say!(language, "Hidden ballots, which are counted only in the national total: {ballots}", ballots);
         let _ = writeln!(text, "  {note}");
     }
-    format!("{text}\n{}", overview(results, number, definition, language))
+    format!("{text}\n{}", format_territory_overview(results, number, definition, language))
 }
 
-pub(super) fn turnout_line(turnout: &Turnout, language: Language) -> String {
-    let share = turnout.hundredths.map_or_else(|| "-".to_owned(), |share| language.share(share));
-    say!(language, "Turnout: {share} ({voters} of {roll})", share, voters = turnout.voters, roll = turnout.roll)
-}
-
-fn counts(shown: &TerritoryCounts, definition: &Definition, language: Language) -> String {
-    let Some(known) = definition.constituency(shown.constituency) else { return String::new() };
+fn format_counts(shown: &TerritoryCounts, definition: &Definition, language: Language) -> String {
+    let Some(defined) = definition.constituency(shown.constituency) else { return String::new() };
     let mut text = String::new();
     if definition.constituencies().len() > 1 {
         let _ = writeln!(text, "  {} {}", language.say("Constituency"), shown.constituency);
     }
     let base = words::base(shown.base.kind.slug(), language);
     let _ = writeln!(text, "  {} ({base}): {}", language.say("Base of the shares"), shown.base.value);
-    for (place, (name, votes)) in choices(known, language).into_iter().zip(&shown.counts).enumerate() {
-        let share = percent(&shown.shares, place, language);
+    for (place, (name, votes)) in position_labels(defined, language).into_iter().zip(&shown.counts).enumerate() {
+        let share = format_share(&shown.shares, place, language);
         let _ = writeln!(text, "    {:>3}  {name:<32}  {votes:>8} {share:>8}", place + 1);
     }
     text
 }
 
-fn title(territory: &Territory, language: Language) -> &str {
+fn territory_title(territory: &Territory, language: Language) -> &str {
     language.of(&territory.title.ky, &territory.title.ru, &territory.title.en)
 }

@@ -1,16 +1,15 @@
 //! Formats the report on a table of protocols. Findings are grouped, and only the first few of each group are listed.
 
-use super::{Content, RelationContent};
+use super::{CheckOutput, RelationOutput};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use tamga_client::evidence::Language;
 use tamga_client::protocols::{FaultKind, Notice, Place, RowFault};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// The maximum number of rows listed per group.
-const SHOWN: usize = 10;
+const ROWS_SHOWN_MAX: usize = 10;
 
-pub(super) fn of(content: &Content, language: Language) -> String {
+pub(super) fn format_check(content: &CheckOutput, language: Language) -> String {
     let mut text = format!(
         "{}\n  {} {} {} {} ({})\n\n",
         content.file,
@@ -43,7 +42,7 @@ pub(super) fn of(content: &Content, language: Language) -> String {
         count(content.empty, language.say("empty rows"));
     }
     text.push('\n');
-    content.relations.iter().for_each(|relation| text += &of_relation(relation, content.rows, language));
+    content.relations.iter().for_each(|relation| text += &format_relation(relation, content.rows, language));
     if !content.malformed_rows.is_empty() || content.malformed > 0 {
         let _ = write!(text, "\n{}", language.say("Malformed rows"));
         let errors: u64 = content.malformed_by_kind.values().sum();
@@ -52,11 +51,11 @@ pub(super) fn of(content: &Content, language: Language) -> String {
             text += &say!(language, " (rows: {rows}, errors in them: {errors})", rows, errors);
         }
         text.push('\n');
-        text += &faults(content, language);
+        text += &format_malformed_rows(content, language);
     }
     if !content.notices.is_empty() {
         let _ = writeln!(text, "\n{}", language.say("Possible, but unlikely: look at the paper"));
-        content.notices.iter().for_each(|notice| text += &of_notice(notice, language));
+        content.notices.iter().for_each(|notice| text += &format_notice(notice, language));
     }
     if !content.unused_columns.is_empty() {
         let what = language.say("Columns not used");
@@ -81,7 +80,7 @@ pub(super) fn of(content: &Content, language: Language) -> String {
     text
 }
 
-fn of_relation(relation: &RelationContent, rows: u64, language: Language) -> String {
+fn format_relation(relation: &RelationOutput, rows: u64, language: Language) -> String {
     let report = &relation.report;
     let weight = if report.hard { language.say("hard") } else { language.say("soft") };
     let mut text = format!("{:<4} {weight}  {:<44}", report.code, report.expression);
@@ -104,25 +103,31 @@ fn of_relation(relation: &RelationContent, rows: u64, language: Language) -> Str
         text += &say!(language, "; not tested in {rows}, which lack a figure", rows = rows - tested);
     }
     text.push('\n');
-    for broken in relation.places.iter().take(SHOWN) {
+    for broken in relation.places.iter().take(ROWS_SHOWN_MAX) {
         let against = language.say("against");
-        let _ = writeln!(text, "       {}: {} {against} {}", place(&broken.place, language), broken.left, broken.right);
+        let _ = writeln!(
+            text,
+            "       {}: {} {against} {}",
+            format_row_location(&broken.place, language),
+            broken.left,
+            broken.right
+        );
     }
-    rest(&mut text, report.broken, relation.places.len(), language);
+    append_remainder(&mut text, report.broken, relation.places.len(), language);
     text
 }
 
-fn of_notice(notice: &Notice, language: Language) -> String {
+fn format_notice(notice: &Notice, language: Language) -> String {
     let mut text = format!("  {}: {}\n", notice.what.in_words(language), notice.rows);
-    for one in notice.places.iter().take(SHOWN) {
-        let _ = writeln!(text, "       {}", place(one, language));
+    for one in notice.places.iter().take(ROWS_SHOWN_MAX) {
+        let _ = writeln!(text, "       {}", format_row_location(one, language));
     }
-    rest(&mut text, notice.rows, notice.places.len(), language);
+    append_remainder(&mut text, notice.rows, notice.places.len(), language);
     text
 }
 
 /// Returns the human-readable name of a kind of error. Programs use its code instead.
-const fn fault_word(kind: FaultKind, language: Language) -> &'static str {
+const fn error_kind_label(kind: FaultKind, language: Language) -> &'static str {
     match kind {
         FaultKind::Width => language.say("another number of cells"),
         FaultKind::TooLong => language.say("too long"),
@@ -138,34 +143,38 @@ const fn fault_word(kind: FaultKind, language: Language) -> &'static str {
     }
 }
 
-fn faults(content: &Content, language: Language) -> String {
+fn format_malformed_rows(content: &CheckOutput, language: Language) -> String {
     let mut text = String::new();
     let mut by_kind: BTreeMap<&str, Vec<&RowFault>> = BTreeMap::new();
-    content.malformed_rows.iter().for_each(|fault| by_kind.entry(fault.kind.code()).or_default().push(fault));
+    content.malformed_rows.iter().for_each(|error| by_kind.entry(error.kind.code()).or_default().push(error));
     for (kind, total) in &content.malformed_by_kind {
         let listed = by_kind.remove(kind).unwrap_or_default();
-        let word = listed.first().map_or(*kind, |fault| fault_word(fault.kind, language));
+        let word = listed.first().map_or(*kind, |error| error_kind_label(error.kind, language));
         let _ = writeln!(text, "  {word}: {total}");
-        for fault in listed.iter().take(SHOWN) {
+        for error in listed.iter().take(ROWS_SHOWN_MAX) {
             let what = language.say("column");
-            let column = fault.column.as_ref().map_or_else(String::new, |column| format!(", {what} {column}"));
+            let column = error.column.as_ref().map_or_else(String::new, |column| format!(", {what} {column}"));
             // The group's heading names the kind of error, and this line adds the details.
-            let _ =
-                writeln!(text, "       {}{column}: {}", place(&fault.place, language), fault.what.in_words(language));
+            let _ = writeln!(
+                text,
+                "       {}{column}: {}",
+                format_row_location(&error.place, language),
+                error.what.in_words(language)
+            );
         }
-        rest(&mut text, *total, listed.len(), language);
+        append_remainder(&mut text, *total, listed.len(), language);
     }
     text
 }
 
-fn rest(text: &mut String, total: u64, listed: usize, language: Language) {
-    let more = total.saturating_sub(listed.min(SHOWN) as u64);
+fn append_remainder(text: &mut String, total: u64, listed: usize, language: Language) {
+    let more = total.saturating_sub(listed.min(ROWS_SHOWN_MAX) as u64);
     if more > 0 {
         let _ = writeln!(text, "       {}", say!(language, "and {more} more (--json and --out list them)", more));
     }
 }
 
-fn place(place: &Place, language: Language) -> String {
+fn format_row_location(place: &Place, language: Language) -> String {
     let names = [&place.region, &place.constituency, &place.commission, &place.precinct];
     let names = names.into_iter().flatten().map(String::as_str).collect::<Vec<_>>().join(" / ");
     let line = format!("{} {}", language.say("line"), place.line);

@@ -1,0 +1,125 @@
+//! Parses the command line and fills in the election's genesis digest.
+//!
+//! A command takes its digest from the first of: `--genesis` (a digest or a pinned name), a name given in place of an
+//! address, `TAMGA_GENESIS`, and the only pinned election. If several are pinned and none is named, it fails rather
+//! than guessing.
+
+use crate::commands::args::Arguments;
+use crate::help::WithGroupedHelp;
+use crate::support::error::{Failure, usage_error};
+use crate::support::output::Output;
+use crate::support::pins::Pins;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use std::ffi::OsString;
+use tamga_ledger::ids::ElectionId;
+use tamga_platform::disk::OsDisk;
+use tamga_words::arguments::{end as exit_with_error, language as requested_language, parse};
+
+const GENESIS_VARIABLE: &str = "TAMGA_GENESIS";
+
+/// Parses the command line, resolving pinned names. Exits the process on an error.
+pub(crate) fn parse_command_line() -> Arguments {
+    let pins = Pins::read(&OsDisk);
+    let args = expand_genesis_args(std::env::args_os().collect(), pins.as_ref().ok());
+    let error = match parse_args(&args) {
+        Ok(arguments) => return arguments,
+        Err(error) => error,
+    };
+    if !lacks_genesis(&error) {
+        exit_with_error(&error, &args);
+    }
+    match pins.and_then(|pins| implied_election(&pins, &args)) {
+        Ok(election) => {
+            let pinned = ["--genesis".into(), election.to_string().into()];
+            let args: Vec<OsString> = args.into_iter().chain(pinned).collect();
+            parse_args(&args).unwrap_or_else(|error| exit_with_error(&error, &args))
+        }
+        Err(failure) => {
+            let (output, command) = output_and_command(&args);
+            output.report_failure(&command, failure);
+            std::process::exit(2)
+        }
+    }
+}
+
+/// Extracts the output options and the command name from an incomplete command line, in order to report an error.
+fn output_and_command(args: &[OsString]) -> (Output, String) {
+    let language = requested_language(args);
+    let args: Vec<&str> = args.iter().skip(1).filter_map(|word| word.to_str()).collect();
+    let command = args.iter().find(|word| !word.starts_with('-') && !["ky", "ru", "en"].contains(word));
+    (Output::new(args.contains(&"--json"), language), command.map_or_else(String::new, |word| (*word).to_owned()))
+}
+
+fn lacks_genesis(error: &clap::Error) -> bool {
+    let missing = match error.get(ContextKind::InvalidArg) {
+        Some(ContextValue::Strings(missing)) => missing.iter().any(|argument| argument.starts_with("--genesis")),
+        _ => false,
+    };
+    error.kind() == ErrorKind::MissingRequiredArgument && missing
+}
+
+/// Rewrites `--genesis NAME` to `--genesis DIGEST`, and joins a digest that was typed as sixteen separate groups.
+fn expand_genesis_args(args: Vec<OsString>, pins: Option<&Pins>) -> Vec<OsString> {
+    let mut expanded = Vec::with_capacity(args.len());
+    let mut rest = args.into_iter().peekable();
+    while let Some(word) = rest.next() {
+        let is_genesis = word == "--genesis";
+        expanded.push(word);
+        if !is_genesis {
+            continue;
+        }
+        let mut digits = String::new();
+        while digits.len() < 64
+            && let Some(group) = rest.next_if(|word| word.to_str().is_some_and(is_group))
+        {
+            digits.push_str(&group.to_string_lossy());
+        }
+        if !digits.is_empty() {
+            expanded.push(digits.into());
+        } else if let Some(value) = rest.next() {
+            let pin = value.to_str().and_then(|name| pins?.get(name));
+            expanded.push(pin.map_or(value, |pin| pin.genesis.to_string().into()));
+        }
+    }
+    expanded
+}
+
+/// Whether a word is a group of four hexadecimal digits, as in a printed digest.
+fn is_group(word: &str) -> bool {
+    word.len() == 4 && word.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+fn parse_args(args: &[OsString]) -> Result<Arguments, clap::Error> {
+    parse(args).map(|WithGroupedHelp(arguments)| arguments)
+}
+
+/// Determines the election for a command that has no `--genesis`.
+fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failure> {
+    if let Some(pin) = args.iter().skip(1).filter_map(|word| word.to_str()).find_map(|word| pins.get(word)) {
+        return Ok(pin.genesis);
+    }
+    if let Some(value) = std::env::var(GENESIS_VARIABLE).ok().filter(|value| !value.trim().is_empty()) {
+        let pinned = pins.get(value.trim()).map(|pin| pin.genesis);
+        return pinned.map_or_else(|| value.parse(), Ok).map_err(|error| {
+            usage_error!(
+                "{variable} is neither a digest nor the name of a pinned election: {error}",
+                variable = GENESIS_VARIABLE,
+                error
+            )
+        });
+    }
+    let mut elections: Vec<_> = pins.0.values().map(|pin| pin.genesis).collect();
+    elections.sort_unstable();
+    elections.dedup();
+    match elections[..] {
+        [only] => Ok(only),
+        [] => Err(usage_error!(
+            "which election? Give --genesis with the digest from the gazette, or pin it once: tamga trust add NAME \
+             DIGEST URL"
+        )),
+        _ => {
+            let names = pins.0.keys().cloned().collect::<Vec<_>>().join(", ");
+            Err(usage_error!("several elections are pinned: {names}. Say which one with --genesis NAME", names))
+        }
+    }
+}

@@ -1,0 +1,73 @@
+//! The commands, in one folder for each role.
+//!
+//! | folder | users | commands |
+//! |---|---|---|
+//! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify`, `evidence` |
+//! | [`results`] | observers, the press | `results`, `unit`, `tables`, `anomalies`, `custody`, `protocols`, `export` |
+//! | [`monitor`] | monitors, publishers | `download`, `mirror`, `watch` |
+//! | [`prepare`] | the founding organisations | `election`, `ceremony`, `key` |
+//! | [`registry`] | the population registry | `roll`, `registry` |
+//! | [`station`] | polling stations | `station` |
+//! | [`record`] | commissions and other signers | `record`, and its older names `day`, `act`, `case`, `governance` |
+//! | [`holders`] | the holders of hidden counts | `holders` |
+
+pub(crate) mod args;
+mod holders;
+mod monitor;
+mod pages;
+mod prepare;
+mod record;
+mod registry;
+mod results;
+mod station;
+mod verify;
+
+use crate::support::error::CliResult;
+use crate::support::output::Output;
+use args::Command;
+use record::{run_act, run_case, run_day, run_governance};
+use std::sync::Arc;
+use tamga_platform::clock::SystemClock;
+use tamga_platform::disk::Disk;
+
+/// Runs the command that the user chose.
+pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match command {
+        Command::Trust(arguments) => verify::trust::run(arguments, disk, output),
+        Command::Audit(arguments) => verify::audit::run(arguments, disk, output),
+        Command::Checkpoint(arguments) => verify::checkpoint::run(arguments, disk, &SystemClock, output),
+        Command::Prove(arguments) => verify::prove::run(arguments, disk, output),
+        Command::Bundle(arguments) => verify::bundle::run(arguments, disk, output),
+        Command::Verify(arguments) => verify::file::run(arguments, disk, output),
+        Command::Evidence(arguments) => verify::evidence::run(arguments, disk, output),
+
+        Command::Results(arguments) => results::tally::run(arguments, disk, output),
+        Command::Unit(arguments) => results::unit::run(arguments, disk, output),
+        Command::Tables(arguments) => results::tables::run(arguments, disk, output),
+        Command::Anomalies(arguments) => results::anomalies::run(arguments, disk, output),
+        Command::Custody(arguments) => results::custody::run(arguments, disk, output),
+        Command::Protocols(arguments) => results::protocols::run(arguments, disk, output),
+        Command::Export(arguments) => results::export::run(arguments, disk, output),
+
+        Command::Download(arguments) => monitor::download::run(arguments, disk, output),
+        Command::Mirror(arguments) => monitor::mirror::run(arguments, output),
+        Command::Watch(arguments) => monitor::watch::run(arguments, disk, output),
+
+        Command::Election(arguments) => prepare::election::run(arguments, disk, output),
+        Command::Ceremony(arguments) => prepare::ceremony::run(arguments, disk, output),
+        Command::Key(arguments) => prepare::key::run(arguments, disk, output),
+
+        Command::Roll(arguments) => registry::roll::run(arguments, disk, output),
+        Command::Registry(arguments) => registry::run(arguments, disk, output),
+
+        Command::Station(arguments) => station::run(arguments, disk, output),
+        Command::Holders(arguments) => holders::run(arguments, disk, output),
+        Command::Record(arguments) => record::run(arguments, disk, output),
+        Command::Day(arguments) => run_day(arguments, disk, output),
+        Command::Act(arguments) => run_act(arguments, disk, output),
+        Command::Case(arguments) => run_case(arguments, disk, output),
+        Command::Governance(arguments) => run_governance(arguments, disk, output),
+
+        Command::Pages { dir } => pages::run(dir),
+    }
+}

@@ -1,0 +1,285 @@
+//! Describes a record in plain language, for its signers to read before they sign.
+
+use super::family::CommandFamily;
+use crate::support::error::{Failure, usage_error};
+use crate::support::preview::DraftOutlook;
+use serde::Serialize;
+use tamga_client::author::{
+    BrokenRelation, Draft, place_in_words, record_in_words, rotation_word, sealed_in_words, time_in_words,
+};
+use tamga_client::report::issuer_word;
+use tamga_ledger::kinds::{
+    ActEffect, Body as _, Case, CaseState, Governance as Decision, Issuer, KeyRevocation, Kind, LegalAct, NodeKeys,
+    RemovalReason, RotationReason, Stage, VotingSeal,
+};
+use tamga_ledger::record::{Record, Scope};
+use tamga_words::{Language, say};
+
+/// Describes an act for its signers to read before they sign.
+fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
+    let place = place_in_words(scope, language);
+    let effect = match &act.effect {
+        ActEffect::Annul => {
+            format!("{} {place}", language.say("annuls the vote in"))
+        }
+        ActEffect::Cancel { act } => format!("{} {act}", language.say("cancels act")),
+        ActEffect::Suspend { act } => {
+            format!("{} {act}", language.say("suspends act"))
+        }
+        ActEffect::Strike { position } => {
+            say!(language, "strikes out the candidate at position {position} in {place}", position, place)
+        }
+        ActEffect::Withdraw { position } => {
+            say!(language, "the candidate at position {position} in {place} withdraws", position, place)
+        }
+        ActEffect::Recount => say!(language, "orders the papers of {place} to be counted again", place),
+        ActEffect::Lot { order } => {
+            let drawn = language.say("a lot gives the order");
+            format!("{place}: {drawn} {order:?}")
+        }
+        ActEffect::Extend { until_ms } => {
+            let longer = language.say("voting goes on until");
+            format!("{place}: {longer} {}", time_in_words(*until_ms))
+        }
+        ActEffect::Elect { positions } => {
+            let elected = language.say("declares elected the candidates at positions");
+            format!("{place}: {elected} {positions:?}")
+        }
+        ActEffect::Succeed { vacated, successor } => say!(
+            language,
+            "the seat of position {vacated} in {place} goes to position {successor}",
+            vacated,
+            place,
+            successor
+        ),
+        ActEffect::RaiseCapacity { constituency, ballots } => say!(
+            language,
+            "allows {place} up to {ballots} ballots for constituency {constituency}",
+            place,
+            ballots,
+            constituency
+        ),
+    };
+    let issuer = Issuer::from_number(act.issuer);
+    let issuer = issuer.map_or(language.say("unknown issuer"), |issuer| issuer_word(issuer, language));
+    let which = if act.issuer_number == 0 { String::new() } else { format!(" {}", act.issuer_number) };
+    let appeal = match act.final_act {
+        1 => language.say_as("act", "final"),
+        _ => language.say("can be appealed against"),
+    };
+    let number = &act.number;
+    let date = &act.date;
+    let document = &act.document;
+    let name = language.say("act");
+    let paper = language.say("document");
+    format!("{name} {number}, {date}, {issuer}{which}, {appeal}: {effect}\n  {paper} {document}")
+}
+
+/// Describes a case for its signer to read before signing.
+fn describe_case(scope: Scope, case: &Case, language: Language) -> String {
+    let category = match case.category {
+        1 => language.say("complaint"),
+        2 => language.say("incident"),
+        3 => language.say("disputed identification"),
+        _ => language.say("unknown category"),
+    };
+    let state = match CaseState::from_number(case.state) {
+        Some(CaseState::Filed) => language.say_as("act", "filed"),
+        Some(CaseState::Examined) => language.say("examined"),
+        Some(CaseState::Granted) => language.say_as("act", "granted"),
+        Some(CaseState::Dismissed) => language.say_as("act", "dismissed"),
+        Some(CaseState::Withdrawn) => language.say_as("act", "withdrawn"),
+        Some(CaseState::Appealed) => language.say("appealed"),
+        None => language.say("a state that this program does not know"),
+    };
+    let earlier = language.say("case");
+    let paper = language.say("document");
+    let opened = case.opened_by.0.map_or_else(String::new, |id| format!("\n  {earlier} {id}"));
+    format!("{category}, {}: {state}{opened}\n  {paper} {}", place_in_words(scope, language), case.document)
+}
+
+fn describe_node_keys(keys: &NodeKeys) -> String {
+    format!(
+        "\n  cosigner {} {}\n  log {}\n  promise {}\n  batch {}\n  TLS {}",
+        keys.cosigner_name, keys.cosigner_key, keys.log_key, keys.promise_key, keys.batch_key, keys.tls_spki_sha256
+    )
+}
+
+fn rotation_reason_label(reason: u8, language: Language) -> &'static str {
+    rotation_word(RotationReason::from_number(reason), language)
+}
+
+fn describe_revocation(revocation: &KeyRevocation, language: Language) -> String {
+    let keys: Vec<String> = revocation.keys.iter().map(ToString::to_string).collect();
+    let what = language.say("these keys sign nothing any more");
+    format!("{what} ({}): {}", rotation_reason_label(revocation.reason, language), keys.join(", "))
+}
+
+fn removal_reason_label(reason: u8, language: Language) -> &'static str {
+    match RemovalReason::from_number(reason) {
+        Some(RemovalReason::Replaced) => language.say("another node takes its place"),
+        Some(RemovalReason::Lost) => language.say("its machine or its disk is lost"),
+        Some(RemovalReason::KeyCompromised) => language.say("a key of it may be in other hands"),
+        Some(RemovalReason::Withdrawn) => language.say("its organisation withdraws it"),
+        Some(RemovalReason::Misbehaved) => language.say("it has signed what cannot both be true, or breaks promises"),
+        None => language.say("a reason that this program does not know"),
+    }
+}
+
+fn describe_decision(decision: &Decision, language: Language) -> String {
+    let role = |role: u8| match role {
+        2 => language.say("voter"),
+        _ => language.say("learner"),
+    };
+    match decision {
+        Decision::NodeAdd { organisation, role: number, keys } => {
+            let id = keys.id;
+            let role = role(*number);
+            let keys = describe_node_keys(keys);
+            say!(language, "node {id} joins {organisation} as a {role}{keys}", id, organisation, role, keys)
+        }
+        Decision::NodeSetRole { node, role: number } => {
+            say!(language, "node {node} becomes a {role}", node, role = role(*number))
+        }
+        Decision::NodeRemove { node, reason } => {
+            let reason = removal_reason_label(*reason, language);
+            say!(language, "node {node} leaves for good: {reason}; its id and keys are never used again", node, reason)
+        }
+        Decision::NodeRotateKeys { keys, reason } => {
+            let id = keys.id;
+            let reason = rotation_reason_label(*reason, language);
+            let keys = describe_node_keys(keys);
+            say!(language, "node {id} gets these keys ({reason}){keys}", id, reason, keys)
+        }
+        Decision::OrganisationKeys { organisation, record_key, standby_cosigner_key, reason, .. } => {
+            let reason = rotation_reason_label(*reason, language);
+            let head = say!(language, "organisation {organisation} gets these keys ({reason})", organisation, reason);
+            format!("{head}\n  record {record_key}\n  standby cosigner {standby_cosigner_key}")
+        }
+        Decision::ClusterEpoch { number, size, sha256, blake3, voters, learners } => {
+            let list = |ids: &[u32]| ids.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
+            let head = say!(language, "cluster epoch {number}: the cluster begins anew from size {size}", number, size);
+            let rest =
+                language.say("every other node leaves for good; what was recorded behind that size is submitted again");
+            let voting = language.say("voters");
+            let learning = language.say("learners");
+            let voters = list(voters);
+            let learners = if learners.is_empty() { "-".to_owned() } else { list(learners) };
+            format!(
+                "{head}\n  SHA-256 {sha256}\n  BLAKE3 {blake3}\n  {voting} {voters}\n  {learning} {learners}\n  {rest}"
+            )
+        }
+        Decision::Release { version, digests } => {
+            let files: String = digests.iter().map(|digest| format!("\n  SHA-256 {digest}")).collect();
+            say!(language, "release {version} of the program; nodes run one of these files{files}", version, files)
+        }
+        Decision::ClockCorrection { leaf } => {
+            say!(language, "the step back in time at leaf {leaf} corrected a clock that was ahead", leaf)
+        }
+        Decision::PolicyEpoch { number, policy } => {
+            let lines: String = policy.lines().map(|line| format!("\n  | {line}")).collect();
+            say!(language, "trust policy epoch {number}: from this record on checkpoints need{lines}", number, lines)
+        }
+    }
+}
+
+/// A description of the record being signed, for text and JSON output.
+#[derive(Serialize)]
+pub(crate) struct RecordSummary<'a> {
+    record: String,
+    election: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    says: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decision: Option<String>,
+    signers: Vec<String>,
+    /// The soft relations that do not hold, which members must see before they sign.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    soft_relations_broken: Option<&'a [BrokenRelation]>,
+    #[serde(flatten)]
+    pub(super) outlook: Option<DraftOutlook>,
+    /// The record's description in the requested language.
+    #[serde(skip)]
+    description: String,
+    /// The signers' names, or their key ids where the name is unknown.
+    #[serde(skip)]
+    pub(super) names: Vec<String>,
+}
+
+impl<'a> RecordSummary<'a> {
+    pub(super) fn new(
+        family: CommandFamily,
+        draft: &Draft,
+        soft: &'a [BrokenRelation],
+        language: Language,
+    ) -> Result<Self, Failure> {
+        let record = draft.record();
+        let description = describe_record(record, language)?;
+        let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
+        let decision = if family.has_translated_json() { None } else { Some(describe_record(record, Language::En)?) };
+        Ok(Self {
+            record: draft.id().to_string(),
+            election: record.election.to_string(),
+            says: family.has_translated_json().then(|| description.clone()),
+            decision,
+            names: signers.clone(),
+            signers,
+            soft_relations_broken: family.has_translated_json().then_some(soft),
+            outlook: None,
+            description,
+        })
+    }
+
+    /// Formats the summary, with `done` as its last line.
+    pub(super) fn text(&self, done: &str, language: Language) -> String {
+        let soft: String =
+            self.soft_relations_broken.unwrap_or_default().iter().map(|broken| format!("\n  ! {broken}")).collect();
+        format!(
+            "{}{soft}\n  {} {}\n  {} {}\n  {} {}\n{done}",
+            self.description,
+            language.say("election"),
+            self.election,
+            language.say_as("prove", "record"),
+            self.record,
+            language.say("to be signed by"),
+            self.names.join(", "),
+        )
+    }
+}
+
+/// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
+/// blindly.
+pub(super) fn describe_record(record: &Record, language: Language) -> Result<String, Failure> {
+    let unknown = |_| usage_error!("this program does not know what the record says: do not sign it");
+    let description = if record.kind == Kind::KeyRevocation as u16 {
+        describe_revocation(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
+    } else if record.kind == Kind::LegalAct as u16 {
+        describe_act(record.scope, &LegalAct::from_bytes(&record.body).map_err(unknown)?, language)
+    } else if record.kind == Kind::Case as u16 {
+        describe_case(record.scope, &Case::from_bytes(&record.body).map_err(unknown)?, language)
+    } else if let Some(description) = record_in_words(record, language).map_err(unknown)? {
+        description
+    } else {
+        describe_decision(&Decision::from_bytes(&record.body).map_err(unknown)?, language)
+    };
+    Ok(description)
+}
+
+/// Describes a record's irreversible effect, if it has one.
+pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option<&'static str> {
+    match Kind::from_number(record.kind)? {
+        Kind::Seal => {
+            let seal = VotingSeal::of_record(record).ok()?.seal;
+            Some(sealed_in_words(Stage::from_number(seal.stage)?, language))
+        }
+        Kind::TotalOpening => Some(language.say("everybody will see these counts")),
+        Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
+        Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
+            Decision::NodeRemove { .. } => {
+                Some(language.say("the node leaves for good, and its id and keys are never used again"))
+            }
+            _ => None,
+        },
+        _ => None,
+    }
+}

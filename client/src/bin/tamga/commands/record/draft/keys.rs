@@ -1,0 +1,181 @@
+//! Drafts the registration of keys. Each request is checked before the commission signs.
+
+use crate::commands::prepare::key_args::KeyDraftArgs;
+use crate::commands::record::family::CommandFamily;
+use crate::commands::record::propose::write_draft;
+use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
+use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
+use crate::support::labels::holder_label;
+use crate::support::ledger::{has_rules_4, record_builder};
+use crate::support::output::Output;
+use crate::support::preview::{describe_objection, preview_quietly};
+use crate::support::signers::{require_second_signer, signers_or_commission};
+use crate::support::source::open_source;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_client::author::{GrantFault, Scribe, check_grant, place_in_words, with_version_4_kinds};
+use tamga_client::source::{DraftAnswer, Objection};
+use tamga_client::verify::{Opened, definition};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::ids::{KeyId, PublicKey};
+use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration};
+use tamga_ledger::record::Scope;
+use tamga_ledger::verdict::Refusal;
+use tamga_platform::disk::Disk;
+use tamga_words::{Language, say};
+
+/// Refusals caused by a single key rather than by the record as a whole.
+const GRANT_REFUSALS: [u16; 4] = [
+    Refusal::ContentInvalid.number(),
+    Refusal::KeyAlreadyRegistered.number(),
+    Refusal::PossessionInvalid.number(),
+    Refusal::KeyUnacceptable.number(),
+];
+
+/// A registration request and the file that it was read from.
+struct RequestFile<'a> {
+    file: &'a Path,
+    grant: KeyGrant,
+}
+
+pub(crate) fn draft_keys(
+    family: CommandFamily,
+    arguments: &KeyDraftArgs,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let KeyDraftArgs { place, requests, by, numbering, out } = arguments;
+    let source = open_source(&place.source, disk)?;
+    let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    let keys = signers_or_commission(&opened, by, disk)?;
+    let mut request_files = requests.iter().map(|path| read_request(path, disk)).collect::<Result<Vec<_>, _>>()?;
+    if request_files.iter().any(|one| one.grant.needs_second_signature()) {
+        require_second_signer(&opened, &keys)?;
+    }
+    if has_rules_4(&opened) {
+        request_files.iter_mut().for_each(|one| one.grant = with_version_4_kinds(one.grant.clone()));
+    }
+    let builder = record_builder(&opened);
+    let faults = find_invalid_requests(&request_files, &opened, (&builder, &keys), output)?;
+    if !faults.is_empty() {
+        return Err(localized_error(|language| {
+            let listed: String = faults.iter().map(|error| error.line(language)).collect();
+            say!(language, "the ledger would not register these keys, nothing was written:{listed}", listed)
+        }));
+    }
+    let grants = request_files.into_iter().map(|one| one.grant).collect();
+    let draft = builder.draft(Scope::Election, &keys, &KeyRegistration { grants }).map_err(library_error)?;
+    write_draft(family, &opened, (draft, numbering), out, disk, output)
+}
+
+/// A key that would cause the ledger to refuse the whole record.
+struct InvalidRequest {
+    file: PathBuf,
+    class: Option<HolderClass>,
+    scope: Scope,
+    key: KeyId,
+    why: RequestProblem,
+}
+
+enum RequestProblem {
+    Place,
+    Possession,
+    NoSuchPlace,
+    Twice(PathBuf),
+    /// The refusal that a node predicts.
+    Ledger(Objection),
+}
+
+impl InvalidRequest {
+    fn line(&self, language: Language) -> String {
+        let why = match &self.why {
+            RequestProblem::Place => language.say("a holder of this class has no key for this place").to_owned(),
+            RequestProblem::Possession => {
+                language.say("the request was made for another election, or is damaged").to_owned()
+            }
+            RequestProblem::NoSuchPlace => language.say("the election's definition has no such place").to_owned(),
+            RequestProblem::Twice(first) => format!("{} {}", language.say("the same key as in"), first.display()),
+            RequestProblem::Ledger(objection) => describe_objection(objection, language).to_owned(),
+        };
+        let class = self.class.map_or("?", |class| holder_label(class, language));
+        let place = match (self.class, self.scope) {
+            (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
+                say!(language, "territory {territory}", territory)
+            }
+            _ => place_in_words(self.scope, language),
+        };
+        format!("\n  {}: {class}, {place}, {}: {why}", self.file.display(), self.key)
+    }
+}
+
+/// Finds every key that the ledger would refuse. Offline checks run first. A node is only asked about individual keys
+/// if it would refuse the record as a whole.
+fn find_invalid_requests(
+    request_files: &[RequestFile<'_>],
+    opened: &Opened<'_>,
+    (scribe, keys): (&Scribe, &[PublicKey]),
+    output: &Output,
+) -> Result<Vec<InvalidRequest>, Failure> {
+    let known = definition(opened)?;
+    let mut seen = BTreeMap::new();
+    let error = |one: &RequestFile<'_>, why| InvalidRequest {
+        file: one.file.to_owned(),
+        class: HolderClass::from_number(one.grant.class),
+        scope: one.grant.scope,
+        key: one.grant.key.id(),
+        why,
+    };
+    let mut invalid: Vec<InvalidRequest> = Vec::new();
+    for one in request_files {
+        let why = match check_grant(opened.trust.election_id(), &one.grant) {
+            Err(GrantFault::Place) => Some(RequestProblem::Place),
+            Err(GrantFault::Possession) => Some(RequestProblem::Possession),
+            Ok(()) if known.as_ref().is_some_and(|known| !scope_exists(known, &one.grant)) => {
+                Some(RequestProblem::NoSuchPlace)
+            }
+            Ok(()) => {
+                seen.insert(one.grant.key.id(), one.file).map(|first: &Path| RequestProblem::Twice(first.to_owned()))
+            }
+        };
+        invalid.extend(why.map(|why| error(one, why)));
+    }
+    if !invalid.is_empty() {
+        return Ok(invalid);
+    }
+    let draft = |grants| scribe.draft(Scope::Election, keys, &KeyRegistration { grants }).map_err(library_error);
+    let of_grant =
+        |answer: &DraftAnswer| answer.refusal.clone().filter(|refusal| GRANT_REFUSALS.contains(&refusal.code));
+    let all = draft(request_files.iter().map(|one| one.grant.clone()).collect())?;
+    let Some(answer) = preview_quietly(opened, &all, 1, output.language()).filter(|answer| of_grant(answer).is_some())
+    else {
+        return Ok(invalid);
+    };
+    for one in request_files {
+        let alone = draft(vec![one.grant.clone()])?.numbered(answer.sequence).map_err(library_error)?;
+        let refusal = preview_quietly(opened, &alone, 0, output.language()).and_then(|answer| of_grant(&answer));
+        invalid.extend(refusal.map(|refusal| error(one, RequestProblem::Ledger(refusal))));
+    }
+    Ok(invalid)
+}
+
+fn scope_exists(definition: &Definition, grant: &KeyGrant) -> bool {
+    if let Some(territory) = grant.territory() {
+        return definition.territory(territory).is_some();
+    }
+    match grant.scope {
+        Scope::Election => true,
+        Scope::Constituency(number) => definition.constituency(number).is_some(),
+        Scope::Station(number) => definition.station(number).is_some(),
+        Scope::Unit(unit) => definition.has_unit(unit),
+    }
+}
+
+fn read_request<'a>(path: &'a Path, disk: &Arc<dyn Disk>) -> Result<RequestFile<'a>, Failure> {
+    let bytes = read_file(disk, path, SMALL_FILE_BYTES_MAX)?;
+    let refused = |error: tamga_ledger::codec::CodecError| {
+        let path = path.display();
+        usage_error!("{path} is no request for a key: {error}", path, error)
+    };
+    Ok(RequestFile { file: path, grant: tamga_ledger::codec::decode(&bytes, bytes.len()).map_err(refused)? })
+}

@@ -1,0 +1,29 @@
+//! Distinguishes `tamga record` from its older names, whose JSON output differs.
+
+/// The name under which `tamga record` was invoked. The older names keep their original JSON fields.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum CommandFamily {
+    Record,
+    Day,
+    Act,
+    Case,
+    Governance,
+}
+
+impl CommandFamily {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Record => "record",
+            Self::Day => "day",
+            Self::Act => "act",
+            Self::Case => "case",
+            Self::Governance => "governance",
+        }
+    }
+
+    /// Returns whether JSON output has a translated description with warnings for members, rather than an English
+    /// `decision`.
+    pub(super) const fn has_translated_json(self) -> bool {
+        matches!(self, Self::Record | Self::Day)
+    }
+}

@@ -1,0 +1,35 @@
+//! A new draft, and the keys that were given for numbering and signing it.
+
+use super::signing_args::NumberingArgs;
+use crate::support::error::Failure;
+use crate::support::keys::load_record_key;
+use std::sync::Arc;
+use tamga_client::author::{BrokenRelation, Draft};
+use tamga_keys::Key;
+use tamga_ledger::ids::KeyId;
+use tamga_platform::disk::Disk;
+
+/// Loads the key that signs the request for a sequence number, if one was given.
+pub(super) fn load_reservation_key(numbering: &NumberingArgs, disk: &Arc<dyn Disk>) -> Result<Option<Key>, Failure> {
+    numbering.reserve_with.as_ref().map(|path| load_record_key(disk, path, &numbering.passphrase)).transpose()
+}
+
+/// Loads the keys of all signers, if they were given.
+pub(super) fn load_signing_keys(numbering: &NumberingArgs, disk: &Arc<dyn Disk>) -> Result<Vec<Key>, Failure> {
+    numbering.submit_with.iter().map(|path| load_record_key(disk, path, &numbering.passphrase)).collect()
+}
+
+/// A draft that is to be numbered and written.
+pub(crate) struct Proposal<'a> {
+    pub(crate) draft: Draft,
+    pub(crate) soft: &'a [BrokenRelation],
+    /// The signers' names as the drafter gave them.
+    pub(crate) labels: &'a [(KeyId, String)],
+    pub(crate) sequence: Option<u64>,
+    /// The key that signs the request for a sequence number, if one was given.
+    pub(crate) key: Option<&'a Key>,
+    /// The keys of all signers, if the record is to be signed and submitted at once.
+    pub(crate) signers: &'a [Key],
+    /// Whether `--yes` was given, which skips the confirmation for irreversible records.
+    pub(crate) yes: bool,
+}

@@ -1,0 +1,75 @@
+//! The last step of every `draft` command: it numbers the draft, writes it, and submits it if all keys were given.
+
+use super::describe::RecordSummary;
+use super::family::CommandFamily;
+use super::proposal::{Proposal, load_reservation_key, load_signing_keys};
+use super::signatures::sign_with_keys;
+use super::signing_args::NumberingArgs;
+use super::submit::{confirm_if_irreversible, submit_to_source};
+use crate::support::error::{CliResult, usage_error};
+use crate::support::files::write_file;
+use crate::support::output::Output;
+use crate::support::preview::{DraftOutlook, number_draft};
+use crate::support::signers::signer_names;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_client::author::Draft;
+use tamga_client::verify::Opened;
+use tamga_platform::disk::Disk;
+
+/// Assigns a sequence number to a draft, writes it and prints what is to be signed.
+pub(super) fn write_draft(
+    family: CommandFamily,
+    opened: &Opened<'_>,
+    (draft, numbering): (Draft, &NumberingArgs),
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let signers = load_signing_keys(numbering, disk)?;
+    let key = load_reservation_key(numbering, disk)?;
+    let key = key.as_ref().or(signers.first());
+    let proposal = Proposal {
+        draft,
+        soft: &[],
+        labels: &[],
+        sequence: numbering.sequence,
+        key,
+        signers: &signers,
+        yes: numbering.yes,
+    };
+    propose(family, opened, proposal, out, disk, output)
+}
+
+/// Like [`write_draft`], but includes warnings for the members and takes keys that are already unlocked.
+pub(super) fn propose(
+    family: CommandFamily,
+    opened: &Opened<'_>,
+    proposal: Proposal<'_>,
+    out: &Path,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> CliResult {
+    let language = output.language();
+    let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
+    let (draft, outlook) = number_draft(opened, draft, (sequence, key), output)?;
+    write_file(disk, out, draft.bytes())?;
+    let mut content = RecordSummary::new(family, &draft, soft, language)?;
+    content.names = signer_names(opened, &draft, labels);
+    content.outlook = Some(outlook);
+    if !signers.is_empty() {
+        output.print_early(&content.text(&format!("→ {}", out.display()), language));
+        if content.outlook.as_ref().is_some_and(DraftOutlook::is_refused) {
+            return Err(usage_error!("nothing was submitted: the ledger would refuse the record now"));
+        }
+        let submission = sign_with_keys(draft, signers)?;
+        confirm_if_irreversible(family, &submission, yes, language)?;
+        return submit_to_source(family, &submission, opened, output);
+    }
+    let next = language.say("each signer runs:");
+    let path = out.display();
+    let name = family.name();
+    let done = format!("→ {path}; {next} tamga {name} sign {path} --key record.key");
+    output.print_verified(name, &content, || content.text(&done, language));
+    Ok(())
+}

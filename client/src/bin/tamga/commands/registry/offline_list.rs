@@ -1,0 +1,82 @@
+//! `tamga registry pack` encrypts a station's offline voter list for its device.
+
+use super::args::RegistryPackArgs;
+use super::tag_key::load_tag_keys;
+use super::{NAME, read_station_card};
+use crate::support::error::{CliResult, invalid_file, library_error, read_error};
+use crate::support::files::write_file;
+use crate::support::keys::load_record_key;
+use crate::support::output::Output;
+use serde::Serialize;
+use std::io::BufReader;
+use std::path::Path;
+use std::sync::Arc;
+use tamga_client::registry::RollFile;
+use tamga_client::station::{PackFile, StationPack};
+use tamga_client::streams::FileReader;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::OsEntropy;
+use tamga_words::say;
+
+#[derive(Serialize)]
+struct OfflineListOutput<'a> {
+    station: u32,
+    voters: usize,
+    /// The number of voters whose names are included.
+    names: usize,
+    signed: bool,
+    file: &'a Path,
+}
+
+pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    let RegistryPackArgs { table, keys, out, .. } = arguments;
+    let card = read_station_card(&arguments.card, disk)?;
+    let tags = load_tag_keys(&**disk, keys, output)?;
+    let key = arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase)).transpose()?;
+    let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
+    let voters = RollFile::with_columns(BufReader::new(file), arguments.input.format(), arguments.input.columns());
+    let list = StationPack::make_of(voters, &tags, card.station, &OsEntropy);
+    let mut list = list.map_err(|error| invalid_file(table, error))?;
+    let mut names = 0;
+    if let Some(table) = &arguments.names {
+        let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
+        names = list.add_names(BufReader::new(file)).map_err(|error| invalid_file(table, error))?;
+    }
+    let encrypted = list.seal(&card, &keys.pinned.genesis, &OsEntropy).map_err(library_error)?;
+    match &key {
+        Some(key) => write_file(
+            disk,
+            out,
+            &PackFile::sign(&encrypted, &keys.pinned.genesis, key.signer()).map_err(library_error)?,
+        )?,
+        None => {
+            write_file(disk, out, &encrypted)?;
+            output.print_notice(
+                output.language().say("Warning: the pack is not signed. Add --key with the registry's record.key."),
+            );
+        }
+    }
+    let nameless = list.voters().saturating_sub(names);
+    if arguments.names.is_some() && nameless > 0 {
+        output.print_notice(&say!(
+            output.language(),
+            "Voters of the station without a name in that table: {nameless}",
+            nameless
+        ));
+    }
+    let content =
+        OfflineListOutput { station: card.station, voters: list.voters(), names, signed: key.is_some(), file: out };
+    output.print(NAME, "packed", &content, || {
+        let voters = content.voters;
+        let station = content.station;
+        let file = out.display();
+        say!(
+            output.language(),
+            "{voters} voters of station {station}, sealed for its device: {file}",
+            voters,
+            station,
+            file
+        )
+    });
+    Ok(())
+}

@@ -1,0 +1,189 @@
+//! `tamga roll import` turns a table of voters into a roll without personal numbers.
+
+use super::{BUFFER_BYTES, NAME, RollSummary, read_roll_for_election, stations_with_ballot};
+use crate::commands::registry::args::RollImportArgs;
+use crate::commands::registry::tag_key::{load_tag_keys, write_fingerprint};
+use crate::support::definition::MAIN_FILE;
+use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use crate::support::import_report::{OmittedView, format_skipped_totals};
+use crate::support::output::{Output, advance};
+use serde::Serialize;
+use std::io::{self, BufWriter};
+use std::path::Path;
+use tamga_client::election::{ElectionFile, ElectionPlan, Folder, shipped_election};
+use tamga_client::registry::{ImportedRoll, RollFault, RollFile, RollFileError, RollRead};
+use tamga_client::streams::{FileReader, StagedFile};
+use tamga_client::verify::Weight;
+use tamga_platform::disk::Disk;
+use tamga_platform::entropy::{OsEntropy, random_bytes};
+use tamga_words::{Language, say};
+use zeroize::Zeroizing;
+
+fn read_definition(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, Failure> {
+    let read = match definition.to_str().and_then(shipped_election) {
+        Some(shipped) => ElectionPlan::shipped(shipped.code),
+        None => {
+            let main = if definition.is_dir() { definition.join(MAIN_FILE) } else { definition.to_owned() };
+            let (folder, name) = Folder::of(disk, &main);
+            ElectionPlan::read(&folder, &name)
+        }
+    };
+    read.map_err(|problems| usage_error!("the definition cannot be used\n{problems}", problems))
+}
+
+/// An imported roll and the parts of the table it came from, so that the user can spot a wrong column before
+/// submitting.
+#[derive(Serialize)]
+struct RollImportOutput {
+    #[serde(flatten)]
+    roll: RollSummary,
+    table: TableSummary,
+}
+
+#[derive(Serialize)]
+struct TableSummary {
+    /// The number and heading of each of the two columns.
+    pin_column: String,
+    station_column: String,
+    /// The line numbers of the first and the last voter.
+    first_line: u64,
+    last_line: u64,
+    /// The line numbers of the first few totals, which were skipped.
+    sums: Vec<u64>,
+    #[serde(flatten)]
+    omitted: OmittedView,
+}
+
+impl TableSummary {
+    fn new(read: RollRead, omitted: OmittedView) -> Self {
+        let name = |(number, name): (usize, String)| {
+            if name.is_empty() { number.to_string() } else { format!("{number} ({name})") }
+        };
+        Self {
+            pin_column: name(read.pin),
+            station_column: name(read.station),
+            first_line: read.first_line,
+            last_line: read.last_line,
+            sums: read.sums,
+            omitted,
+        }
+    }
+}
+
+impl RollImportOutput {
+    fn text(&self, language: Language) -> String {
+        let TableSummary {
+            pin_column: pin,
+            station_column: station,
+            first_line: first,
+            last_line: last,
+            sums,
+            omitted,
+        } = &self.table;
+        let table = say!(
+            language,
+            "read: personal numbers from column {pin}, stations from column {station}, voters from line {first} to \
+             line {last}",
+            pin,
+            station,
+            first,
+            last
+        );
+        let stations = self.roll.counts.first_key_value().zip(self.roll.counts.last_key_value());
+        let stations = stations.map_or_else(String::new, |((first, _), (last, _))| {
+            say!(language, "the first station is {first}, the last one {last}", first, last) + "\n"
+        });
+        format!(
+            "{table}\n{stations}{}{}{}",
+            format_skipped_totals(sums, language),
+            omitted.text(language),
+            self.roll.text(false, language)
+        )
+    }
+}
+
+#[derive(Serialize)]
+struct RollErrors {
+    /// The total number of errors.
+    total: u64,
+    /// The first errors, in line order.
+    faults: Vec<RollErrorView>,
+}
+
+#[derive(Serialize)]
+struct RollErrorView {
+    line: u64,
+    /// A description in English.
+    what: String,
+}
+
+/// Generates any missing tag keys. Only allowed for a rehearsal.
+fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
+    if !election.is_some_and(|election| election.rehearsal) {
+        return Err(usage_error!(
+            "these are no rehearsal's files: the registry and the commission make their keys themselves, each its own"
+        ));
+    }
+    for path in [&arguments.keys.registry_key, &arguments.keys.commission_key] {
+        if !path.exists() {
+            let key = Zeroizing::new(random_bytes::<32>(&OsEntropy));
+            let text = Zeroizing::new(hex::encode(*key));
+            disk.replace(path, text.as_bytes()).map_err(|error| write_error(path, error))?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &Output) -> CliResult {
+    let election = arguments.definition.as_deref().map(|definition| read_definition(disk, definition)).transpose()?;
+    if arguments.new_keys {
+        create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), disk)?;
+    }
+    let keys = load_tag_keys(disk, &arguments.keys, output)?;
+    let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
+    let earlier = match &arguments.earlier {
+        Some(path) => Some(read_roll_for_election(path, &arguments.keys.pinned.genesis, disk)?),
+        None => None,
+    };
+    let unread = |error: io::Error| read_error(&arguments.table, error);
+    let table = FileReader::open(disk, &arguments.table).map_err(unread)?;
+    let bytes = table.len_bytes().map_err(unread)?;
+    let bar = output.progress("importing voters");
+    let file = RollFile::with_columns(table, arguments.input.format(), arguments.input.columns());
+    let file = file.ignoring_columns(arguments.input.ignore_column.clone());
+    let progress = |_, done| advance(&bar, done, bytes);
+    let imported = ImportedRoll::import_file(file, &keys, known.as_ref(), earlier, progress);
+    bar.finish_and_clear();
+    let (roll, read, omitted) = match imported {
+        Ok(imported) => imported,
+        Err(RollFileError::Faults { faults, total }) => return Err(report_roll_errors(&faults, total, output)),
+        Err(other) => return Err(library_error(other)),
+    };
+    let unwritten = |error: io::Error| write_error(&arguments.out, error);
+    let file = StagedFile::create(disk, &arguments.out).map_err(unwritten)?;
+    let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
+    let digest = roll.write(&mut writer).map_err(unwritten)?;
+    let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
+    // A crash before this point leaves the earlier roll, or no file, at the output path.
+    file.finish(disk).map_err(unwritten)?;
+    write_fingerprint(disk, &arguments.out, &keys)?;
+    let content =
+        RollImportOutput { roll: RollSummary::new(&roll, digest), table: TableSummary::new(read, omitted.into()) };
+    output.print(NAME, "imported", &content, || content.text(output.language()));
+    Ok(())
+}
+
+fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Failure {
+    let view = |error: &RollFault| RollErrorView { line: error.line, what: error.what.in_words(Language::En) };
+    let content = RollErrors { total, faults: faults.iter().map(view).collect() };
+    let language = output.language();
+    output.print(NAME, "faults", &content, || {
+        let listed = faults.iter().map(|error| error.in_words(language)).collect::<Vec<_>>().join("\n");
+        let more = match total.saturating_sub(faults.len() as u64) {
+            0 => String::new(),
+            more => format!("\n{} {more}", language.say("and more:")),
+        };
+        say!(language, "{listed}{more}\nFaults: {total}; nothing was imported", listed, more, total)
+    });
+    Failure::Reported(Weight::Refuted)
+}

@@ -1,0 +1,64 @@
+//! `tamga export` writes the results as tables and as a NIST file.
+
+use super::args::ExportArgs;
+use crate::support::args::SourceArgs;
+use crate::support::audit::require_audit_with;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::{CliResult, library_error, write_error};
+use crate::support::files::write_file;
+use crate::support::output::{Output, headline};
+use crate::support::source::{open_source, scratch_space};
+use serde::Serialize;
+use std::sync::Arc;
+use tamga_client::report::{NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with};
+use tamga_client::verify::{CertainView, Opened, cited, results};
+use tamga_platform::disk::Disk;
+use tamga_tables::write::{Form, workbook};
+
+#[derive(Serialize)]
+struct ExportOutput {
+    checkpoint: CheckpointView,
+    files: Vec<String>,
+}
+
+pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    const NAME: &str = "export";
+    let language = output.language();
+    let SourceArgs { source, pinned } = &arguments.place;
+    let source = open_source(source, disk)?;
+    let opened = Opened::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
+    let (_, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
+    let checkpoint = CheckpointView::new(&cited(&opened, &state)?, &opened.trust);
+    let stamp = Stamp {
+        election: checkpoint.election.to_string(),
+        size: checkpoint.size,
+        sha256: checkpoint.sha256.clone(),
+        rehearsal: checkpoint.rehearsal,
+    };
+    let view = results(&state);
+    let certain = CertainView::new(&state);
+    let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
+    let nist = nist_report_with(&view, &certain, state.definition(), opened.trust.election(), &stamp, state.time_ms());
+    let nist = serde_json::to_vec_pretty(&nist).map_err(library_error)?;
+    disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
+    let mut files = Vec::new();
+    let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };
+    for (name, table) in &tables {
+        let path = arguments.out.join(name);
+        write_file(disk, &path, &table.write(form).map_err(library_error)?)?;
+        files.push(path.display().to_string());
+    }
+    let path = arguments.out.join(WORKBOOK_FILE);
+    write_file(disk, &path, &workbook(tables.iter().map(|(_, table)| table)).map_err(library_error)?)?;
+    files.push(path.display().to_string());
+    let path = arguments.out.join(NIST_FILE);
+    write_file(disk, &path, &nist)?;
+    files.push(path.display().to_string());
+    let content = ExportOutput { checkpoint, files };
+    output.print_verified(NAME, &content, || {
+        let line = content.checkpoint.describe(language);
+        let written = language.say("written");
+        format!("{}\n  {line}\n  {written}: {}", headline(true, language), content.files.join(", "))
+    });
+    Ok(())
+}

@@ -1,0 +1,11 @@
+//! Commands that show results and reports. A ledger must pass its audit before anything from it is shown.
+
+pub(super) mod anomalies;
+pub(super) mod args;
+pub(super) mod custody;
+pub(super) mod export;
+pub(super) mod protocols;
+pub(super) mod tables;
+pub(super) mod tally;
+pub(super) mod unit;
+mod unit_details;

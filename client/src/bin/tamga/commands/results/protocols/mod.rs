@@ -1,0 +1,24 @@
+//! `tamga protocols` works with tables of protocols: it checks them, compares them with the ledger, or drafts them.
+
+pub(crate) mod args;
+mod check;
+mod compare;
+mod enter;
+mod typed;
+
+use crate::support::error::CliResult;
+use crate::support::output::Output;
+use args::ProtocolsCommand;
+use check::{check_table, draft_mapping, print_form};
+use std::sync::Arc;
+use tamga_platform::disk::Disk;
+
+pub(crate) fn run(arguments: &ProtocolsCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match arguments {
+        ProtocolsCommand::Check(arguments) => check_table(arguments, disk, output),
+        ProtocolsCommand::Compare(arguments) => compare::run(arguments, disk, output),
+        ProtocolsCommand::Enter(arguments) => enter::run(arguments, disk, output),
+        ProtocolsCommand::Draft(arguments) => draft_mapping(arguments, &**disk),
+        ProtocolsCommand::Form { form } => print_form(form.as_deref(), &**disk),
+    }
+}

@@ -1,0 +1,154 @@
+//! `tamga tables` checks every summary table in force against its sources.
+
+use super::args::TablesArgs;
+use crate::support::audit::require_audit_with;
+use crate::support::checkpoint_view::CheckpointView;
+use crate::support::error::CliResult;
+use crate::support::output::{Output, headline};
+use crate::support::source::{open_source, scratch_space};
+use crate::support::spreadsheet::SpreadsheetFile;
+use serde::Serialize;
+use std::fmt::Write as _;
+use std::sync::Arc;
+use tamga_client::author::place_in_words;
+use tamga_client::report::{TableReport, table_reports};
+use tamga_client::verify::Opened;
+use tamga_ledger::record::Scope;
+use tamga_ledger::state::State;
+use tamga_ledger::summary::check_territorial_table;
+use tamga_platform::disk::Disk;
+use tamga_tables::write::{Cell, Column, Table};
+use tamga_words::{Language, say};
+
+/// The result of checking a territory's table against its sources.
+#[derive(Serialize)]
+pub(crate) struct TerritorialReport {
+    territory: u32,
+    #[serde(flatten)]
+    pub(crate) table: TableReport,
+}
+
+impl TerritorialReport {
+    pub(crate) fn place(&self, language: Language) -> String {
+        let constituency = self.table.constituency.unwrap_or(0);
+        say!(language, "territory {territory}, constituency {constituency}", territory = self.territory, constituency)
+    }
+}
+
+/// Checks every territorial table in force.
+fn territorial_reports(state: &State) -> Vec<TerritorialReport> {
+    let legal = state.legal();
+    let reports = state.territorial_tables().map(|in_force| {
+        let check = check_territorial_table(state, &in_force.body, &legal);
+        let table = TableReport {
+            leaf: in_force.leaf,
+            id: in_force.id.to_string(),
+            constituency: Some(in_force.body.constituency),
+            sources: in_force.body.table.sources.len(),
+            holds: check.holds(),
+            check,
+        };
+        TerritorialReport { territory: in_force.body.territory, table }
+    });
+    reports.collect()
+}
+
+#[derive(Serialize)]
+struct TablesOutput {
+    checkpoint: CheckpointView,
+    tables: Vec<TableReport>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    territorial_tables: Vec<TerritorialReport>,
+}
+
+pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    const NAME: &str = "tables";
+    let language = output.language();
+    let file = SpreadsheetFile::from_args(&arguments.sheet)?;
+    let source = open_source(&arguments.place.source, disk)?;
+    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
+    let content =
+        TablesOutput { checkpoint, tables: table_reports(&state), territorial_tables: territorial_reports(&state) };
+    if let Some(file) = file {
+        file.write(&[build_table(&content, language)], disk)?;
+    }
+    output.print_verified(NAME, &content, || format_tables(&content, language));
+    Ok(())
+}
+
+/// Builds a table with a row for each wrong total, invalid source and missing unit. A correct summary table gets one
+/// row.
+fn build_table(content: &TablesOutput, language: Language) -> Table {
+    let columns = [
+        Column::from(language.say("Constituency")).name(),
+        Column::from(language.say("What does not hold")).name(),
+        Column::from(language.say("In the table")),
+        Column::from(language.say("By its sources")),
+        Column::from(language.say("Entry")).proof(),
+    ];
+    let mut sheet = Table::new(language.say("Summary table"), language, columns);
+    for table in content.tables.iter().chain(content.territorial_tables.iter().map(|one| &one.table)) {
+        let mut add = |what: Cell, stated: Option<u64>, due: Option<u64>| {
+            sheet.push([table.constituency.into(), what, stated.into(), due.into(), table.leaf.into()]);
+        };
+        if table.holds {
+            add(Cell::Empty, None, None);
+        }
+        for (code, stated, due) in &table.check.lines {
+            add(format!("{} {code}", language.say("line")).into(), Some(*stated), Some(*due));
+        }
+        for (position, stated, due) in &table.check.counts {
+            add(format!("{} {position}", language.say_as("unit", "position")).into(), Some(*stated), Some(*due));
+        }
+        for source in &table.check.void_sources {
+            add(format!("{}: {source}", language.say("not in force, not its own, or twice")).into(), None, None);
+        }
+        for unit in &table.check.uncovered {
+            add(format!("{}: {unit}", language.say("units not covered")).into(), None, None);
+        }
+    }
+    sheet
+}
+
+fn format_tables(content: &TablesOutput, language: Language) -> String {
+    let mut text = format!("{}\n  {}\n\n", headline(true, language), content.checkpoint.describe(language));
+    let give = language.say("the sources give");
+    let place =
+        |table: &TableReport| place_in_words(table.constituency.map_or(Scope::Election, Scope::Constituency), language);
+    let territorial = content.territorial_tables.iter().map(|one| (one.place(language), &one.table));
+    for (place, table) in content.tables.iter().map(|table| (place(table), table)).chain(territorial) {
+        let holds = match table.holds {
+            true => language.say("holds"),
+            false => language.say("DOES NOT HOLD"),
+        };
+        let _ = writeln!(
+            text,
+            "{}, {place}, {} {}, {} {}: {holds}",
+            language.say("Summary table"),
+            language.say("leaf"),
+            table.leaf,
+            language.say("sources"),
+            table.sources
+        );
+        for (code, said, due) in &table.check.lines {
+            let _ = writeln!(text, "  {} {code}: {said}, {give} {due}", language.say("line"));
+        }
+        for (position, said, due) in &table.check.counts {
+            let _ = writeln!(text, "  {} {position}: {said}, {give} {due}", language.say_as("unit", "position"));
+        }
+        for source in &table.check.void_sources {
+            let what = language.say("not in force, not its own, or twice");
+            let _ = writeln!(text, "  {what}: {source}");
+        }
+        if !table.check.uncovered.is_empty() {
+            let units: Vec<String> = table.check.uncovered.iter().take(20).map(ToString::to_string).collect();
+            let what = language.say("units not covered");
+            let _ = writeln!(text, "  {what}: {} ({})", table.check.uncovered.len(), units.join(", "));
+        }
+    }
+    if content.tables.is_empty() && content.territorial_tables.is_empty() {
+        text += language.say("No summary table is in force.\n");
+    }
+    text
+}

@@ -1,0 +1,139 @@
+//! Lays out `tamga --help`: three examples, and then the commands grouped by role.
+
+use crate::commands::args::Arguments;
+use clap::builder::StyledStr;
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser};
+use std::ffi::OsString;
+use std::fmt::Write as _;
+use tamga_words::Language;
+use tamga_words::arguments::language;
+
+/// The width at which help text wraps, like `max_term_width` of [`Arguments`].
+const WIDTH_MAX: usize = 100;
+
+/// The program's arguments, with the grouped help screen in place of clap's single list of commands.
+pub(crate) struct WithGroupedHelp(pub(crate) Arguments);
+
+impl Parser for WithGroupedHelp {}
+
+impl CommandFactory for WithGroupedHelp {
+    fn command() -> clap::Command {
+        // clap passes no context to this function, so the language is read from the process's arguments.
+        let args: Vec<OsString> = std::env::args_os().collect();
+        with_grouped_help(Arguments::command(), language(&args))
+    }
+
+    fn command_for_update() -> clap::Command {
+        Arguments::command_for_update()
+    }
+}
+
+impl FromArgMatches for WithGroupedHelp {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Arguments::from_arg_matches(matches).map(Self)
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        self.0.update_from_arg_matches(matches)
+    }
+}
+
+/// Returns each example's explanation and command line.
+const fn examples(language: Language) -> [(&'static str, &'static str); 3] {
+    [
+        (language.say_as("help", "Look at a sample election, offline"), "tamga election show example-small"),
+        (
+            language.say_as("help", "Audit a ledger, given a node's address and the officially published digest"),
+            "tamga audit URL --genesis DIGEST",
+        ),
+        (language.say_as("help", "Show turnout and results from that ledger"), "tamga results URL --genesis DIGEST"),
+    ]
+}
+
+/// Returns each group's heading and commands, in the order in which they are shown.
+const fn groups(language: Language) -> [(&'static str, &'static [&'static str]); 6] {
+    [
+        (
+            language.say_as("help", "Verify an election:"),
+            &["trust", "audit", "checkpoint", "prove", "bundle", "verify", "evidence"],
+        ),
+        (
+            language.say_as("help", "Examine the results:"),
+            &["results", "unit", "tables", "anomalies", "custody", "protocols", "export"],
+        ),
+        (language.say_as("help", "Copy and monitor a ledger:"), &["download", "mirror", "watch"]),
+        (language.say_as("help", "Prepare an election:"), &["election", "ceremony", "key"]),
+        (language.say_as("help", "Manage the voter roll:"), &["roll", "registry"]),
+        (language.say_as("help", "Run the vote and the count:"), &["station", "record", "holders"]),
+    ]
+}
+
+/// Sets the top-level help template. The commands themselves stay unchanged, and so do completions and man pages.
+fn with_grouped_help(command: clap::Command, language: Language) -> clap::Command {
+    let header = *command.get_styles().get_header();
+    let heading = |text: &str| format!("{header}{text}{header:#}\n");
+    let mut text = heading(language.say_as("help", "Examples:"));
+    for (explanation, example) in examples(language) {
+        let _ = writeln!(text, "  # {explanation}\n  {example}");
+    }
+    text += "\n{about-with-newline}\n{usage-heading} {usage}\n\n";
+    for (title, names) in groups(language) {
+        text += &heading(title);
+        let _ = writeln!(text, "{}", list_commands(&command, names, language).ansi());
+    }
+    text += &heading(language.say_as("help", "Options:"));
+    text += "{options}\n\n";
+    text += language.say_as("help", "Run 'tamga help COMMAND' to learn more about a command.");
+    command.help_template(text)
+}
+
+/// Renders the named commands with their descriptions. clap does the alignment and wrapping.
+fn list_commands(program: &clap::Command, names: &[&'static str], language: Language) -> StyledStr {
+    let entries = names.iter().enumerate().map(|(order, name)| {
+        let about = program.find_subcommand(name).and_then(clap::Command::get_about);
+        let about = about.map(ToString::to_string).unwrap_or_default();
+        clap::Command::new(*name).about(language.say_as("help", &about).to_owned()).display_order(order)
+    });
+    let group = clap::Command::new("group").subcommands(entries).disable_help_subcommand(true);
+    group.max_term_width(WIDTH_MAX).help_template("{subcommands}").render_help()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_visible_command_is_in_exactly_one_group_of_at_most_eight() {
+        let mut grouped: Vec<&str> = Vec::new();
+        for (title, names) in groups(Language::En) {
+            assert!(names.len() <= 8, "{title}");
+            grouped.extend(names);
+        }
+        grouped.sort_unstable();
+        let program = Arguments::command();
+        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut visible: Vec<&str> = visible.map(clap::Command::get_name).collect();
+        visible.sort_unstable();
+        assert_eq!(grouped, visible);
+    }
+
+    #[test]
+    fn the_examples_parse() {
+        for (_, example) in examples(Language::En) {
+            let example = example.replace("DIGEST", &"ab".repeat(32));
+            assert!(Arguments::try_parse_from(example.split(' ')).is_ok(), "{example}");
+        }
+    }
+
+    #[test]
+    fn help_starts_with_the_examples_and_lists_each_command_under_its_heading() {
+        for language in Language::ALL {
+            let help = with_grouped_help(Arguments::command(), language).render_help().to_string();
+            assert!(help.starts_with(language.say_as("help", "Examples:")), "{help}");
+            for (title, names) in groups(language) {
+                let section = help.split("\n\n").find(|section| section.starts_with(title)).unwrap();
+                assert!(names.iter().all(|name| section.contains(&format!("\n  {name}  "))), "{section}");
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! Arguments that the commands of several roles share.
+
+use clap::Args;
+use std::path::PathBuf;
+use tamga_ledger::ids::ElectionId;
+use tamga_tables::read::Format;
+
+/// The scope of a record or key. Without any option, it is the whole election.
+#[derive(Debug, Args)]
+pub(crate) struct ScopeArgs {
+    /// A constituency.
+    #[arg(long, value_name = "N", conflicts_with_all = ["station"])]
+    pub(crate) constituency: Option<u32>,
+    /// A station, with all its units.
+    #[arg(long, value_name = "N")]
+    pub(crate) station: Option<u32>,
+    /// One unit of the station: 1 the hall, mobile boxes follow.
+    #[arg(long, value_name = "N", requires = "station")]
+    pub(crate) unit: Option<u32>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct GenesisArgs {
+    /// The election's genesis digest: 64 hexadecimal digits, from a source you trust (a newspaper, a gazette), in groups of four
+    /// or not. Or the name under which it is pinned (tamga trust add). Without it: the election whose name stands in place of an
+    /// address, or that in TAMGA_GENESIS, or the only one that is pinned.
+    #[arg(long, value_name = "DIGEST")]
+    pub(crate) genesis: ElectionId,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SourceArgs {
+    /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name; audit also
+    /// takes a court's bundle. https://host:port#KEY insists on a server whose public key has this SHA-256.
+    #[arg(value_name = "URL|DIR")]
+    pub(crate) source: String,
+    #[command(flatten)]
+    pub(crate) pinned: GenesisArgs,
+}
+
+/// Options that choose the audit cache from which a query resumes.
+#[derive(Debug, Default, Args)]
+pub(crate) struct AuditCacheArgs {
+    /// Read and judge everything again. Otherwise questions about a pinned election (tamga trust) go on from its last audit.
+    #[arg(long)]
+    pub(crate) afresh: bool,
+    /// Go on from what `tamga audit --memory DIR` has left there, and leave there what is verified now.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) memory: Option<PathBuf>,
+}
+
+/// The option to write a command's output as a spreadsheet too.
+#[derive(Debug, Args)]
+pub(crate) struct SpreadsheetArgs {
+    /// Write it as a table that opens by a double click, too: .xlsx, or .csv for Kyrgyz and Russian computers.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: Option<PathBuf>,
+}
+
+/// The option that selects a sheet of an input workbook.
+#[derive(Debug, Args)]
+pub(crate) struct InputSheetArgs {
+    /// Which sheet of the workbook, if several have cells.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) sheet: Option<String>,
+}
+
+impl InputSheetArgs {
+    /// Returns the input format. Everything except the sheet is detected from the file.
+    pub(crate) fn format(&self) -> Format {
+        Format { sheet: self.sheet.clone(), ..Format::default() }
+    }
+}
+
+/// The source of a key file's passphrase, or of a hardware key's PIN. Without either option it is read from
+/// `TAMGA_PASSPHRASE` or the terminal.
+#[derive(Debug, Args)]
+pub(crate) struct PassphraseArgs {
+    /// A file whose first line is the passphrase; nobody else may be able to read it.
+    #[arg(long, value_name = "FILE")]
+    passphrase_file: Option<PathBuf>,
+    /// An open file descriptor whose first line is the passphrase.
+    #[arg(long, value_name = "NUMBER", conflicts_with = "passphrase_file")]
+    passphrase_fd: Option<u32>,
+}
+
+impl PassphraseArgs {
+    pub(crate) fn source(&self) -> tamga_keys::Passphrases {
+        tamga_keys::Passphrases::choose(self.passphrase_file.as_deref(), self.passphrase_fd)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NodeArgs {
+    /// A node to submit to, with its public address; more than one may be named. Without it the node that is read from.
+    #[arg(long = "node", value_name = "ID=HOST:PORT", value_parser = parse_node_address)]
+    pub(crate) nodes: Vec<(u32, String)>,
+}
+
+/// Options for signing a list of records with one key and submitting them.
+#[derive(Debug, Args)]
+pub(crate) struct SubmitAllArgs {
+    #[command(flatten)]
+    pub(crate) nodes: NodeArgs,
+    /// The record.key that signs.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) key: PathBuf,
+    #[command(flatten)]
+    pub(crate) passphrase: PassphraseArgs,
+    /// Keeps the signed records: after an interruption the same command submits the same ones. Made if it is not there.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) records: PathBuf,
+    /// The key's record number, for work without a node: a node gives out a free one.
+    #[arg(long, value_name = "N")]
+    pub(crate) sequence: Option<u64>,
+}
+
+fn parse_node_address(text: &str) -> Result<(u32, String), String> {
+    let (node, address) = text.split_once('=').ok_or("expected ID=HOST:PORT")?;
+    let node = node.parse().map_err(|_| format!("{node:?} is not a node id"))?;
+    Ok((node, address.to_owned()))
+}

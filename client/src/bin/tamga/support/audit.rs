@@ -1,0 +1,104 @@
+//! Audits a ledger before a command relies on it, and reports the findings if the audit fails.
+
+use super::args::AuditCacheArgs;
+use super::audit_cache::resume_audit;
+use super::checkpoint_view::CheckpointView;
+use super::error::Failure;
+use super::output::{Output, headline};
+use serde::Serialize;
+use tamga_client::report::audit::{class_name, sentence};
+use tamga_client::verify::{Opened, Weight};
+use tamga_ledger::audit::{Check, Finding, Report};
+use tamga_ledger::state::State;
+use tamga_words::Language;
+
+/// Returns the report's machine-readable outcome, and the severity that determines the exit code.
+pub(crate) fn audit_outcome(report: &Report) -> (&'static str, Option<Weight>) {
+    match (report.ok, report.refutes()) {
+        (true, _) => ("verified", None),
+        (false, true) => ("refuted", Some(Weight::Refuted)),
+        (false, false) => ("unchecked", Some(Weight::Unchecked)),
+    }
+}
+
+/// Returns the report's headline. A copy with missing files is reported as unchecked, not as refuted.
+pub(crate) fn audit_headline(report: &Report, language: Language) -> &'static str {
+    if report.ok || report.refutes() {
+        return headline(report.ok, language);
+    }
+    language.say("NOT ALL COULD BE CHECKED")
+}
+
+/// Explains that a command shows nothing because the ledger failed its audit.
+fn format_failed_audit(report: &Report, language: Language) -> String {
+    const LISTED: usize = 10;
+    let what = language.say("nothing is shown: the audit found");
+    let mut lines = vec![format!("{}  {what}", audit_headline(report, language))];
+    lines.extend(finding_lines(report, LISTED, language));
+    lines.join("\n  ")
+}
+
+/// Names the first bad entry, then lists the findings. Each has a plain sentence with the technical detail below it.
+pub(crate) fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<String> {
+    let mut lines = Vec::new();
+    // A finding about a checkpoint or a hash file does not point to a bad entry.
+    let of_entry = |finding: &&Finding| finding.number < 200 || finding.check == Check::LeafDiffers;
+    if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
+        lines.push(format!("{}: {leaf}", language.say("first bad entry")));
+    }
+    for finding in report.findings.iter().take(listed) {
+        let class = class_name(finding.class, language);
+        lines.push(format!("({}, {class}) {}", finding.number, sentence(finding, language)));
+        lines.push(format!("  {}", finding.text));
+    }
+    let more = report.findings_total.saturating_sub(report.findings.len().min(listed) as u64);
+    if more > 0 {
+        lines.push(format!("… {} {more}", language.say("and more findings:")));
+    }
+    lines
+}
+
+#[derive(Serialize)]
+struct FailedAuditOutput {
+    checkpoint: CheckpointView,
+    audit: Report,
+}
+
+/// Audits the ledger and returns its state, or fails with the audit's findings.
+pub(crate) fn require_audit(
+    command: &str,
+    opened: &Opened<'_>,
+    language: Language,
+    output: &Output,
+) -> Result<(CheckpointView, State), Failure> {
+    require_audit_with(&AuditCacheArgs::default(), command, opened, language, output)
+}
+
+/// Like [`require_audit`], but with the user's audit cache options.
+pub(crate) fn require_audit_with(
+    cache: &AuditCacheArgs,
+    command: &str,
+    opened: &Opened<'_>,
+    language: Language,
+    output: &Output,
+) -> Result<(CheckpointView, State), Failure> {
+    let (audited, checkpoint) = resume_audit(opened, cache, output)?;
+    if audited.report.ok {
+        return Ok((checkpoint, audited.state));
+    }
+    Err(report_failed_audit(command, checkpoint, audited.report, language, output))
+}
+
+/// Prints why nothing is shown for a ledger that failed its audit.
+pub(crate) fn report_failed_audit(
+    command: &str,
+    checkpoint: CheckpointView,
+    report: Report,
+    language: Language,
+    output: &Output,
+) -> Failure {
+    let (outcome, weight) = audit_outcome(&report);
+    let content = FailedAuditOutput { checkpoint, audit: report };
+    output.print(command, outcome, &content, || format_failed_audit(&content.audit, language));
+    Failure::Reported(weight.unwrap_or(Weight::Unchecked))
+}

@@ -1,0 +1,95 @@
+//! The summary of a checkpoint that commands include in their output.
+
+use serde::Serialize;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::note::VerifiedCheckpoint;
+use tamga_platform::calendar::iso_utc;
+use tamga_words::{Language, say};
+
+/// A checkpoint, in the form that all commands print.
+#[derive(Serialize)]
+pub(crate) struct CheckpointView {
+    pub(crate) election: ElectionId,
+    /// Whether this is a rehearsal rather than a real election.
+    pub(crate) rehearsal: bool,
+    pub(crate) origin: String,
+    pub(crate) size: u64,
+    pub(crate) sha256: String,
+    pub(crate) blake3: String,
+    pub(crate) organisations: Vec<String>,
+    pub(crate) organisations_of: usize,
+    /// The trust policy's epoch. The genesis record's policy is epoch 0.
+    pub(crate) policy_epoch: usize,
+    pub(crate) cosignatures: Vec<CosignatureView>,
+    /// The earlier audit whose entries were not judged again, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) from_audit: Option<EarlierAudit>,
+}
+
+/// An earlier audit that a command resumed from.
+#[derive(Serialize)]
+pub(crate) struct EarlierAudit {
+    /// The number of entries that the earlier audit covered.
+    pub(crate) entries: u64,
+    /// When the earlier audit ran, in milliseconds since the Unix epoch.
+    pub(crate) time_ms: Option<u64>,
+}
+
+impl EarlierAudit {
+    fn describe(&self, language: Language) -> String {
+        let entries = self.entries;
+        let time = self.time_ms.map_or_else(|| "?".to_owned(), iso_utc);
+        say!(language, "{entries} of them were judged by the audit of {time}", entries, time)
+    }
+}
+
+#[derive(Serialize)]
+pub(crate) struct CosignatureView {
+    pub(crate) cosigner: String,
+    pub(crate) organisation: Option<String>,
+    pub(crate) time_s: u64,
+}
+
+impl CheckpointView {
+    pub(crate) fn new(checkpoint: &VerifiedCheckpoint, trust: &tamga_ledger::trust::Trust) -> Self {
+        let head = checkpoint.checkpoint();
+        let cosignature = |one: &tamga_ledger::note::Cosignature| CosignatureView {
+            cosigner: one.cosigner.to_string(),
+            organisation: one.organisation.as_ref().map(ToString::to_string),
+            time_s: one.time_s,
+        };
+        Self {
+            election: *trust.election_id(),
+            rehearsal: trust.election().real == 0,
+            origin: head.origin.to_string(),
+            size: head.size.get(),
+            sha256: head.roots.sha256.to_base64(),
+            blake3: head.roots.blake3.to_base64(),
+            organisations: checkpoint.organisations().iter().map(ToString::to_string).collect(),
+            organisations_of: trust.policy_at(head.size).organisations().len(),
+            policy_epoch: trust.epoch_at(head.size),
+            cosignatures: checkpoint.cosignatures().iter().map(cosignature).collect(),
+            from_audit: None,
+        }
+    }
+
+    /// Describes how many entries the checkpoint covers and who has signed it.
+    pub(crate) fn describe(&self, language: Language) -> String {
+        let rehearsal = match self.rehearsal {
+            true => format!("{}: ", language.say("REHEARSAL, no real election")),
+            false => String::new(),
+        };
+        let size = self.size;
+        let signed = self.organisations.len();
+        let of = self.organisations_of;
+        let summary = say!(
+            language,
+            "checkpoint of {size} entries, cosigned by {signed} of {of} organisations",
+            size,
+            signed,
+            of
+        );
+        let earlier = self.from_audit.as_ref().map(|audit| format!("\n  {}", audit.describe(language)));
+        format!("{rehearsal}{summary}: {}{}", self.organisations.join(", "), earlier.unwrap_or_default())
+    }
+}

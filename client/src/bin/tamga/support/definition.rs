@@ -1,0 +1,50 @@
+//! Reads an election's definition from its files.
+
+use super::error::{Failure, read_error};
+use super::output::Output;
+use serde::Serialize;
+use std::path::Path;
+use tamga_client::document::{DOCUMENT_BYTES_MAX, Problems};
+use tamga_client::election::{ElectionPlan, Folder, shipped_election, shipped_elections};
+use tamga_client::verify::Weight;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+
+/// A definition's main file, which names the others.
+pub(crate) const MAIN_FILE: &str = "election.toml";
+
+/// The errors found in a definition.
+#[derive(Serialize)]
+struct DefinitionErrors<'a> {
+    definition: String,
+    #[serde(flatten)]
+    problems: &'a Problems,
+}
+
+/// Reads and validates a definition, printing any errors under the name of `command`.
+pub(crate) fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Output) -> Result<ElectionPlan, Failure> {
+    let result = match path.to_str().and_then(shipped_election) {
+        Some(shipped) => ElectionPlan::shipped(shipped.code),
+        None if path.is_dir() => read_plan_file(&path.join(MAIN_FILE), disk)?,
+        None => read_plan_file(path, disk)?,
+    };
+    result.map_err(|problems| {
+        let content = DefinitionErrors { definition: path.display().to_string(), problems: &problems };
+        let total = problems.total;
+        output.print(command, "faults", &content, || {
+            let language = output.language();
+            say!(language, "{problems}\nFaults: {total}", problems = language.fault(&problems.to_string()), total)
+        });
+        Failure::Reported(Weight::Refuted)
+    })
+}
+
+/// Reads a definition from disk. An unreadable main file is the outer error; problems in the definition are the inner.
+pub(crate) fn read_plan_file(path: &Path, disk: &dyn Disk) -> Result<Result<ElectionPlan, Problems>, Failure> {
+    let (folder, name) = Folder::of(disk, path);
+    if let Err(error) = disk.read(path, DOCUMENT_BYTES_MAX) {
+        let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
+        return Err(read_error(path, error).with_builtin_names(&known));
+    }
+    Ok(ElectionPlan::read(&folder, &name))
+}

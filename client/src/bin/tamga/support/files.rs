@@ -1,0 +1,69 @@
+//! Reads and writes files with errors that name the path, and locates the user's configuration and cache folders.
+
+use super::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
+use serde::Serialize;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use tamga_ledger::ids::Digest;
+use tamga_platform::disk::Disk;
+
+/// The maximum size of a key request, a signature or a similar small file.
+pub(crate) const SMALL_FILE_BYTES_MAX: u64 = 64 * 1024;
+/// The maximum size of a document to hash.
+const HASHED_FILE_BYTES_MAX: u64 = 256 << 20;
+
+pub(crate) fn read_file(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> Result<Vec<u8>, Failure> {
+    disk.read(path, max).map_err(|error| read_error(path, error))
+}
+
+pub(crate) fn write_file(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> CliResult {
+    disk.replace(path, bytes).map_err(|error| write_error(path, error))
+}
+
+/// Writes pretty-printed JSON.
+pub(crate) fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Serialize) -> CliResult {
+    write_file(disk, path, (serde_json::to_string_pretty(content).map_err(library_error)? + "\n").as_bytes())
+}
+
+/// Reads a text that an editor may have saved with a byte order mark, CR LF or as UTF-16.
+pub(crate) fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String, Failure> {
+    let bytes = disk.read(path, max).map_err(|error| read_error(path, error))?;
+    let text = tamga_keys::decode_text(&bytes)
+        .ok_or_else(|| usage_error!("{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display()))?;
+    Ok(text.as_str().to_owned())
+}
+
+/// Returns the BLAKE3 digest of a document, scan or photograph.
+pub(crate) fn hash_file(disk: &Arc<dyn Disk>, path: &Path) -> Result<Digest, Failure> {
+    Ok(Digest(*blake3::hash(&read_file(disk, path, HASHED_FILE_BYTES_MAX)?).as_bytes()))
+}
+
+/// Returns the user's configuration folder for this program.
+pub(crate) fn config_folder() -> Option<PathBuf> {
+    user_folder("XDG_CONFIG_HOME", ".config", "Library/Application Support", "APPDATA")
+}
+
+/// Returns the user's cache folder for this program.
+pub(super) fn cache_folder() -> Option<PathBuf> {
+    user_folder("XDG_CACHE_HOME", ".cache", "Library/Caches", "LOCALAPPDATA")
+}
+
+fn user_folder(variable: &str, unix: &str, mac: &str, windows: &str) -> Option<PathBuf> {
+    let path = |name: &str| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let parent = if cfg!(windows) {
+        path(windows)
+    } else if cfg!(target_os = "macos") {
+        path("HOME").map(|home| home.join(mac))
+    } else {
+        path(variable).or_else(|| Some(path("HOME")?.join(unix)))
+    };
+    Some(parent?.join("tamga"))
+}
+
+/// Returns the path of a companion file, such as `FILE.entry` or `FILE.genesis`, that `tamga prove` writes next to a
+/// proof for other tools.
+pub(crate) fn companion_path(path: &Path, what: &str) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(format!(".{what}"));
+    name.into()
+}

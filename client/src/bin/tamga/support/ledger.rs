@@ -1,0 +1,158 @@
+//! Small queries about a ledger: its rules version, its definition and its records.
+
+use super::args::ScopeArgs;
+use super::error::{CliResult, Failure, draft_error, usage_error};
+use super::output::{Output, advance};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use tamga_client::author::Scribe;
+use tamga_client::drafting::DraftError;
+use tamga_client::verify::{Opened, definition, find_record, over_entries, prove};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::entry::Entry;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Body as _, Form, Kind, LegalAct};
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::RecordedAct;
+use tamga_ledger::submission::record_of;
+use tamga_ledger::tree::TILE_WIDTH;
+use tamga_platform::entropy::OsEntropy;
+
+/// Returns the scope that `--constituency`, `--station` and `--unit` select.
+pub(crate) const fn scope_from_args(about: &ScopeArgs) -> Scope {
+    match (about.constituency, about.station, about.unit) {
+        (Some(number), _, _) => Scope::Constituency(number),
+        (None, Some(station), Some(unit)) => Scope::Unit(UnitId { station, unit }),
+        (None, Some(station), None) => Scope::Station(station),
+        (None, None, _) => Scope::Election,
+    }
+}
+
+/// Reads the election's definition, and fails if the ledger does not have all of it.
+pub(crate) fn require_definition(opened: &Opened<'_>) -> Result<Definition, Failure> {
+    definition(opened)?.ok_or_else(|| draft_error(DraftError::DefinitionMissing))
+}
+
+/// Creates a record builder whose drafts are numbered later by `number_draft`.
+pub(crate) fn record_builder(opened: &Opened<'_>) -> Scribe {
+    Scribe::new(*opened.trust.election_id(), Arc::new(OsEntropy))
+}
+
+/// A record that the ledger has accepted.
+pub(crate) struct AcceptedRecord {
+    pub(crate) leaf: u64,
+    time_ms: u64,
+    pub(crate) id: RecordId,
+    pub(crate) record: Record,
+}
+
+/// Reads the published records of one kind that were accepted. They are not verified: like a node's opinion of a draft,
+/// they only guard against mistakes. A node lists where they are; a copy or a mirror is read in full.
+pub(crate) fn read_accepted_records(
+    opened: &Opened<'_>,
+    kind: Kind,
+    output: &Output,
+) -> Result<Vec<AcceptedRecord>, Failure> {
+    let size = opened.size().get();
+    let mut bundles = BTreeSet::new();
+    let mut listed = 0;
+    while listed < size
+        && let Some(page) = opened.files.source().leaves_of_kind(kind, listed)?.filter(|page| page.end > listed)
+    {
+        bundles.extend(page.leaves.into_iter().filter(|leaf| *leaf < size).map(|leaf| leaf / TILE_WIDTH));
+        listed = page.end;
+    }
+    if listed < size {
+        bundles.extend(listed / TILE_WIDTH..size.div_ceil(TILE_WIDTH));
+    }
+    let accepted = |(leaf, bytes): (u64, Vec<u8>)| {
+        let entry = Entry::from_bytes(&bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
+        let record = record_of(&entry).filter(|record| record.kind == kind as u16)?;
+        Some(AcceptedRecord { leaf, time_ms: entry.time_ms, id: RecordId::of(&record.to_bytes()), record })
+    };
+    let bar = output.progress("reading");
+    let mut records = Vec::new();
+    for (done, index) in (1..).zip(&bundles) {
+        let bundle = opened.files.entries(*index, opened.size())?;
+        if let Some(error) = bundle.fault {
+            return Err(error.into());
+        }
+        records.extend((index * TILE_WIDTH..).zip(bundle.entries).filter_map(accepted));
+        advance(&bar, done, bundles.len() as u64);
+    }
+    bar.finish_and_clear();
+    Ok(records)
+}
+
+/// Reads the published acts, in the order of recording.
+pub(crate) fn read_recorded_acts(opened: &Opened<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
+    let act = |AcceptedRecord { leaf, time_ms, id, record }| {
+        let act = LegalAct::from_bytes(&record.body).ok()?;
+        Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
+    };
+    Ok(read_accepted_records(opened, Kind::LegalAct, output)?.into_iter().filter_map(act).collect())
+}
+
+/// Reads a published record with its receipt.
+pub(crate) fn read_published_record(opened: &Opened<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
+    let leaf = find_record(opened, id, |_, _| {})?;
+    Ok(record_of(prove(opened, leaf)?.1.entry()))
+}
+
+/// Returns the newest version of the named form, or of the election's only form.
+pub(crate) fn select_form<'a>(definition: &'a Definition, code: Option<&str>) -> Result<&'a Form, Failure> {
+    let matching = || definition.forms().values().filter(|form| code.is_none_or(|code| form.code == code));
+    let newest = matching().max_by_key(|form| form.version);
+    newest.filter(|newest| matching().all(|form| form.code == newest.code)).ok_or_else(|| {
+        let all = definition.forms().values().map(|form| form.code.as_str()).collect::<Vec<_>>().join(", ");
+        usage_error!("name one form of the election with --form: {all}", all)
+    })
+}
+
+/// Runs `read` over all entries and their leaf indexes, with a progress bar.
+pub(crate) fn scan_entries<T>(
+    opened: &Opened<'_>,
+    output: &Output,
+    read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
+) -> Result<T, Failure> {
+    let bar = output.progress("reading entries");
+    let result = over_entries(opened, |done, all| advance(&bar, done, all), read);
+    bar.finish_and_clear();
+    Ok(result?)
+}
+
+/// Whether the election has rules version 4 or later.
+pub(crate) fn has_rules_4(opened: &Opened<'_>) -> bool {
+    opened.trust.election().rules_version >= 4
+}
+
+/// Fails unless the election has rules version 4 or later.
+pub(crate) fn require_rules_4(opened: &Opened<'_>) -> CliResult {
+    if has_rules_4(opened) {
+        return Ok(());
+    }
+    let version = opened.trust.election().rules_version;
+    Err(usage_error!("this needs rules version 4, and the election has version {version}", version))
+}
+
+/// Fails for an election whose holders exchange files instead of shares.
+pub(crate) fn require_shares(opened: &Opened<'_>) -> CliResult {
+    if has_rules_4(opened) {
+        return Ok(());
+    }
+    Err(usage_error!(
+        "this election has rules version {version}, whose holders exchange files: start with tamga holders card",
+        version = opened.trust.election().rules_version
+    ))
+}
+
+/// Fails for an election that has shares instead of parts, and says which command to use.
+pub(crate) fn require_parts(opened: &Opened<'_>) -> CliResult {
+    if !has_rules_4(opened) {
+        return Ok(());
+    }
+    Err(usage_error!(
+        "this election has rules version 4, so there are no parts to hand over or add up. Encrypted shares travel with \
+         each protocol, and the holders open the totals with tamga holders release"
+    ))
+}

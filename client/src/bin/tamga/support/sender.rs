@@ -1,0 +1,135 @@
+//! A blocking client that submits records to nodes and waits for their publication.
+
+use super::args::NodeArgs;
+use super::error::{Failure, library_error};
+use super::nodes::{connect, host_and_port, not_a_node_error, pinned_nodes};
+use super::output::Output;
+use std::time::{Duration, Instant};
+use tamga_client::device::{
+    DeviceClient, DeviceOptions, FetchedShares, Outcome, Question, VerifiedAnswer, WantedShare,
+};
+use tamga_client::source::Source;
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::promise::Promise;
+use tamga_ledger::sign::Signer;
+use tamga_ledger::submission::Submission;
+use tamga_ledger::tree::LeafIndex;
+use tamga_ledger::trust::Trust;
+use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_platform::disk::OsDisk;
+use tamga_words::{Language, say};
+
+/// How long to wait for a published checkpoint that covers the record.
+const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
+/// How long to wait before reporting whose signatures are missing. The report is repeated whenever that list changes.
+const REPORT_MISSING_AFTER: Duration = Duration::from_secs(4);
+
+/// A blocking client for the selected nodes.
+pub(crate) struct NodeClient {
+    client: DeviceClient,
+    runtime: tokio::runtime::Runtime,
+}
+
+/// The outcome of submitting one record.
+pub(crate) struct NodeVerdict {
+    pub(crate) node: u32,
+    pub(crate) leaf: Option<LeafIndex>,
+    pub(crate) verdict: String,
+    pub(crate) accepted: bool,
+}
+
+impl NodeClient {
+    /// Creates a sender for the given nodes. If there are none, they are derived from `source`.
+    pub(crate) fn new(trust: Trust, nodes: &NodeArgs, source: &dyn Source) -> Result<Self, Failure> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
+        let client = runtime.block_on(async { connect_to_nodes(trust, nodes, source, DeviceOptions::default()) })?;
+        Ok(Self { client, runtime })
+    }
+
+    /// Asks a node about one voter and verifies the answer.
+    pub(crate) fn inquire(&self, question: &Question, key: &dyn Signer) -> Result<VerifiedAnswer, Failure> {
+        let now_ms = SystemClock.now_ms();
+        self.runtime.block_on(self.client.inquire(question, key, now_ms)).map_err(library_error)
+    }
+
+    /// Fetches a holder's encrypted shares, each from the first node that has it.
+    pub(crate) fn fetch_shares(
+        &self,
+        wanted: &[WantedShare],
+        key: &dyn Signer,
+        progress: impl FnMut(usize),
+    ) -> FetchedShares {
+        self.runtime.block_on(self.client.fetch_shares(wanted, key, SystemClock.now_ms(), progress))
+    }
+
+    /// Submits a record and waits for its verdict. Resubmitting a record returns the same answer and adds nothing.
+    pub(crate) fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeVerdict, Failure> {
+        let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(library_error)?;
+        let (leaf, verdict) = match &answered.outcome {
+            Outcome::Promised { promise: Promise { judged, .. }, .. } => (
+                judged.as_ref().map(|judged| judged.leaf),
+                judged.as_ref().map_or_else(String::new, |judged| judged.verdict.to_string()),
+            ),
+            Outcome::Refused { refusal, .. } => (None, format!("not taken: {}: {}", refusal.code, refusal.text)),
+        };
+        Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
+    }
+
+    /// Waits for a published checkpoint that covers the record, reporting whose signatures are missing in the meantime.
+    /// Until then, only one node vouches for the verdict.
+    pub(crate) fn wait_for_publication(
+        &self,
+        record: &RecordId,
+        leaf: Option<LeafIndex>,
+        output: &Output,
+    ) -> Publication {
+        let Some(leaf) = leaf else { return Publication::default() };
+        let began = Instant::now();
+        let mut waits_for = Vec::new();
+        while began.elapsed() < PUBLISHED_WITHIN {
+            let round = self.client.receipt_at(record, leaf, REPORT_MISSING_AFTER);
+            if let Ok(receipt) = self.runtime.block_on(round) {
+                let size = receipt.receipt.checkpoint().checkpoint().size.get();
+                return Publication { size: Some(size), waits_for: Vec::new() };
+            }
+            let missing = self.runtime.block_on(self.client.missing_cosigners());
+            if !missing.is_empty() && missing != waits_for {
+                output.print_notice(&format_waiting(&missing, output.language()));
+                waits_for = missing;
+            }
+        }
+        Publication { size: None, waits_for }
+    }
+}
+
+/// Creates a client for the nodes from `--node`, else for those pinned together with `source`, else for `source`
+/// itself. Call it inside a runtime.
+fn connect_to_nodes(
+    trust: Trust,
+    nodes: &NodeArgs,
+    source: &dyn Source,
+    options: DeviceOptions,
+) -> Result<DeviceClient, Failure> {
+    let mut nodes = nodes.nodes.clone();
+    if nodes.is_empty() {
+        nodes = pinned_nodes(&trust, source.name(), &OsDisk);
+    }
+    if nodes.is_empty() {
+        nodes.push(source.node()?.zip(host_and_port(source.name())).ok_or_else(not_a_node_error)?);
+    }
+    connect(trust, &nodes, options)
+}
+
+/// The result of waiting for publication.
+#[derive(Default)]
+pub(crate) struct Publication {
+    /// Size of the checkpoint that covers the record.
+    pub(crate) size: Option<u64>,
+    /// The organisations whose signatures were missing at the last check.
+    pub(crate) waits_for: Vec<String>,
+}
+
+fn format_waiting(organisations: &[String], language: Language) -> String {
+    let names = organisations.join(", ");
+    say!(language, "waiting for the signature of: {names}", names)
+}

@@ -1,0 +1,76 @@
+//! Opens the source of a ledger: a node, a mirror, a folder, or all addresses of a pinned election.
+
+mod fallback;
+pub(crate) mod waiting;
+
+use super::output::Output;
+use super::pins::resolve_addresses;
+use fallback::FallbackSource;
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use tamga_client::source::{DirectorySource, HttpSource, Source, SourceError};
+use tamga_client::verify::Scratch;
+use tamga_platform::disk::Disk;
+use tamga_words::say;
+use waiting::WaitingSource;
+
+/// The HTTP sources opened so far, whose certificates are reported before the program exits.
+static SERVERS: Mutex<Vec<Arc<HttpSource>>> = Mutex::new(Vec::new());
+
+/// Returns the scratch space where audits spill large data, in the system's temporary folder (`TMPDIR`).
+pub(crate) fn scratch_space(disk: &Arc<dyn Disk>) -> Scratch {
+    Scratch::new(Arc::clone(disk), &std::env::temp_dir())
+}
+
+/// Opens a node's address, a folder, or the name of a pinned election, and waits for a node's first checkpoint.
+pub(crate) fn open_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
+    Ok(Box::new(WaitingSource(open_with_fallback(place, disk)?)))
+}
+
+/// Opens a source without waiting for a first checkpoint, for commands that retry on their own.
+pub(crate) fn open_source_without_waiting(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
+    Ok(Box::new(open_with_fallback(place, disk)?))
+}
+
+/// Opens each address of a pinned election as a source of its own, for commands that read them all.
+pub(crate) fn open_each_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Vec<Arc<dyn Source>>, SourceError> {
+    let places = resolve_addresses(place, &**disk).map_err(SourceError::Missing)?;
+    places.into_iter().map(|place| open_address(place, disk)).collect()
+}
+
+fn open_with_fallback(place: &str, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, SourceError> {
+    let mut sources = open_each_source(place, disk)?.into_iter();
+    let first = sources.next().ok_or_else(|| SourceError::Missing(place.to_owned()))?;
+    Ok(if sources.len() == 0 { first } else { Arc::new(FallbackSource::new(first, sources.collect())) })
+}
+
+fn open_address(place: String, disk: &Arc<dyn Disk>) -> Result<Arc<dyn Source>, SourceError> {
+    if !place.contains("://") {
+        // `HOST:PORT` without a scheme would be taken for a folder.
+        let (host, port) = place.rsplit_once(':').unwrap_or_default();
+        if !host.is_empty() && port.parse::<u16>().is_ok() && disk.list(Path::new(&place)).is_err() {
+            let what = format!("write https://{place} or http://{place}");
+            return Err(SourceError::Address { address: place, what });
+        }
+        return Ok(Arc::new(DirectorySource::new(Arc::clone(disk), Path::new(&place))));
+    }
+    let source = Arc::new(HttpSource::new(&place)?);
+    SERVERS.lock().unwrap_or_else(PoisonError::into_inner).push(Arc::clone(&source));
+    Ok(source)
+}
+
+/// Names the servers whose certificates were not recognised. This is not an error, because the data is verified by its
+/// signatures.
+pub(crate) fn report_unknown_certificates(output: &Output) {
+    let servers = std::mem::take(&mut *SERVERS.lock().unwrap_or_else(PoisonError::into_inner));
+    for server in servers {
+        let Some(key) = server.unknown_certificate() else { continue };
+        let name = server.name();
+        output.print_notice(&say!(
+            output.language(),
+            "nobody known here vouches for the certificate of {name}. What is read is verified by signatures; to pin the server: {name}#{key}",
+            name,
+            key
+        ));
+    }
+}
