@@ -11,7 +11,7 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
 use tamga_ledger::{commitment, reservation};
 use tamga_verify::source::{DraftAnswer, DraftQuestion, Objection};
-use tamga_verify::verify::{Opened, definition};
+use tamga_verify::verify::{VerifiedSource, definition};
 use tamga_words::Language;
 
 /// A request for a draft's sequence number and expected verdict.
@@ -37,7 +37,10 @@ pub struct PreviewRequest<'a> {
 /// # Errors
 /// Returns [`DraftError::Verify`] if the node does not answer, and [`DraftError::Record`] if the record is malformed or
 /// the request cannot be signed.
-pub fn preview_draft(opened: &Opened<'_>, request: &PreviewRequest<'_>) -> Result<Option<DraftAnswer>, DraftError> {
+pub fn preview_draft(
+    opened: &VerifiedSource<'_>,
+    request: &PreviewRequest<'_>,
+) -> Result<Option<DraftAnswer>, DraftError> {
     let PreviewRequest { record, numbers, signer, now_ms, is_embargoed, language } = *request;
     // A node cannot judge a proof before it has the protocol, so only ask for a number.
     let is_proof = record.kind == Kind::CellProof as u16;
@@ -57,7 +60,7 @@ pub fn preview_draft(opened: &Opened<'_>, request: &PreviewRequest<'_>) -> Resul
 ///
 /// # Errors
 /// Fails if the record's body is malformed, or if the definition is needed and cannot be read.
-pub fn discloses_counts(opened: &Opened<'_>, record: &Record) -> Result<bool, DraftError> {
+pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, DraftError> {
     let body = &record.body;
     let figures = match Kind::from_number(record.kind) {
         Some(Kind::Protocol) => Protocol::from_bytes(body).map(|body| (body.lines, body.counts)),

@@ -7,17 +7,17 @@ use super::error::Failure;
 use super::output::{Output, headline};
 use serde::Serialize;
 use tamga_client::report::audit::{class_name, sentence};
-use tamga_client::verify::{Opened, Weight};
+use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
 use tamga_words::Language;
 
 /// Returns the report's machine-readable outcome, and the severity that determines the exit code.
-pub(crate) fn audit_outcome(report: &Report) -> (&'static str, Option<Weight>) {
+pub(crate) fn audit_outcome(report: &Report) -> (&'static str, Option<FailureKind>) {
     match (report.ok, report.refutes()) {
         (true, _) => ("verified", None),
-        (false, true) => ("refuted", Some(Weight::Refuted)),
-        (false, false) => ("unchecked", Some(Weight::Unchecked)),
+        (false, true) => ("refuted", Some(FailureKind::Refuted)),
+        (false, false) => ("unchecked", Some(FailureKind::Unchecked)),
     }
 }
 
@@ -67,7 +67,7 @@ struct FailedAuditOutput {
 /// Audits the ledger and returns its state, or fails with the audit's findings.
 pub(crate) fn require_audit(
     command: &str,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     language: Language,
     output: &Output,
 ) -> Result<(CheckpointView, State), Failure> {
@@ -78,7 +78,7 @@ pub(crate) fn require_audit(
 pub(crate) fn require_audit_with(
     cache: &AuditCacheArgs,
     command: &str,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     language: Language,
     output: &Output,
 ) -> Result<(CheckpointView, State), Failure> {
@@ -100,5 +100,5 @@ pub(crate) fn report_failed_audit(
     let (outcome, weight) = audit_outcome(&report);
     let content = FailedAuditOutput { checkpoint, audit: report };
     output.print(command, outcome, &content, || format_failed_audit(&content.audit, language));
-    Failure::Reported(weight.unwrap_or(Weight::Unchecked))
+    Failure::Reported(weight.unwrap_or(FailureKind::Unchecked))
 }

@@ -13,7 +13,9 @@ use super::pins::Pins;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tamga_client::verify::{Audited, Memory, Opened, VerifyError, audit_as_of, audit_keeping, audit_remembering};
+use tamga_client::verify::{
+    AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
+};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -26,9 +28,9 @@ const EARLIER_FOLDER: &str = "earlier";
 
 /// An election's audit cache, locked for one process.
 struct LockedCache {
-    memory: Memory,
+    memory: AuditCache,
     /// The cache for the state at an earlier size.
-    earlier: Memory,
+    earlier: AuditCache,
     _lock: Option<LockGuard>,
 }
 
@@ -37,8 +39,8 @@ fn open_cache(cache: &AuditCacheArgs, election: &ElectionId) -> Option<LockedCac
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let now_ms = SystemClock.now_ms();
     if let Some(folder) = &cache.memory {
-        let earlier = Memory::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
-        return Some(LockedCache { memory: Memory::new(disk, folder).at(now_ms), earlier, _lock: None });
+        let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
+        return Some(LockedCache { memory: AuditCache::new(disk, folder).at(now_ms), earlier, _lock: None });
     }
     if !Pins::read(&*disk).ok()?.has(election) {
         return None;
@@ -51,8 +53,8 @@ fn open_cache(cache: &AuditCacheArgs, election: &ElectionId) -> Option<LockedCac
         Err(error) if error.kind() == io::ErrorKind::Unsupported => None,
         Err(_) => return None,
     };
-    let earlier = Memory::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER)).sealed(key);
-    Some(LockedCache { memory: Memory::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
+    let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER)).sealed(key);
+    Some(LockedCache { memory: AuditCache::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
 }
 
 /// Returns this user's cache key, creating it on first use.
@@ -72,20 +74,20 @@ fn load_cache_key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
 
 /// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
 pub(super) fn resume_audit(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,
     output: &Output,
-) -> Result<(Audited, CheckpointView), VerifyError> {
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     resume_audit_with_earlier(opened, cache, None, output)
 }
 
 /// Like [`resume_audit`], but also returns the state at an earlier size.
 pub(crate) fn resume_audit_with_earlier(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,
     earlier: Option<TreeSize>,
     output: &Output,
-) -> Result<(Audited, CheckpointView), VerifyError> {
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     let (audited, checkpoint) = run_audit(opened, cache, earlier, output)?;
     if let Some(why) = &audited.memory_unused {
         output.print_notice(&output.language().fault(why));
@@ -95,19 +97,19 @@ pub(crate) fn resume_audit_with_earlier(
 
 /// Audits the new entries, or all of them. The returned checkpoint view says when the cached ones were audited.
 pub(crate) fn audit_quietly(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,
     output: &Output,
-) -> Result<(Audited, CheckpointView), VerifyError> {
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     run_audit(opened, cache, None, output)
 }
 
 fn run_audit(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,
     earlier: Option<TreeSize>,
     output: &Output,
-) -> Result<(Audited, CheckpointView), VerifyError> {
+) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     let bar = output.progress("auditing entries");
     let progress = |done, all| advance(&bar, done, all);
     let (audited, time_ms) = match open_cache(cache, opened.trust.election_id()) {
@@ -115,7 +117,7 @@ fn run_audit(
             let mut memory = if cache.afresh { memory.afresh() } else { memory };
             let time_ms = memory.time_ms();
             let audited = match earlier {
-                None => audit_remembering(opened, &mut memory, progress),
+                None => audit_with_cache(opened, &mut memory, progress),
                 Some(size) if cache.afresh => audit_keeping(opened, Some(size), progress),
                 Some(size) => audit_as_of(opened, &mut memory, &mut kept, size, progress),
             };

@@ -5,8 +5,8 @@ use super::output::Output;
 use serde::Serialize;
 use std::path::Path;
 use tamga_client::document::{DOCUMENT_BYTES_MAX, Problems};
-use tamga_client::election::{ElectionPlan, Folder, shipped_election, shipped_elections};
-use tamga_client::verify::Weight;
+use tamga_client::election::{DefinitionFolder, ElectionPlan, shipped_election, shipped_elections};
+use tamga_client::verify::FailureKind;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
@@ -24,7 +24,7 @@ struct DefinitionErrors<'a> {
 /// Reads and validates a definition, printing any errors under the name of `command`.
 pub(crate) fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Output) -> Result<ElectionPlan, Failure> {
     let result = match path.to_str().and_then(shipped_election) {
-        Some(shipped) => ElectionPlan::shipped(shipped.code),
+        Some(shipped) => ElectionPlan::from_shipped(shipped.code),
         None if path.is_dir() => read_plan_file(&path.join(MAIN_FILE), disk)?,
         None => read_plan_file(path, disk)?,
     };
@@ -35,13 +35,13 @@ pub(crate) fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Ou
             let language = output.language();
             say!(language, "{problems}\nFaults: {total}", problems = language.fault(&problems.to_string()), total)
         });
-        Failure::Reported(Weight::Refuted)
+        Failure::Reported(FailureKind::Refuted)
     })
 }
 
 /// Reads a definition from disk. An unreadable main file is the outer error; problems in the definition are the inner.
 pub(crate) fn read_plan_file(path: &Path, disk: &dyn Disk) -> Result<Result<ElectionPlan, Problems>, Failure> {
-    let (folder, name) = Folder::of(disk, path);
+    let (folder, name) = DefinitionFolder::from_main_file(disk, path);
     if let Err(error) = disk.read(path, DOCUMENT_BYTES_MAX) {
         let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
         return Err(read_error(path, error).with_builtin_names(&known));

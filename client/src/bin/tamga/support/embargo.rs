@@ -6,7 +6,7 @@ use super::output::Output;
 use std::sync::OnceLock;
 use tamga_client::author;
 use tamga_client::drafting::discloses_counts;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
@@ -18,13 +18,13 @@ static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
 
 /// Returns the current time. It uses the ledger's time too, in case the local clock is slow: the earliest cosignature
 /// will not be ahead of time.
-fn now_ms(opened: &Opened<'_>) -> u64 {
+fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
     let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
     SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))
 }
 
 /// Returns when the embargo on counts about `scope` ends, in milliseconds since the Unix epoch.
-pub(crate) fn embargo_end_ms(opened: &Opened<'_>, scope: Scope) -> Result<u64, Failure> {
+pub(crate) fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, Failure> {
     if !has_rules_4(opened) {
         return Ok(opened.trust.election().embargo_ms);
     }
@@ -40,13 +40,13 @@ pub(crate) fn embargo_end_ms(opened: &Opened<'_>, scope: Scope) -> Result<u64, F
 }
 
 /// Whether counts about `scope` are still under embargo.
-fn is_embargoed(opened: &Opened<'_>, scope: Scope) -> Result<bool, Failure> {
+fn is_embargoed(opened: &VerifiedSource<'_>, scope: Scope) -> Result<bool, Failure> {
     Ok(now_ms(opened) < embargo_end_ms(opened, scope)?)
 }
 
 /// Whether a record shows how ballots were filled in and the embargo is still running. Such a record must not be sent
 /// to a node: the ledger would refuse it, and the node's operator could read the counts.
-pub(crate) fn is_held_by_embargo(opened: &Opened<'_>, record: &Record) -> Result<bool, Failure> {
+pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, Failure> {
     if has_rules_4(opened) {
         return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);
     }

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use tamga_client::drafting::DraftError;
 use tamga_client::source::{DownloadError, SourceError};
-use tamga_client::verify::{VerifyError, Weight};
+use tamga_client::verify::{FailureKind, VerifyError};
 use tamga_ledger::audit::Check;
 use tamga_ledger::court::CourtError;
 use tamga_ledger::evidence::EvidenceError;
@@ -21,7 +21,7 @@ use tamga_words::{Language, say};
 /// The reason a command exits with a nonzero code.
 pub(crate) enum Failure {
     /// The failure has already been printed.
-    Reported(Weight),
+    Reported(FailureKind),
     /// A verification error that has not been printed yet.
     Verify(VerifyError),
     /// An unusable file or argument that has not been reported yet.
@@ -63,10 +63,10 @@ impl<E: Into<VerifyError>> From<E> for Failure {
 /// The result of a command that prints its own output.
 pub(crate) type CliResult = Result<(), Failure>;
 
-fn exit_code(weight: Weight) -> ExitCode {
+fn exit_code(weight: FailureKind) -> ExitCode {
     match weight {
-        Weight::Refuted => ExitCode::from(1),
-        Weight::Unchecked => ExitCode::from(2),
+        FailureKind::Refuted => ExitCode::from(1),
+        FailureKind::Unchecked => ExitCode::from(2),
     }
 }
 
@@ -200,7 +200,7 @@ impl Output {
         text: impl FnOnce() -> String,
     ) -> Failure {
         self.print(command, "refuted", content, text);
-        Failure::Reported(Weight::Refuted)
+        Failure::Reported(FailureKind::Refuted)
     }
 
     /// Prints a failure unless it was already printed, and returns the exit code.
@@ -212,17 +212,17 @@ impl Output {
             Failure::Verify(error) => {
                 number = error.check().map(Check::number);
                 let prefix = match error.weight() {
-                    Weight::Refuted => headline(false, language),
-                    Weight::Unchecked => language.say("could not check"),
+                    FailureKind::Refuted => headline(false, language),
+                    FailureKind::Unchecked => language.say("could not check"),
                 };
                 (error.weight(), format!("{prefix}: {}", describe_verify_error(&error, language)), error.to_string())
             }
             Failure::Usage(message) => {
-                (Weight::Unchecked, format!("tamga {command}: {}", message.get(language)), message.en)
+                (FailureKind::Unchecked, format!("tamga {command}: {}", message.get(language)), message.en)
             }
         };
         if self.is_json() {
-            let outcome = if kind == Weight::Refuted { "refuted" } else { "unchecked" };
+            let outcome = if kind == FailureKind::Refuted { "refuted" } else { "unchecked" };
             self.print(command, outcome, &ErrorOutput { error, number }, String::new);
         } else {
             let _ = writeln!(std::io::stderr(), "{text}");

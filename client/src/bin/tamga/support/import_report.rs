@@ -5,7 +5,7 @@ use super::output::Output;
 use serde::Serialize;
 use std::path::Path;
 use tamga_client::election::import::{ImportError, RowFault, RowFaults};
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_tables::read::{Omissions, UnreadColumn};
 use tamga_words::{Language, say};
 
@@ -95,7 +95,7 @@ pub(crate) fn report_import_error(command: &str, table: &Path, error: ImportErro
         let lines = lines.join("\n");
         format!("{lines}\n{}", language.say("Nothing was written."))
     });
-    Failure::Reported(Weight::Refuted)
+    Failure::Reported(FailureKind::Refuted)
 }
 
 /// Returns a message that lists the rows skipped as totals, or an empty string if there are none.

@@ -3,8 +3,8 @@
 
 use tamga_client::monitor::AlarmKind;
 use tamga_client::report::{AnomalyKind, SurvivingCopy};
-use tamga_ledger::balance::Term;
-use tamga_ledger::kinds::{Finding, HolderClass, ProtocolBasis};
+use tamga_ledger::balance::BalanceCheck;
+use tamga_ledger::kinds::{CountersignFinding, HolderClass, ProtocolBasis};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::{Language, say};
@@ -20,15 +20,15 @@ pub(crate) const fn unit_status_label(status: UnitStatus, language: Language) ->
 }
 
 /// Returns the label for a quantity that a balance compares.
-pub(crate) const fn term_label(term: Term, language: Language) -> &'static str {
+pub(crate) const fn term_label(term: BalanceCheck, language: Language) -> &'static str {
     match term {
-        Term::Ballots => language.say("ballots given out"),
-        Term::Slips => language.say("slips kept"),
-        Term::Papers => language.say("papers scanned"),
-        Term::IdentifiedLocal => language.say("identified, own constituency"),
-        Term::IdentifiedRemote => language.say("identified, other constituency"),
-        Term::Scanned => language.say("papers scanned, against the batches"),
-        Term::Fell => language.say("counters that fell"),
+        BalanceCheck::Ballots => language.say("ballots given out"),
+        BalanceCheck::Slips => language.say("slips kept"),
+        BalanceCheck::Papers => language.say("papers scanned"),
+        BalanceCheck::IdentifiedLocal => language.say("identified, own constituency"),
+        BalanceCheck::IdentifiedRemote => language.say("identified, other constituency"),
+        BalanceCheck::Scanned => language.say("papers scanned, against the batches"),
+        BalanceCheck::Fell => language.say("counters that fell"),
     }
 }
 
@@ -43,12 +43,12 @@ pub(crate) const fn basis_label(basis: ProtocolBasis, language: Language) -> &'s
 }
 
 /// Returns the label for an observer's finding.
-pub(crate) const fn finding_label(finding: Finding, language: Language) -> &'static str {
+pub(crate) const fn finding_label(finding: CountersignFinding, language: Language) -> &'static str {
     match finding {
-        Finding::Assent => language.say("saw the same figures"),
-        Finding::Copy => language.say("has a copy with these figures"),
-        Finding::CopyRefused => language.say("was refused a copy"),
-        Finding::NotPosted => language.say("saw no protocol posted"),
+        CountersignFinding::Assent => language.say("saw the same figures"),
+        CountersignFinding::Copy => language.say("has a copy with these figures"),
+        CountersignFinding::CopyRefused => language.say("was refused a copy"),
+        CountersignFinding::NotPosted => language.say("saw no protocol posted"),
     }
 }
 

@@ -5,9 +5,9 @@ use super::error::{CliResult, Failure, draft_error, usage_error};
 use super::output::{Output, advance};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tamga_client::author::Scribe;
+use tamga_client::author::RecordBuilder;
 use tamga_client::drafting::DraftError;
-use tamga_client::verify::{Opened, definition, find_record, over_entries, prove};
+use tamga_client::verify::{VerifiedSource, definition, find_record, over_entries, prove};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
@@ -29,13 +29,13 @@ pub(crate) const fn scope_from_args(about: &ScopeArgs) -> Scope {
 }
 
 /// Reads the election's definition, and fails if the ledger does not have all of it.
-pub(crate) fn require_definition(opened: &Opened<'_>) -> Result<Definition, Failure> {
+pub(crate) fn require_definition(opened: &VerifiedSource<'_>) -> Result<Definition, Failure> {
     definition(opened)?.ok_or_else(|| draft_error(DraftError::DefinitionMissing))
 }
 
 /// Creates a record builder whose drafts are numbered later by `number_draft`.
-pub(crate) fn record_builder(opened: &Opened<'_>) -> Scribe {
-    Scribe::new(*opened.trust.election_id(), Arc::new(OsEntropy))
+pub(crate) fn record_builder(opened: &VerifiedSource<'_>) -> RecordBuilder {
+    RecordBuilder::new(*opened.trust.election_id(), Arc::new(OsEntropy))
 }
 
 /// A record that the ledger has accepted.
@@ -49,7 +49,7 @@ pub(crate) struct AcceptedRecord {
 /// Reads the published records of one kind that were accepted. They are not verified: like a node's opinion of a draft,
 /// they only guard against mistakes. A node lists where they are; a copy or a mirror is read in full.
 pub(crate) fn read_accepted_records(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     kind: Kind,
     output: &Output,
 ) -> Result<Vec<AcceptedRecord>, Failure> {
@@ -68,7 +68,12 @@ pub(crate) fn read_accepted_records(
     let accepted = |(leaf, bytes): (u64, Vec<u8>)| {
         let entry = Entry::from_bytes(&bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
         let record = record_of(&entry).filter(|record| record.kind == kind as u16)?;
-        Some(AcceptedRecord { leaf, time_ms: entry.time_ms, id: RecordId::of(&record.to_bytes()), record })
+        Some(AcceptedRecord {
+            leaf,
+            time_ms: entry.time_ms,
+            id: RecordId::from_record_bytes(&record.to_bytes()),
+            record,
+        })
     };
     let bar = output.progress("reading");
     let mut records = Vec::new();
@@ -85,7 +90,7 @@ pub(crate) fn read_accepted_records(
 }
 
 /// Reads the published acts, in the order of recording.
-pub(crate) fn read_recorded_acts(opened: &Opened<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
+pub(crate) fn read_recorded_acts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
     let act = |AcceptedRecord { leaf, time_ms, id, record }| {
         let act = LegalAct::from_bytes(&record.body).ok()?;
         Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
@@ -94,7 +99,7 @@ pub(crate) fn read_recorded_acts(opened: &Opened<'_>, output: &Output) -> Result
 }
 
 /// Reads a published record with its receipt.
-pub(crate) fn read_published_record(opened: &Opened<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
+pub(crate) fn read_published_record(opened: &VerifiedSource<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
     let leaf = find_record(opened, id, |_, _| {})?;
     Ok(record_of(prove(opened, leaf)?.1.entry()))
 }
@@ -111,7 +116,7 @@ pub(crate) fn select_form<'a>(definition: &'a Definition, code: Option<&str>) ->
 
 /// Runs `read` over all entries and their leaf indexes, with a progress bar.
 pub(crate) fn scan_entries<T>(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
     read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
 ) -> Result<T, Failure> {
@@ -122,12 +127,12 @@ pub(crate) fn scan_entries<T>(
 }
 
 /// Whether the election has rules version 4 or later.
-pub(crate) fn has_rules_4(opened: &Opened<'_>) -> bool {
+pub(crate) fn has_rules_4(opened: &VerifiedSource<'_>) -> bool {
     opened.trust.election().rules_version >= 4
 }
 
 /// Fails unless the election has rules version 4 or later.
-pub(crate) fn require_rules_4(opened: &Opened<'_>) -> CliResult {
+pub(crate) fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
     if has_rules_4(opened) {
         return Ok(());
     }
@@ -136,7 +141,7 @@ pub(crate) fn require_rules_4(opened: &Opened<'_>) -> CliResult {
 }
 
 /// Fails for an election whose holders exchange files instead of shares.
-pub(crate) fn require_shares(opened: &Opened<'_>) -> CliResult {
+pub(crate) fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
     if has_rules_4(opened) {
         return Ok(());
     }
@@ -147,7 +152,7 @@ pub(crate) fn require_shares(opened: &Opened<'_>) -> CliResult {
 }
 
 /// Fails for an election that has shares instead of parts, and says which command to use.
-pub(crate) fn require_parts(opened: &Opened<'_>) -> CliResult {
+pub(crate) fn require_parts(opened: &VerifiedSource<'_>) -> CliResult {
     if !has_rules_4(opened) {
         return Ok(());
     }

@@ -11,10 +11,10 @@ use super::ledger::record_builder;
 use super::output::{Output, advance};
 use super::signers::signer_name;
 use serde::Serialize;
-use tamga_client::author::{Draft, Scribe};
+use tamga_client::author::{Draft, RecordBuilder};
 use tamga_client::drafting::{PreviewRequest, is_permanent_refusal, preview_draft};
 use tamga_client::source::{DraftAnswer, Objection};
-use tamga_client::verify::{Opened, last_sequence};
+use tamga_client::verify::{VerifiedSource, last_sequence};
 use tamga_keys::Key;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::Kind;
@@ -57,13 +57,13 @@ impl DraftOutlook {
 /// Fails if the draft can never be accepted. A draft that would only be refused in the current state is returned with a
 /// warning, so that several records can be drafted ahead and then signed and submitted in order.
 pub(crate) fn number_draft(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     draft: Draft,
     (sequence, key): (Option<u64>, Option<&Key>),
     output: &Output,
 ) -> Result<(Draft, DraftOutlook), Failure> {
     let draft = match sequence {
-        Some(sequence) => draft.numbered(sequence).map_err(library_error)?,
+        Some(sequence) => draft.with_sequence(sequence).map_err(library_error)?,
         None => draft,
     };
     let language = output.language();
@@ -84,13 +84,13 @@ pub(crate) fn number_draft(
         eprintln!("tamga: {prefix} ({}): {}", objection_name(flag), flag.text.as_deref().unwrap_or_default());
     }
     let outlook = DraftOutlook { sequence: answer.sequence, expected: Some(format_expected_verdict(&answer)) };
-    Ok((draft.numbered(answer.sequence).map_err(library_error)?, outlook))
+    Ok((draft.with_sequence(answer.sequence).map_err(library_error)?, outlook))
 }
 
 /// Like [`number_draft`], but assigns consecutive numbers to one author's drafts, which are signed later one by one.
 /// The expected verdicts are returned rather than printed.
 pub(crate) fn number_drafts(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
     (sequence, key): (Option<u64>, Option<&Key>),
     output: &Output,
@@ -99,7 +99,7 @@ pub(crate) fn number_drafts(
     let Some(first) = drafts.first() else { return Ok(Vec::new()) };
     let next = first_sequence(opened, first.record(), drafts.len(), (sequence, key), output)?;
     let ready = |(draft, sequence): (Draft, u64)| {
-        let draft = draft.numbered(sequence).map_err(library_error)?;
+        let draft = draft.with_sequence(sequence).map_err(library_error)?;
         let answer = if is_proof(draft.record()) { None } else { preview_quietly(opened, &draft, 0, language) };
         if let Some(refusal) = answer.as_ref().and_then(|answer| answer.refusal.as_ref()) {
             ensure_not_permanent(refusal)?;
@@ -111,7 +111,7 @@ pub(crate) fn number_drafts(
 
 /// Returns the first of `count` consecutive sequence numbers for the author of `first`. `sequence` overrides it.
 pub(crate) fn first_sequence(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     first: &Record,
     count: usize,
     (sequence, key): (Option<u64>, Option<&Key>),
@@ -135,12 +135,12 @@ const fn is_proof(record: &Record) -> bool {
 /// Creates a record builder for a list of records that one key signs and submits together, starting at an unused
 /// sequence number. The inner error is the reason why the ledger would refuse the first record.
 pub(super) fn builder_for_list(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     due: &[Draft],
     sequence: Option<u64>,
     signer: &dyn Signer,
     output: &Output,
-) -> Result<Result<Scribe, Refusal>, Failure> {
+) -> Result<Result<RecordBuilder, Refusal>, Failure> {
     let builder = record_builder(opened);
     let Some((first, author)) = due.first().and_then(|draft| Some((draft.record(), draft.record().author_key()?)))
     else {
@@ -175,7 +175,7 @@ pub(super) fn builder_for_list(
 
 /// Asks a node about a draft, and silently returns `None` if none answers. `number_draft` warns in that case.
 pub(crate) fn preview_quietly(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     draft: &Draft,
     numbers: u32,
     language: Language,
@@ -185,7 +185,7 @@ pub(crate) fn preview_quietly(
 
 /// Asks a node about a record. Prints a warning and returns `None` if no node can be asked.
 pub(crate) fn preview_or_warn(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     record: &Record,
     numbers: u32,
     signer: Option<&dyn Signer>,
@@ -205,7 +205,7 @@ pub(crate) fn preview_or_warn(
 /// Asks a node about a record. Returns `None` if the source is not a node that supports this, and fails with
 /// [`Failure::Verify`] if the node does not answer.
 pub(crate) fn request_preview(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     record: &Record,
     numbers: u32,
     signer: Option<&dyn Signer>,
@@ -218,13 +218,13 @@ pub(crate) fn request_preview(
 
 /// Numbers a draft from the published entries. Concurrent drafts by one author get the same number, and one of them
 /// will be refused.
-fn number_from_published(opened: &Opened<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
+fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
     let Some(author) = draft.record().author_key() else { return Ok(draft) };
     let next = next_published_sequence(opened, &author, output)?;
-    draft.numbered(next).map_err(library_error)
+    draft.with_sequence(next).map_err(library_error)
 }
 
-fn next_published_sequence(opened: &Opened<'_>, author: &KeyId, output: &Output) -> Result<u64, Failure> {
+fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: &Output) -> Result<u64, Failure> {
     let bar = output.progress("reading");
     let last = last_sequence(opened, author, |done, all| advance(&bar, done, all))?;
     bar.finish_and_clear();
@@ -254,7 +254,7 @@ pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &
 }
 
 /// Prints which field is at fault, if a node says that the body of a rejected record is invalid.
-pub(crate) fn print_invalid_field(opened: &Opened<'_>, record: &Record, language: Language) {
+pub(crate) fn print_invalid_field(opened: &VerifiedSource<'_>, record: &Record, language: Language) {
     // The record may have used up its sequence number, so ask about it under a new one.
     let answer = request_preview(opened, record, 1, None, language).ok().flatten();
     let refusal = answer.and_then(|answer| answer.refusal);

@@ -6,7 +6,7 @@ use super::nodes::{connect, host_and_port, not_a_node_error, pinned_nodes};
 use super::output::Output;
 use std::time::{Duration, Instant};
 use tamga_client::device::{
-    DeviceClient, DeviceOptions, FetchedShares, Outcome, Question, VerifiedAnswer, WantedShare,
+    DeviceClient, DeviceOptions, FetchedShares, Question, SubmitOutcome, VerifiedAnswer, WantedShare,
 };
 use tamga_client::source::Source;
 use tamga_ledger::ids::RecordId;
@@ -66,11 +66,11 @@ impl NodeClient {
     pub(crate) fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeVerdict, Failure> {
         let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(library_error)?;
         let (leaf, verdict) = match &answered.outcome {
-            Outcome::Promised { promise: Promise { judged, .. }, .. } => (
+            SubmitOutcome::Promised { promise: Promise { judged, .. }, .. } => (
                 judged.as_ref().map(|judged| judged.leaf),
                 judged.as_ref().map_or_else(String::new, |judged| judged.verdict.to_string()),
             ),
-            Outcome::Refused { refusal, .. } => (None, format!("not taken: {}: {}", refusal.code, refusal.text)),
+            SubmitOutcome::Refused { refusal, .. } => (None, format!("not taken: {}: {}", refusal.code, refusal.text)),
         };
         Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
     }

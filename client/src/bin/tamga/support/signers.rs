@@ -9,7 +9,7 @@ use super::ledger::has_rules_4;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::Draft;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_keys::{KeyFile, Purpose};
 use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -20,7 +20,7 @@ use tamga_platform::disk::Disk;
 pub(crate) const REQUEST_EXTENSION: &str = "request";
 
 /// Resolves `who` as a literal public key, an organisation's current record key, or a person whose file is present.
-pub(crate) fn resolve_key(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
+pub(crate) fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
     if let Ok(key) = who.parse() {
         return Ok(key);
     }
@@ -31,7 +31,7 @@ pub(crate) fn resolve_key(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) 
 }
 
 /// Resolves `who` as a literal key id, or as in [`resolve_key`].
-pub(crate) fn resolve_key_id(opened: &Opened<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
+pub(crate) fn resolve_key_id(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
     who.parse().or_else(|_| resolve_key(opened, who, disk).map(|key| key.id()))
 }
 
@@ -48,7 +48,7 @@ fn find_key_in_files(who: &str, disk: &Arc<dyn Disk>) -> Option<PublicKey> {
         .or_else(|| from_key_file(&location.join(Purpose::Record.file())))
 }
 
-fn unknown_signer(opened: &Opened<'_>, who: &str) -> Failure {
+fn unknown_signer(opened: &VerifiedSource<'_>, who: &str) -> Failure {
     let known: Vec<&str> = opened.trust.election().organisations.iter().map(|one| one.name.as_str()).collect();
     let known = known.join(", ");
     usage_error!(
@@ -62,7 +62,7 @@ fn unknown_signer(opened: &Opened<'_>, who: &str) -> Failure {
 
 /// Returns the keys of the signers named with `--by`, or the commission's key if there are none.
 pub(crate) fn signers_or_commission(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     by: &[String],
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<PublicKey>, Failure> {
@@ -73,7 +73,7 @@ pub(crate) fn signers_or_commission(
 }
 
 /// Fails if the election has rules version 4 and the record has only one signer. The node checks who the signers are.
-pub(crate) fn require_second_signer(opened: &Opened<'_>, keys: &[PublicKey]) -> CliResult {
+pub(crate) fn require_second_signer(opened: &VerifiedSource<'_>, keys: &[PublicKey]) -> CliResult {
     if !has_rules_4(opened) || keys.len() > 1 {
         return Ok(());
     }
@@ -90,14 +90,17 @@ pub(crate) fn require_second_signer(opened: &Opened<'_>, keys: &[PublicKey]) -> 
 
 pub(crate) fn resolve_key_ids(
     people: &[String],
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<KeyId>, Failure> {
     people.iter().map(|who| resolve_key_id(opened, who, disk)).collect()
 }
 
 /// Returns the current record keys of the named organisations.
-pub(crate) fn organisation_record_keys(opened: &Opened<'_>, names: &[String]) -> Result<Vec<PublicKey>, Failure> {
+pub(crate) fn organisation_record_keys(
+    opened: &VerifiedSource<'_>,
+    names: &[String],
+) -> Result<Vec<PublicKey>, Failure> {
     let key = |name: &String| {
         let found = opened.trust.registry().organisation(name);
         found.map(|own| own.record_key).ok_or_else(|| unknown_organisation(name))
@@ -106,12 +109,12 @@ pub(crate) fn organisation_record_keys(opened: &Opened<'_>, names: &[String]) ->
 }
 
 /// Returns the commission's name, as the list of one that [`organisation_record_keys`] takes.
-pub(crate) fn commission_names(opened: &Opened<'_>) -> Vec<String> {
+pub(crate) fn commission_names(opened: &VerifiedSource<'_>) -> Vec<String> {
     opened.trust.election().organisations.first().map(|one| one.name.clone()).into_iter().collect()
 }
 
 /// Returns a display name for each signer: the label that the drafter used, its organisation, or its key id.
-pub(crate) fn signer_names(opened: &Opened<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
+pub(crate) fn signer_names(opened: &VerifiedSource<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
     let name = |key: &KeyId| {
         let own = labels.iter().find(|(id, _)| id == key).map(|(_, name)| name.clone());
         own.unwrap_or_else(|| signer_name(opened, key))
@@ -119,7 +122,7 @@ pub(crate) fn signer_names(opened: &Opened<'_>, draft: &Draft, labels: &[(KeyId,
     draft.record().signers.iter().map(name).collect()
 }
 
-pub(super) fn signer_name(opened: &Opened<'_>, key: &KeyId) -> String {
+pub(super) fn signer_name(opened: &VerifiedSource<'_>, key: &KeyId) -> String {
     let registry = opened.trust.registry();
     let mut names = opened.trust.election().organisations.iter().map(|one| &one.name);
     let own = names.find(|name| registry.organisation(name).is_some_and(|own| own.record_key.id() == *key));

@@ -11,9 +11,9 @@ use serde::Serialize;
 use std::io::{self, BufReader, BufWriter, Read as _, Write as _};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, Draft, Scribe, place_in_words};
+use tamga_client::author::{AuthorError, Draft, RecordBuilder, place_in_words};
 use tamga_client::streams::{FileReader, StagedFile};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::verdict::Refusal;
@@ -56,9 +56,9 @@ struct RejectedRecord {
 /// submits the same records, so none is recorded twice.
 pub(crate) fn submit_all(
     name: &str,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     arguments: &SubmitAllArgs,
-    draft: impl Fn(&Scribe, PublicKey) -> Result<Vec<Draft>, AuthorError>,
+    draft: impl Fn(&RecordBuilder, PublicKey) -> Result<Vec<Draft>, AuthorError>,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
@@ -66,7 +66,7 @@ pub(crate) fn submit_all(
     let signer = key.signer();
     let public = key.signer().public_key();
     let expected =
-        draft(&Scribe::new(*opened.trust.election_id(), Arc::new(OsEntropy)), public).map_err(library_error)?;
+        draft(&RecordBuilder::new(*opened.trust.election_id(), Arc::new(OsEntropy)), public).map_err(library_error)?;
     let submissions = match read_records(&arguments.records, &**disk)? {
         Some(saved) => {
             let same = saved.len() == expected.len()

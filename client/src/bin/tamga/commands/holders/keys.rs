@@ -12,7 +12,7 @@ use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::holder::{Holder, HolderKeys};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_keys::{SHARE_KEY_FILE, destroy_share_key};
 use tamga_ledger::codec;
 use tamga_ledger::kinds::Stage;
@@ -84,8 +84,12 @@ pub(super) fn destroy_key(arguments: &HolderArgs, yes: bool, disk: &Arc<dyn Disk
     let folder = &arguments.folder;
     let keys = HolderKeys::read(&**disk, folder, &arguments.passphrase.source()).map_err(library_error)?;
     let source = open_source(&arguments.place.source, disk)?;
-    let state =
-        audit_as_holder(&Opened::open(&*source, &arguments.place.pinned.genesis)?, (folder, &keys), disk, output)?;
+    let state = audit_as_holder(
+        &VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?,
+        (folder, &keys),
+        disk,
+        output,
+    )?;
     if state.seal(Stage::Archive).is_none() {
         return Err(usage_error!(
             "the Archive seal is not in the ledger yet, so this key may still be needed to open a total"

@@ -18,11 +18,11 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::counting::{
-    Answer, ConfirmedHolders, Contribution, HolderCard, Holders, OpeningKey, PART_BYTES_MAX, Part, SEALED_BYTES_MAX,
-    SealedPart,
+    ConfirmedHolders, Contribution, DrillAnswer, HolderCard, HolderList, OpeningKey, PART_BYTES_MAX, Part,
+    SEALED_BYTES_MAX, SealedPart,
 };
 use tamga_client::drafting::DraftError;
-use tamga_client::verify::{Opened, Weight};
+use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_keys::Key;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
@@ -51,7 +51,7 @@ pub(super) fn write_holder_card(
 /// Writes the list of holders, with a fresh probe for each of them to decrypt.
 pub(super) fn start_drill(cards: &[PathBuf], out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let cards = cards.iter().map(|path| read_json::<HolderCard>(path, disk)).collect::<Result<_, _>>()?;
-    write_json(disk, out, &Holders::make(cards, &OsEntropy).map_err(library_error)?)?;
+    write_json(disk, out, &HolderList::make(cards, &OsEntropy).map_err(library_error)?)?;
     print_written(out, output, output.language().say("each holder runs: tamga holders answer"));
     Ok(())
 }
@@ -84,8 +84,8 @@ fn read_json<T: for<'de> Deserialize<'de>>(path: &Path, disk: &Arc<dyn Disk>) ->
     serde_json::from_str(&read_text(&**disk, path, FILE_BYTES_MAX)?).map_err(|error| invalid_file(path, error))
 }
 
-fn read_holders(path: &Path, disk: &Arc<dyn Disk>) -> Result<Holders, Failure> {
-    let holders: Holders = read_json(path, disk)?;
+fn read_holders(path: &Path, disk: &Arc<dyn Disk>) -> Result<HolderList, Failure> {
+    let holders: HolderList = read_json(path, disk)?;
     holders.check().map_err(|error| invalid_file(path, error))?;
     Ok(holders)
 }
@@ -117,8 +117,8 @@ pub(super) fn check_drill(holders: &Path, answers: &[PathBuf], disk: &Arc<dyn Di
     let list = read_holders(holders, disk)?;
     let mut opened = [false; tamga_client::counting::HOLDERS];
     for path in answers {
-        let answer: Answer = read_json(path, disk)?;
-        opened[list.opened(&answer).map_err(|error| invalid_file(path, error))?] = true;
+        let answer: DrillAnswer = read_json(path, disk)?;
+        opened[list.verify_answer(&answer).map_err(|error| invalid_file(path, error))?] = true;
     }
     let names = |yes: bool| {
         let those = list.holders.iter().zip(opened).filter(|(_, opened)| *opened == yes);
@@ -173,7 +173,7 @@ pub(super) fn install(
 ) -> CliResult {
     let holders = read_holders(path, disk)?;
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     require_parts(&opened)?;
     let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
     let holders = holders.confirm(&state).map_err(|error| invalid_file(path, error))?;
@@ -195,7 +195,7 @@ struct InspectionOutput {
 
 /// Checks with one holder's key that encrypted parts are intact, without revealing any counts.
 pub(super) fn inspect(parts: &[PathBuf], key: &HolderKeyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let key = OpeningKey::of(&*load_signing_key(key, disk)?);
+    let key = OpeningKey::from_record_key(&*load_signing_key(key, disk)?);
     let language = output.language();
     let mut inspection = InspectionOutput { intact: Vec::new(), closed: Vec::new() };
     for path in parts {
@@ -242,7 +242,7 @@ pub(super) fn encrypt_part(
     let part = Zeroizing::new(read_file(disk, path, PART_BYTES_MAX as u64)?);
     let part = Part::from_json(&part).map_err(|error| invalid_file(path, error))?;
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     require_parts(&opened)?;
     let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
     let holders = holders.confirm(&state).map_err(|error| invalid_file(list_path, error))?;
@@ -274,7 +274,7 @@ pub(super) fn unlock(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let key = OpeningKey::of(&*load_signing_key(key, disk)?);
+    let key = OpeningKey::from_record_key(&*load_signing_key(key, disk)?);
     let mut contributions = Vec::<Contribution>::new();
     let mut closed = Vec::new();
     let mut lacks_embargo = false;
@@ -342,7 +342,7 @@ pub(super) fn decrypt_parts(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let key = OpeningKey::of(&*load_signing_key(key, disk)?);
+    let key = OpeningKey::from_record_key(&*load_signing_key(key, disk)?);
     let contributions = Zeroizing::new(read_text(&**disk, with, CONTRIBUTIONS_BYTES_MAX)?);
     let contributions: Vec<Contribution> =
         serde_json::from_str(&contributions).map_err(|error| invalid_file(with, error))?;
@@ -381,7 +381,7 @@ pub(super) fn decrypt_parts(
         return Ok(());
     }
     output.print(NAME, "refuted", &units, text);
-    Err(Failure::Reported(Weight::Refuted))
+    Err(Failure::Reported(FailureKind::Refuted))
 }
 
 /// Writes a decrypted part without overwriting a different one.

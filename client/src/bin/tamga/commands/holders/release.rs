@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_client::holder::{Concern, Round, TotalStage, TotalStatus};
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
@@ -57,7 +57,7 @@ pub(super) fn run(
         return Ok(());
     }
     output.print(NAME, "unchecked", &report, text);
-    Err(Failure::Reported(Weight::Unchecked))
+    Err(Failure::Reported(FailureKind::Unchecked))
 }
 
 /// Takes steps until there are none left, or the other holders have kept this one waiting for `timeout`.

@@ -14,11 +14,11 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::author::Scribe;
+use tamga_client::author::RecordBuilder;
 use tamga_client::device::WantedShare;
 use tamga_client::holder::{Holder, HolderKeys, ShareHolderError, read_proofs};
 use tamga_client::source::Source;
-use tamga_client::verify::{Memory, Opened, audit_remembering};
+use tamga_client::verify::{AuditCache, VerifiedSource, audit_with_cache};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -32,7 +32,7 @@ const AUDIT_CACHE: &str = "audit";
 
 /// Audits the ledger, continuing from the cache in the holder's folder if that was written with these keys.
 pub(super) fn audit_as_holder(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     (folder, keys): (&Path, &HolderKeys),
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -46,9 +46,10 @@ pub(super) fn audit_as_holder(
         }
         lock => lock.ok(),
     };
-    let mut memory = Memory::new(Arc::clone(disk), &cache).sealed(keys.file_key(AUDIT_CACHE)).at(SystemClock.now_ms());
+    let mut memory =
+        AuditCache::new(Arc::clone(disk), &cache).sealed(keys.file_key(AUDIT_CACHE)).at(SystemClock.now_ms());
     let bar = output.progress("auditing entries");
-    let audited = audit_remembering(opened, &mut memory, |done, all| advance(&bar, done, all));
+    let audited = audit_with_cache(opened, &mut memory, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let audited = audited?;
     if let Some(why) = &audited.memory_unused {
@@ -64,7 +65,7 @@ pub(super) fn audit_as_holder(
 /// A holder with its connection to the ledger.
 pub(super) struct HolderSession<'a> {
     pub(super) holder: Holder,
-    pub(super) builder: Scribe,
+    pub(super) builder: RecordBuilder,
     /// The state at the last audited checkpoint.
     pub(super) state: State,
     pub(super) sender: NodeClient,
@@ -83,7 +84,7 @@ impl<'a> HolderSession<'a> {
     ) -> Result<Self, Failure> {
         let election = arguments.place.pinned.genesis;
         let source = open_source(&arguments.place.source, disk)?;
-        let opened = Opened::open(&*source, &election)?.with_scratch(scratch_space(disk));
+        let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_shares(&opened)?;
         let keys =
             HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source()).map_err(library_error)?;
@@ -91,13 +92,13 @@ impl<'a> HolderSession<'a> {
         let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(library_error)?;
         let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         drop(opened);
-        let builder = Scribe::new(election, Arc::new(OsEntropy));
+        let builder = RecordBuilder::new(election, Arc::new(OsEntropy));
         Ok(Self { holder, builder, state, sender, source, arguments, disk, output })
     }
 
     /// Audits the entries that were published since the last call, and checks the shares that are still wanted.
     pub(super) fn refresh(&mut self) -> CliResult {
-        let opened = Opened::open(&*self.source, &self.arguments.place.pinned.genesis)?;
+        let opened = VerifiedSource::open(&*self.source, &self.arguments.place.pinned.genesis)?;
         if opened.size() < self.state.size() {
             // The source has fallen back to a node that lags behind.
             return Ok(());

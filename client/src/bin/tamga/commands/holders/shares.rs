@@ -11,7 +11,7 @@ use serde::Serialize;
 use std::sync::Arc;
 use std::thread::sleep;
 use tamga_client::holder::ShareFault;
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
 use tamga_platform::disk::Disk;
@@ -79,7 +79,7 @@ impl ShareReport {
         }
         if !self.unavailable.is_empty() {
             output.print(NAME, "unchecked", self, text);
-            return Err(Failure::Reported(Weight::Unchecked));
+            return Err(Failure::Reported(FailureKind::Unchecked));
         }
         output.print_verified(NAME, self, text);
         Ok(())

@@ -10,7 +10,7 @@ use crate::support::output::Output;
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::sync::Arc;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
@@ -46,7 +46,7 @@ struct TotalView {
 
 pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     require_shares(&opened)?;
     let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
     let recorded = state.holders().ok_or_else(|| usage_error!("the ledger has not named any holders yet"))?;

@@ -8,8 +8,8 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::source::{Downloaded, download};
-use tamga_client::verify::Opened;
+use tamga_client::source::{DownloadSummary, download};
+use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
@@ -27,12 +27,12 @@ struct DownloadOutput<'a> {
 
 pub(crate) fn run(arguments: &DownloadArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let bar = output.progress("copying files");
     let folder = &arguments.folder;
     let done = download(&*source, &opened.trust, &**disk, folder, |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
-    let Downloaded { checkpoint, files, kept, bytes, confidential, archived } = done?;
+    let DownloadSummary { checkpoint, files, kept, bytes, confidential, archived } = done?;
     let content = DownloadOutput {
         checkpoint: CheckpointView::new(&checkpoint, &opened.trust),
         folder,

@@ -10,9 +10,9 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::mirror::{Mirror, MirrorError, Step, Update};
+use tamga_client::mirror::{Mirror, MirrorError, Update, UpdateStep};
 use tamga_client::site::MirrorSite;
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_words::{Language, say};
 
@@ -72,9 +72,9 @@ fn update_once(
         [output.progress("fetching files"), output.progress("auditing entries"), output.progress("publishing files")];
     let progress = |step, done, all| {
         let place = match step {
-            Step::Fetching => 0,
-            Step::Auditing => 1,
-            Step::Publishing => 2,
+            UpdateStep::Fetching => 0,
+            UpdateStep::Auditing => 1,
+            UpdateStep::Publishing => 2,
         };
         if let Some(bar) = bars.get(place) {
             advance(bar, done, all);
@@ -137,8 +137,8 @@ fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
     };
     let language = output.language();
     let (outcome, words) = match error.weight() {
-        Weight::Refuted => ("refuted", headline(false, language)),
-        Weight::Unchecked => ("unchecked", language.say("could not update")),
+        FailureKind::Refuted => ("refuted", headline(false, language)),
+        FailureKind::Unchecked => ("unchecked", language.say("could not update")),
     };
     let fault = MirrorFailureOutput { error: error.to_string(), audit };
     output.print("mirror", outcome, &fault, || format!("{words}: {}", language.fault(&error.to_string())));

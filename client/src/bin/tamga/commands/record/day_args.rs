@@ -5,7 +5,7 @@ use crate::support::args::{ScopeArgs, SourceArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{ClosureReason, CustodyEvent, Item, MEMBER_ROLES, Setup, Stage};
+use tamga_ledger::kinds::{ClosureReason, CustodyEvent, EquipmentKind, MEMBER_ROLES, Setup, Stage};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DayCommand {
@@ -440,7 +440,7 @@ pub(crate) struct CustodyEventArgs {
     pub(crate) serial: String,
     /// device, printer, scanner, modem, box, mobile-box, key-carrier, other.
     #[arg(long, value_parser = parse_item)]
-    pub(crate) item: Item,
+    pub(crate) item: EquipmentKind,
     /// Seals put on, or found.
     #[arg(long = "seal")]
     pub(crate) seals: Vec<String>,
@@ -471,8 +471,8 @@ fn parse_event(text: &str) -> Result<CustodyEvent, String> {
     parse_json_name(&CustodyEvent::ALL, text)
 }
 
-fn parse_item(text: &str) -> Result<Item, String> {
-    parse_json_name(&Item::ALL, text)
+fn parse_item(text: &str) -> Result<EquipmentKind, String> {
+    parse_json_name(&EquipmentKind::ALL, text)
 }
 
 impl From<StageName> for Stage {

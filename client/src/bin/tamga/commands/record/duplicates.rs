@@ -8,7 +8,7 @@ use crate::support::ledger::{AcceptedRecord, read_accepted_records, read_recorde
 use crate::support::output::Output;
 use tamga_client::drafting::check_act_is_new;
 use tamga_client::report::copies_left_by;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Body as _, Case, Kind, LegalAct};
 use tamga_ledger::record::Record;
@@ -17,8 +17,8 @@ use tamga_words::say;
 
 /// Fails if the ledger has another record of the same act, or the same author has already filed the same case. The
 /// record itself may be in the ledger: submitting it again adds nothing.
-pub(super) fn ensure_new(opened: &Opened<'_>, record: &Record, output: &Output) -> CliResult {
-    let id = RecordId::of(&record.to_bytes());
+pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, output: &Output) -> CliResult {
+    let id = RecordId::from_record_bytes(&record.to_bytes());
     match Kind::from_number(record.kind) {
         Some(Kind::LegalAct) => {
             let act = LegalAct::from_bytes(&record.body).map_err(library_error)?;
@@ -43,7 +43,7 @@ pub(super) fn ensure_new(opened: &Opened<'_>, record: &Record, output: &Output) 
     }
 }
 
-fn ensure_new_case(opened: &Opened<'_>, record: &Record, id: &RecordId, output: &Output) -> CliResult {
+fn ensure_new_case(opened: &VerifiedSource<'_>, record: &Record, id: &RecordId, output: &Output) -> CliResult {
     // Later steps change the case that they name, so repeating one opens nothing new.
     let filing = |record: &Record| {
         let case = Case::from_bytes(&record.body).ok().filter(|case| case.opened_by.0.is_none())?;

@@ -14,13 +14,13 @@ use crate::support::signers::signer_names;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::author::Draft;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
 
 /// Assigns a sequence number to a draft, writes it and prints what is to be signed.
 pub(super) fn write_draft(
     family: CommandFamily,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     (draft, numbering): (Draft, &NumberingArgs),
     out: &Path,
     disk: &Arc<dyn Disk>,
@@ -44,7 +44,7 @@ pub(super) fn write_draft(
 /// Like [`write_draft`], but includes warnings for the members and takes keys that are already unlocked.
 pub(super) fn propose(
     family: CommandFamily,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     proposal: Proposal<'_>,
     out: &Path,
     disk: &Arc<dyn Disk>,

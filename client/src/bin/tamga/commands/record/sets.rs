@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, Share, SignedSet, place_in_words};
 use tamga_client::drafting::discloses_counts;
-use tamga_client::verify::{Opened, Weight};
+use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_keys::Key;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Kind, ProtocolNotice};
@@ -102,7 +102,7 @@ pub(crate) struct FollowUpRecords<'a> {
 /// Numbers a draft and its followers, writes them to one file, and submits them if the signers' keys were given.
 pub(super) fn propose_set(
     family: CommandFamily,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     (proposal, followers): (Proposal<'_>, FollowUpRecords<'_>),
     out: &Path,
     disk: &Arc<dyn Disk>,
@@ -119,7 +119,7 @@ pub(super) fn propose_set(
         rest.push(record_builder(opened).draft(draft.record().scope, members, &notice).map_err(library_error)?);
     }
     let names = signer_names(opened, &draft, labels);
-    let numbered = rest.into_iter().zip(first + 1..).map(|(draft, sequence)| draft.numbered(sequence));
+    let numbered = rest.into_iter().zip(first + 1..).map(|(draft, sequence)| draft.with_sequence(sequence));
     let drafts = std::iter::once(Ok(draft)).chain(numbered).collect::<Result<_, _>>().map_err(library_error)?;
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
@@ -210,7 +210,7 @@ pub(super) fn submit_set(
         }
     };
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     send_set(family, &signed, &opened, &arguments.nodes, output)
 }
 
@@ -262,7 +262,7 @@ struct RecordOutcome {
 fn send_set(
     family: CommandFamily,
     set: &SignedSet,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     nodes: &NodeArgs,
     output: &Output,
 ) -> CliResult {
@@ -307,7 +307,7 @@ fn send_record(
     submission: &Submission,
     record: &Record,
     sender: &NodeClient,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     language: Language,
 ) -> Result<(Option<LeafIndex>, Option<String>, bool), Failure> {
     if discloses_counts(opened, record).map_err(draft_error)?
@@ -358,6 +358,6 @@ impl SetOutcome {
             return Err(output.report_refutation(family.name(), self, text));
         }
         output.print(family.name(), "unchecked", self, text);
-        Err(Failure::Reported(Weight::Unchecked))
+        Err(Failure::Reported(FailureKind::Unchecked))
     }
 }

@@ -23,7 +23,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_client::author::Draft;
 use tamga_client::drafting::discloses_counts;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
@@ -67,7 +67,7 @@ pub(super) fn submit_record(
     };
     confirm_if_irreversible(family, &submission, arguments.yes, output.language())?;
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     if !arguments.duplicates.allow_duplicate {
         ensure_new(&opened, &submission.signed.parse().map_err(library_error)?, output)?;
     }
@@ -78,7 +78,7 @@ pub(super) fn submit_record(
 pub(super) fn submit_to_source(
     family: CommandFamily,
     submission: &Submission,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> CliResult {
     submit_to_nodes(family, submission, opened, &NodeArgs { nodes: Vec::new() }, output)
@@ -87,7 +87,7 @@ pub(super) fn submit_to_source(
 fn submit_to_nodes(
     family: CommandFamily,
     submission: &Submission,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     nodes: &NodeArgs,
     output: &Output,
 ) -> CliResult {
@@ -136,7 +136,7 @@ fn ensure_acceptable(
     family: CommandFamily,
     id: RecordId,
     record: &Record,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> CliResult {
     let language = output.language();

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use tamga_client::registry::RollColumns;
-use tamga_client::station::line::DEFAULT_REQUESTS_PER_MINUTE;
+use tamga_client::station::connection::DEFAULT_REQUESTS_PER_MINUTE;
 use tamga_tables::read::Format;
 
 #[derive(Debug, Subcommand)]

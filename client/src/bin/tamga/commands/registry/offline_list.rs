@@ -12,7 +12,7 @@ use std::io::BufReader;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::registry::RollFile;
-use tamga_client::station::{PackFile, StationPack};
+use tamga_client::station::{OfflineVoterList, VoterListFile};
 use tamga_client::streams::FileReader;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -35,7 +35,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
     let key = arguments.key.as_ref().map(|path| load_record_key(disk, path, &arguments.passphrase)).transpose()?;
     let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;
     let voters = RollFile::with_columns(BufReader::new(file), arguments.input.format(), arguments.input.columns());
-    let list = StationPack::make_of(voters, &tags, card.station, &OsEntropy);
+    let list = OfflineVoterList::make_of(voters, &tags, card.station, &OsEntropy);
     let mut list = list.map_err(|error| invalid_file(table, error))?;
     let mut names = 0;
     if let Some(table) = &arguments.names {
@@ -47,7 +47,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
         Some(key) => write_file(
             disk,
             out,
-            &PackFile::sign(&encrypted, &keys.pinned.genesis, key.signer()).map_err(library_error)?,
+            &VoterListFile::sign(&encrypted, &keys.pinned.genesis, key.signer()).map_err(library_error)?,
         )?,
         None => {
             write_file(disk, out, &encrypted)?;

@@ -14,8 +14,8 @@ use std::thread;
 use std::time::Duration;
 use tamga_client::registry::{AttestationSigner, LedgerRegistry};
 use tamga_client::source::Source;
-use tamga_client::station::line::{RegistryServer, TlsIdentity};
-use tamga_client::verify::Opened;
+use tamga_client::station::connection::{RegistryServer, TlsIdentity};
+use tamga_client::verify::VerifiedSource;
 use tamga_keys::{KeyFile, Purpose, check_mode};
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::clock::SystemClock;
@@ -54,8 +54,9 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     for place in &arguments.follow {
         others.extend(open_each_source(place, disk)?);
     }
-    let opened = Opened::open(&*first, &election)
-        .or_else(|error| others.iter().find_map(|source| Opened::open(&**source, &election).ok()).ok_or(error))?;
+    let opened = VerifiedSource::open(&*first, &election).or_else(|error| {
+        others.iter().find_map(|source| VerifiedSource::open(&**source, &election).ok()).ok_or(error)
+    })?;
     let is_real = opened.trust.election().real != 0;
     let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;
     let (signer, identity) = unlock_keys(arguments, is_real, &**disk, output)?;
@@ -118,7 +119,7 @@ fn unlock_keys(
 /// Loads the roll and catches up with the ledger, so that no request is answered from outdated keys or voters.
 fn load_registry(
     arguments: &RegistryServeArgs,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     is_real: bool,
     disk: &Arc<dyn Disk>,
     output: &Output,
@@ -225,7 +226,8 @@ fn follow_ledger(source: &dyn Source, election: &ElectionId, registry: &LedgerRe
     let mut next_leaf = 0;
     let mut was_failing = false;
     loop {
-        let updated = Opened::open(source, election).and_then(|opened| registry.update(&opened, next_leaf, |_, _| {}));
+        let updated =
+            VerifiedSource::open(source, election).and_then(|opened| registry.update(&opened, next_leaf, |_, _| {}));
         match &updated {
             Ok(_) if was_failing => {
                 output.print_notice(&say!(language, "{source} can be read again.", source = source.name()))

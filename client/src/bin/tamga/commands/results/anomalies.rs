@@ -14,8 +14,8 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::place_in_words;
-use tamga_client::report::{Anomalies, Finding, anomalies};
-use tamga_client::verify::Opened;
+use tamga_client::report::{Anomalies, AnomalyFinding, anomalies};
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::FlagCode;
@@ -35,7 +35,7 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let SourceArgs { source, pinned } = &arguments.place;
     let source = open_source(source, disk)?;
-    let opened = Opened::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
     let mut anomalies = scan_entries(&opened, output, |entries| anomalies(&state, entries, listed))?;
@@ -92,7 +92,7 @@ fn build_table(anomalies: &Anomalies, definition: &Definition, language: Languag
 }
 
 /// Formats a finding's detail number. The ledger numbers relations from 0, while forms number them from R1.
-fn format_detail(one: &Finding) -> String {
+fn format_detail(one: &AnomalyFinding) -> String {
     let relations = [FlagCode::HardRelationBroken, FlagCode::SoftRelationBroken].map(FlagCode::slug);
     match one.detail {
         number if relations.contains(&one.code) => format!(" (R{})", number.saturating_add(1)),

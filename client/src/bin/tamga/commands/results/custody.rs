@@ -12,8 +12,8 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::{custody_word, item_word, phase_word, place_in_words};
 use tamga_client::report::{Event, Inventory, PieceLine, history, inventory};
-use tamga_client::verify::{Opened, Weight};
-use tamga_ledger::state::Stand;
+use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_ledger::state::CustodyStatus;
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
 use tamga_words::Language;
@@ -35,7 +35,7 @@ struct EquipmentHistory {
 
 pub(crate) fn run(arguments: &CustodyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
     let language = output.language();
     if let Some(serial) = &arguments.serial {
@@ -44,7 +44,7 @@ pub(crate) fn run(arguments: &CustodyArgs, disk: &Arc<dyn Disk>, output: &Output
         let content = CustodyOutput { checkpoint, content };
         output.print_verified(NAME, &content, || format_history(&content.checkpoint, &content.content, language));
         // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
-        return if content.content.events.is_empty() { Err(Failure::Reported(Weight::Refuted)) } else { Ok(()) };
+        return if content.content.events.is_empty() { Err(Failure::Reported(FailureKind::Refuted)) } else { Ok(()) };
     }
     let content = scan_entries(&opened, output, |entries| inventory(&state, entries))?;
     let content = CustodyOutput { checkpoint, content };
@@ -52,14 +52,14 @@ pub(crate) fn run(arguments: &CustodyArgs, disk: &Arc<dyn Disk>, output: &Output
     Ok(())
 }
 
-const fn status_label(stand: Stand, language: Language) -> &'static str {
+const fn status_label(stand: CustodyStatus, language: Language) -> &'static str {
     match stand {
-        Stand::Held => language.say("held"),
-        Stand::Stored => language.say_as("custody", "stored"),
-        Stand::Moving => language.say("on its way"),
-        Stand::Deployed => language.say_as("custody", "deployed"),
-        Stand::Lost => language.say("lost"),
-        Stand::Retired => language.say_as("custody", "retired"),
+        CustodyStatus::Held => language.say("held"),
+        CustodyStatus::Stored => language.say_as("custody", "stored"),
+        CustodyStatus::Moving => language.say("on its way"),
+        CustodyStatus::Deployed => language.say_as("custody", "deployed"),
+        CustodyStatus::Lost => language.say("lost"),
+        CustodyStatus::Retired => language.say_as("custody", "retired"),
     }
 }
 
@@ -67,7 +67,7 @@ fn format_item(piece: &PieceLine, language: Language) -> String {
     let place = place_in_words(piece.scope, language);
     let sealed = if piece.sealed { language.say(", sealed") } else { "" };
     let missing = match (piece.stand, piece.missing.as_slice()) {
-        (Stand::Held | Stand::Stored | Stand::Moving, [_, ..]) => {
+        (CustodyStatus::Held | CustodyStatus::Stored | CustodyStatus::Moving, [_, ..]) => {
             format!("; {} {}", language.say("not ready:"), piece.missing.join(", "))
         }
         _ => String::new(),

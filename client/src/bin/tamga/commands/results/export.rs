@@ -11,7 +11,7 @@ use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_client::report::{NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with};
-use tamga_client::verify::{CertainView, Opened, cited, results};
+use tamga_client::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, workbook};
 
@@ -26,9 +26,9 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     let language = output.language();
     let SourceArgs { source, pinned } = &arguments.place;
     let source = open_source(source, disk)?;
-    let opened = Opened::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
-    let checkpoint = CheckpointView::new(&cited(&opened, &state)?, &opened.trust);
+    let checkpoint = CheckpointView::new(&cited_checkpoint(&opened, &state)?, &opened.trust);
     let stamp = Stamp {
         election: checkpoint.election.to_string(),
         size: checkpoint.size,

@@ -12,7 +12,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::place_in_words;
 use tamga_client::report::{TableReport, table_reports};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::check_territorial_table;
@@ -66,7 +66,7 @@ pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output)
     let language = output.language();
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let content =
         TablesOutput { checkpoint, tables: table_reports(&state), territorial_tables: territorial_reports(&state) };

@@ -16,8 +16,8 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::author::{phase_word, role_word};
-use tamga_client::report::{Figure, UnitReport, Version, unit_report};
-use tamga_client::verify::Opened;
+use tamga_client::report::{ProtocolFigure, UnitReport, Version, unit_report};
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::Collision;
 use tamga_ledger::summary::paper_address;
@@ -37,7 +37,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     const NAME: &str = "unit";
     let language = output.language();
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let unit = UnitId { station: arguments.station, unit: arguments.unit };
     let report = scan_entries(&opened, output, |entries| unit_report(&state, unit, entries))?;
@@ -199,11 +199,11 @@ fn format_protocol(version: &Version, language: Language) -> String {
 }
 
 /// Returns a label such as `line 4` or `position 2`.
-fn figure_label(figure: &Figure, language: Language) -> String {
+fn figure_label(figure: &ProtocolFigure, language: Language) -> String {
     match figure {
-        Figure::Line(code) => format!("{} {code}", language.say("line")),
-        Figure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
-        Figure::Papers(constituency) => {
+        ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
+        ProtocolFigure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
+        ProtocolFigure::Papers(constituency) => {
             let what = language.say("papers for constituency");
             format!("{what} {constituency}")
         }

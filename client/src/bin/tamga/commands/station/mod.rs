@@ -17,8 +17,8 @@ use startup::{Startup, prepare_startup};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::station::line::{RegistryFailover, RegistryLine, TlsIdentity};
-use tamga_client::station::pages::{Member, Pages, SitePlan};
+use tamga_client::station::connection::{RegistryClient, RegistryFailover, TlsIdentity};
+use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
 use tamga_ledger::record::UnitId;
@@ -107,7 +107,7 @@ fn connect_registry(
     for registry in &arguments.registry {
         let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
         let (address, pin) = known.ok_or_else(|| usage_error!("{registry} is not HOST:PORT#KEY", registry))?;
-        let connection = RegistryLine::new(address, pin, &identity).map_err(library_error)?;
+        let connection = RegistryClient::new(address, pin, &identity).map_err(library_error)?;
         let election = arguments.place.pinned.genesis;
         instances.push(Arc::new(connection.with_signing_key(election, key.clone(), Arc::new(SystemClock))));
     }
@@ -128,7 +128,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     });
     let rehearsal = trust.election().real != 1;
     let quorum = trust.election().member_quorum;
-    let members = arguments.members.iter().map(|(name, key)| Member { name: name.clone(), key: key.clone() });
+    let members = arguments.members.iter().map(|(name, key)| SigningMember { name: name.clone(), key: key.clone() });
     let device_token = hex::encode(random_bytes::<32>(&OsEntropy));
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {

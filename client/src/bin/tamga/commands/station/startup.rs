@@ -15,8 +15,8 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 use std::{io, thread};
 use tamga_client::source::SourceError;
-use tamga_client::station::{PACK_BYTES_MAX, PackFile, StationPack, is_registry_key};
-use tamga_client::verify::{Opened, VerifyError, definition};
+use tamga_client::station::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListFile, is_registry_key};
+use tamga_client::verify::{VerifiedSource, VerifyError, definition};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
@@ -40,7 +40,7 @@ pub(super) struct Startup {
 
 /// A decrypted offline voter list.
 pub(super) struct LoadedPack {
-    pub(super) voters: StationPack,
+    pub(super) voters: OfflineVoterList,
     pub(super) signer: Option<PublicKey>,
     digest: Digest,
 }
@@ -138,9 +138,9 @@ fn load_pack(
     output: &Output,
 ) -> Result<LoadedPack, Failure> {
     let election = &arguments.place.pinned.genesis;
-    let bytes = read_file(disk, path, PACK_BYTES_MAX)?;
-    let file = PackFile::from_bytes(&bytes, election).map_err(|error| invalid_file(path, error))?;
-    let voters = StationPack::open(file.encrypted(), key, election, arguments.device.station);
+    let bytes = read_file(disk, path, VOTER_LIST_BYTES_MAX)?;
+    let file = VoterListFile::from_bytes(&bytes, election).map_err(|error| invalid_file(path, error))?;
+    let voters = OfflineVoterList::open(file.encrypted(), key, election, arguments.device.station);
     let voters = voters.map_err(|error| invalid_file(path, error))?;
     if file.signer().is_none() {
         let path = path.display();
@@ -192,7 +192,7 @@ fn take_snapshot(
     output: &Output,
 ) -> Result<LedgerSnapshot, VerifyError> {
     let source = open_source(place, disk)?;
-    let opened = Opened::open(&*source, election)?;
+    let opened = VerifiedSource::open(&*source, election)?;
     // The genesis record fixes the definition, so it is read only once.
     let definition = if has_definition { None } else { definition(&opened)? };
     let mut rejects_signer = false;
@@ -202,7 +202,7 @@ fn take_snapshot(
         bar.finish_and_clear();
         rejects_signer = !is_valid?;
     }
-    let Opened { genesis, history, .. } = opened;
+    let VerifiedSource { genesis, history, .. } = opened;
     Ok(LedgerSnapshot {
         node: source.node(),
         source: source.name().to_owned(),

@@ -14,9 +14,11 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::report::audit::{Page, not_proven, page_with_result, program_word, sentence, step_back_sentence};
+use tamga_client::report::audit::{
+    AuditPage, not_proven, page_with_result, program_word, sentence, step_back_sentence,
+};
 use tamga_client::report::{Program, programs, summary_lines};
-use tamga_client::verify::{CertainView, Opened, VerifyError};
+use tamga_client::verify::{CertainView, VerifiedSource, VerifyError};
 use tamga_ledger::audit::Report;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::tally::CertainResult;
@@ -55,7 +57,7 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
         return verify_bundle("audit", &bundle, pinned, page, output.language(), disk, output);
     }
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
     let cache = AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone() };
     let (audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
@@ -64,7 +66,7 @@ pub(crate) fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) 
     let certain = CertainView::new(&audited.state);
     if let Some(path) = &arguments.html {
         let election = checkpoint.election.to_string();
-        let about = Page {
+        let about = AuditPage {
             title: &opened.trust.election().title,
             election: &election,
             rehearsal: checkpoint.rehearsal,

@@ -9,8 +9,8 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::court::{MakeError, Wanted, court_page, make, tell_court};
-use tamga_client::verify::{Opened, VerifyError, trust_of};
+use tamga_client::court::{BundleRequest, MakeError, court_page, describe_court_bundle, make};
+use tamga_client::verify::{VerifiedSource, VerifyError, trust_of};
 use tamga_ledger::court::{CourtBundle, Subject};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Kind};
@@ -32,13 +32,13 @@ struct BundleOutput<'a> {
 
 pub(crate) fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let order = arguments.order.clone().unwrap_or_default();
     let read_body = |leaf: u64| {
         let path = arguments.bodies.as_ref()?.join(format!("{leaf}.body"));
         disk.read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
     };
-    let request = Wanted {
+    let request = BundleRequest {
         subject: subject_from_args(arguments),
         order,
         body: &read_body,
@@ -168,7 +168,7 @@ pub(super) fn verify_bundle(
         entries: verified.items.iter().map(entry).collect(),
     };
     output.print_verified(command, &content, || {
-        format!("{}  {}", headline(true, language), tell_court(bundle, &verified, language))
+        format!("{}  {}", headline(true, language), describe_court_bundle(bundle, &verified, language))
     });
     Ok(())
 }

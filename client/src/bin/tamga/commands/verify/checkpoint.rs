@@ -9,7 +9,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_client::source::SourceError;
-use tamga_client::verify::{Opened, VerifyError, check_extends, prove};
+use tamga_client::verify::{VerifiedSource, VerifyError, check_extends, prove};
 use tamga_ledger::note::{NOTE_BYTES_MAX, VerifiedCheckpoint};
 use tamga_ledger::tree::{Hash, LeafIndex, TreeSize};
 use tamga_platform::calendar::iso_utc;
@@ -49,7 +49,7 @@ struct ConsistencyView {
 pub(crate) fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn Clock, output: &Output) -> CliResult {
     let place = &arguments.place;
     let source = open_source(&place.source, disk)?;
-    let latest = Opened::open(&*source, &place.pinned.genesis)?;
+    let latest = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let opened = match requested_size(arguments, &latest)? {
         Some(size) => latest.as_of(size)?,
         None => latest,
@@ -90,7 +90,7 @@ pub(crate) fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn 
 
 /// Returns the trust policy in force at the checkpoint, with the log keys valid at that size. The nodes' own policy
 /// also lists the keys of former nodes.
-fn policy_for_tools(opened: &Opened<'_>) -> String {
+fn policy_for_tools(opened: &VerifiedSource<'_>) -> String {
     let size = opened.size();
     let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));
     let policy = opened.trust.policy_at(size).to_string();
@@ -99,7 +99,7 @@ fn policy_for_tools(opened: &Opened<'_>) -> String {
 }
 
 /// Returns the size of the earlier checkpoint that the user asked for, if any.
-fn requested_size(arguments: &CheckpointArgs, latest: &Opened<'_>) -> Result<Option<TreeSize>, Failure> {
+fn requested_size(arguments: &CheckpointArgs, latest: &VerifiedSource<'_>) -> Result<Option<TreeSize>, Failure> {
     let missing = |what: String| Failure::Verify(SourceError::Missing(what).into());
     match (arguments.size, &arguments.at) {
         (Some(size), _) => TreeSize::new(size).map(Some).map_err(library_error),
@@ -122,13 +122,13 @@ pub(super) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {
 /// Loads and verifies the earlier checkpoint that the current one must extend, if one was given.
 fn load_earlier(
     arguments: &CheckpointArgs,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Option<VerifiedCheckpoint>, Failure> {
     let note = match (arguments.since, &arguments.since_file) {
         (Some(size), _) => {
             let size = TreeSize::new(size).map_err(library_error)?;
-            opened.files.archived(size)?
+            opened.files.fetch_archived(size)?
         }
         (None, Some(path)) => {
             let bytes = read_file(disk, path, SAVED_NOTE_BYTES_MAX as u64)?;
@@ -140,7 +140,7 @@ fn load_earlier(
 }
 
 /// Returns the sequencing time of the last entry that the checkpoint covers, after verifying its inclusion proof.
-fn last_time_ms(opened: &Opened<'_>) -> Result<u64, Failure> {
+fn last_time_ms(opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
     let last = opened.size().get().checked_sub(1).and_then(|last| LeafIndex::new(last).ok());
     match last {
         Some(last) => Ok(prove(opened, last)?.1.entry().time_ms),
@@ -148,7 +148,7 @@ fn last_time_ms(opened: &Opened<'_>) -> Result<u64, Failure> {
     }
 }
 
-fn format_checkpoint(content: &CheckpointOutput, opened: &Opened<'_>, language: Language) -> String {
+fn format_checkpoint(content: &CheckpointOutput, opened: &VerifiedSource<'_>, language: Language) -> String {
     let checkpoint = &content.checkpoint;
     let title = &opened.trust.election().title;
     let mut lines = vec![

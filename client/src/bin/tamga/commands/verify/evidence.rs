@@ -8,9 +8,9 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::evidence::{SourceCopy, tell};
+use tamga_client::evidence::{SourceCopy, describe_evidence};
 use tamga_client::report::text_page;
-use tamga_client::source::{Files, SourceError};
+use tamga_client::source::{LedgerFiles, SourceError};
 use tamga_client::verify::VerifyError;
 use tamga_ledger::evidence::{Claim, EVIDENCE_BYTES_MAX, Evidence, EvidenceError, VerifiedEvidence};
 use tamga_ledger::ids::ElectionId;
@@ -59,7 +59,8 @@ pub(super) fn verify_evidence(
     if let Some(path) = page {
         let title = &trust.election().title;
         let rehearsal = trust.election().real == 0;
-        let description = |language: Language| (language.say("Evidence").to_owned(), tell(&verified, language));
+        let description =
+            |language: Language| (language.say("Evidence").to_owned(), describe_evidence(&verified, language));
         write_file(disk, path, text_page(title, rehearsal, description).as_bytes())?;
     }
     let content = EvidenceOutput {
@@ -71,7 +72,7 @@ pub(super) fn verify_evidence(
         let title = &trust.election().title;
         let language = output.language();
         let name = language.of(&title.ky, &title.ru, &title.en);
-        format!("{}  {name}\n\n{}", headline(true, language), tell(&verified, language))
+        format!("{}  {name}\n\n{}", headline(true, language), describe_evidence(&verified, language))
     });
     Ok(())
 }
@@ -103,5 +104,5 @@ fn verify_claim(
         }
         _ => TreeSize::ZERO,
     };
-    Ok(file.verify_with(trust, &mut SourceCopy::new(Files::new(&*source), size))?)
+    Ok(file.verify_with(trust, &mut SourceCopy::new(LedgerFiles::new(&*source), size))?)
 }

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use tamga_client::author::place_in_words;
 use tamga_client::court::{kind_name, verdict_in_words};
 use tamga_client::report::{receipt_page, text_page};
-use tamga_client::source::{Files, Source, SourceError};
-use tamga_client::verify::{Change, NoReceipt, ProofFile, VerifyError, Weight, read_proof, trust_of};
+use tamga_client::source::{LedgerFiles, Source, SourceError};
+use tamga_client::verify::{FailureKind, NoReceipt, ProofFile, TransitChange, VerifyError, read_proof, trust_of};
 use tamga_ledger::court::COURT_BYTES_MAX;
 use tamga_ledger::entry::ENTRY_BYTES_MAX;
 use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
@@ -180,8 +180,8 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
 
 /// Downgrades a refutation if the file's line endings had to be repaired. Such a file was altered in transit, so its
 /// failure proves nothing about the ledger.
-fn downgrade_if_altered(error: VerifyError, changes: &[Change]) -> VerifyError {
-    if changes.contains(&Change::LineEnds) && error.weight() == Weight::Refuted {
+fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
+    if changes.contains(&TransitChange::LineEnds) && error.weight() == FailureKind::Refuted {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
     }
     error
@@ -196,7 +196,7 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
         (Some(path), ..) => (read_input(&**disk, path, ENTRY_BYTES_MAX)?, None),
         (None, Some(place), _) => {
-            let files = Files::new(&**source.insert(open_source(place, disk)?));
+            let files = LedgerFiles::new(&**source.insert(open_source(place, disk)?));
             (files.genesis(None)?, files.history()?)
         }
         (None, None, Some(path)) => {
@@ -270,11 +270,11 @@ fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &T
 }
 
 /// Describes the changes made in transit that had to be undone before a file could be read.
-fn describe_repairs(changes: &[Change], language: Language) -> String {
-    let what = |change: &Change| match change {
-        Change::Mark => language.say("a mark in front"),
-        Change::LineEnds => language.say("line ends"),
-        Change::Base64 => language.say("base64 text"),
+fn describe_repairs(changes: &[TransitChange], language: Language) -> String {
+    let what = |change: &TransitChange| match change {
+        TransitChange::Mark => language.say("a mark in front"),
+        TransitChange::LineEnds => language.say("line ends"),
+        TransitChange::Base64 => language.say("base64 text"),
         _ => language.say("another change"),
     };
     let list: Vec<&str> = changes.iter().map(what).collect();

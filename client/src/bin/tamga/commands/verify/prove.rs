@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::court::verdict_in_words;
 use tamga_client::source::{DownloadError, SourceError};
-use tamga_client::verify::{Opened, ProofBundle, find_record, prove};
+use tamga_client::verify::{ProofBundle, VerifiedSource, find_record, prove};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
@@ -33,7 +33,7 @@ struct ProveOutput<'a> {
 
 pub(crate) fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let leaf = find_leaf(arguments, &opened, output)?;
     let (receipt, verified) = prove(&opened, leaf)?;
     if let Some(path) = &arguments.tlog_proof {
@@ -83,7 +83,7 @@ fn write_proof_file(disk: &dyn Disk, path: &Path, bytes: &[u8]) -> Result<(), Do
     disk.replace(path, bytes).map_err(|error| DownloadError::Disk { path: path.to_owned(), error })
 }
 
-fn find_leaf(arguments: &ProveArgs, opened: &Opened<'_>, output: &Output) -> Result<LeafIndex, Failure> {
+fn find_leaf(arguments: &ProveArgs, opened: &VerifiedSource<'_>, output: &Output) -> Result<LeafIndex, Failure> {
     match (arguments.what.record, arguments.what.leaf) {
         (Some(record), _) => {
             let bar = output.progress("searching bundles");

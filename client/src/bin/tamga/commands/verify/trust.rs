@@ -9,7 +9,7 @@ use crate::support::source::open_source_without_waiting;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tamga_client::verify::{Opened, VerifyError};
+use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
@@ -179,7 +179,7 @@ fn probe_all(
 /// Reads the election's title, verified from the digest, and the server's node id. Returns the ids of the voting nodes.
 fn probe(server: &mut PinnedServer, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Result<Vec<u32>, VerifyError> {
     let source = open_source_without_waiting(&server.address, disk)?;
-    let opened = Opened::open(&*source, &pin.genesis)?;
+    let opened = VerifiedSource::open(&*source, &pin.genesis)?;
     let election = opened.trust.election();
     let title = &election.title;
     pin.title = Some(PinnedTitle { ky: title.ky.clone(), ru: title.ru.clone(), en: title.en.clone() });

@@ -5,7 +5,9 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::Duration;
-use tamga_client::source::{DraftAnswer, DraftQuestion, Fetched, LeafPage, Listed, Resource, Source, SourceError};
+use tamga_client::source::{
+    CheckpointListing, DraftAnswer, DraftQuestion, FetchOutcome, LeafPage, Resource, Source, SourceError,
+};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
@@ -44,10 +46,10 @@ impl FallbackSource {
 
     /// Returns the first checkpoint to arrive and switches to its server. Requests overlap, so that a server that hangs
     /// costs seconds rather than a whole timeout.
-    fn fetch_checkpoint(&self) -> Result<Fetched, SourceError> {
+    fn fetch_checkpoint(&self) -> Result<FetchOutcome, SourceError> {
         let (sender, replies) = mpsc::channel();
         let mut failures = BTreeMap::new();
-        let mut accept = |(position, reply): (usize, Result<Fetched, SourceError>)| {
+        let mut accept = |(position, reply): (usize, Result<FetchOutcome, SourceError>)| {
             let Some(size) = claimed_size(&reply) else {
                 failures.insert(position, reply);
                 return None;
@@ -115,13 +117,13 @@ const fn is_unreachable<T>(reply: &Result<T, SourceError>) -> bool {
     matches!(reply, Err(SourceError::Unreadable { .. }))
 }
 
-fn claimed_size(reply: &Result<Fetched, SourceError>) -> Option<u64> {
-    let Ok(Fetched::Found(note)) = reply else { return None };
+fn claimed_size(reply: &Result<FetchOutcome, SourceError>) -> Option<u64> {
+    let Ok(FetchOutcome::Found(note)) = reply else { return None };
     Some(UnverifiedCheckpoint::from_bytes(note).ok()?.claimed().size.get())
 }
 
 impl Source for FallbackSource {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         match resource {
             Resource::Checkpoint => self.fetch_checkpoint(),
             _ => self.request(|server| server.fetch(resource)),
@@ -136,7 +138,7 @@ impl Source for FallbackSource {
         self.request(|server| server.published_by(time))
     }
 
-    fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
+    fn archive(&self, from: TreeSize) -> Result<Option<CheckpointListing>, SourceError> {
         self.request(|server| server.archive(from))
     }
 

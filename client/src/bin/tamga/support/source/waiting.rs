@@ -4,7 +4,9 @@ use crate::support::output::Output;
 use std::sync::{Arc, OnceLock};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use tamga_client::source::{DraftAnswer, DraftQuestion, Fetched, LeafPage, Listed, Resource, Source, SourceError};
+use tamga_client::source::{
+    CheckpointListing, DraftAnswer, DraftQuestion, FetchOutcome, LeafPage, Resource, Source, SourceError,
+};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
@@ -26,12 +28,12 @@ pub(crate) fn set_first_checkpoint_wait(seconds: u64, output: Output) {
 /// A source wrapper that retries until the node has published its first checkpoint.
 pub(crate) struct WaitingSource(pub(crate) Arc<dyn Source>);
 
-fn is_unpublished(fetched: &Result<Fetched, SourceError>) -> bool {
+fn is_unpublished(fetched: &Result<FetchOutcome, SourceError>) -> bool {
     matches!(fetched, Err(SourceError::Unreadable { what, .. }) if what.contains(NOTHING_PUBLISHED))
 }
 
 impl Source for WaitingSource {
-    fn fetch(&self, resource: &Resource) -> Result<Fetched, SourceError> {
+    fn fetch(&self, resource: &Resource) -> Result<FetchOutcome, SourceError> {
         let began = Instant::now();
         let mut has_reported = false;
         loop {
@@ -66,7 +68,7 @@ impl Source for WaitingSource {
         self.0.published_by(time)
     }
 
-    fn archive(&self, from: TreeSize) -> Result<Option<Listed>, SourceError> {
+    fn archive(&self, from: TreeSize) -> Result<Option<CheckpointListing>, SourceError> {
         self.0.archive(from)
     }
 

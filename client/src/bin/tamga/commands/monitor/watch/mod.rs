@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::monitor::{Event, Monitor, MonitorOptions, Round};
 use tamga_client::source::Source;
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_ledger::policy::{Policy, PolicyError};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
@@ -69,8 +69,8 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
             drop(screen);
             let has_unreadable_source = round.sources.iter().any(|source| source.size.is_none());
             return match (lied, has_unreadable_source || alarmed) {
-                (true, _) => Err(Failure::Reported(Weight::Refuted)),
-                (false, true) => Err(Failure::Reported(Weight::Unchecked)),
+                (true, _) => Err(Failure::Reported(FailureKind::Refuted)),
+                (false, true) => Err(Failure::Reported(FailureKind::Unchecked)),
                 (false, false) => Ok(()),
             };
         }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::ceremony::{CeremonyError, Review, review, review_against};
 use tamga_client::author::{GenesisDraft, GenesisPlan};
-use tamga_client::election::{ElectionPlan, Figure, Stated};
+use tamga_client::election::{ElectionPlan, GenesisField, GenesisValues};
 use tamga_keys::OrganisationCard;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::Digest;
@@ -34,13 +34,13 @@ const SETTINGS_FILE: &str = "definition.json";
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SettingsFile {
     parts: Vec<Digest>,
-    stated: Stated,
+    stated: GenesisValues,
 }
 
 impl SettingsFile {
     /// Returns the file's name and contents.
     pub(crate) fn render(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
-        let stated = Stated::by_plan(&plan.file().genesis_plan(Vec::new()));
+        let stated = GenesisValues::by_plan(&plan.file().genesis_plan(Vec::new()));
         let text =
             serde_json::to_string_pretty(&Self { parts: part_digests(plan.parts()), stated }).map_err(library_error)?;
         Ok((SETTINGS_FILE, text + "\n"))
@@ -63,7 +63,7 @@ pub(super) struct CeremonyInputs {
     pub(super) cards: Vec<OrganisationCard>,
     pub(super) parts: Vec<DefinitionPart>,
     /// The definition's settings outside its parts, or `None` if only the parts are available.
-    stated: Option<Stated>,
+    stated: Option<GenesisValues>,
     /// The plan derived from the definition, or `None` if only the parts are available.
     plan: Option<GenesisPlan>,
 }
@@ -84,7 +84,7 @@ impl CeremonyInputs {
         }
         let plan = election.file().genesis_plan(Vec::new());
         let parts = election.parts().to_vec();
-        let stated = Some(Stated::by_plan(&plan));
+        let stated = Some(GenesisValues::by_plan(&plan));
         Ok(Self { cards, parts, stated, plan: Some(plan) })
     }
 
@@ -142,7 +142,7 @@ fn read_settings_file(
     disk: &Arc<dyn Disk>,
     paths: &[PathBuf],
     parts: &[DefinitionPart],
-) -> Result<Option<Stated>, Failure> {
+) -> Result<Option<GenesisValues>, Failure> {
     let folder = paths.first().and_then(|path| path.parent());
     let Some(path) = folder.map(|folder| folder.join(SETTINGS_FILE)).filter(|path| path.is_file()) else {
         return Ok(None);
@@ -235,22 +235,22 @@ impl PlanFile {
     }
 
     /// Returns the settings in this file, for comparison with the definition.
-    fn stated(&self, decree: Option<&Decree>) -> Stated {
-        Stated::of(|figure| match figure {
-            Figure::Real => self.real.map(|real| real.to_string()),
-            Figure::Title => self.title.as_ref().map(Stated::title),
-            Figure::OriginPrefix => self.origin_prefix.clone(),
-            Figure::DecreeNumber => decree.map(|decree| decree.number.clone()),
-            Figure::DecreeDate => decree.map(|decree| decree.date.clone()),
-            Figure::DecreeText => decree.map(|decree| decree.sha256.to_string()),
-            Figure::Embargo => self.embargo_ms.map(iso_utc),
-            Figure::OfficialHours => self.hours().map(|hours| Stated::hours(&hours)),
-            Figure::CheckpointInterval => self.checkpoint_interval_ms.map(|value| value.to_string()),
-            Figure::CellPapersMin => self.cell_papers_min.map(|value| value.to_string()),
-            Figure::AttestationValidity => self.attestation_validity_ms.map(|value| value.to_string()),
-            Figure::MemberQuorum => self.member_quorum.map(|value| value.to_string()),
-            Figure::OfflineIdentificationsMax => self.offline_identifications_max.map(|value| value.to_string()),
-            Figure::Retention => self.retention_months.map(|value| value.to_string()),
+    fn stated(&self, decree: Option<&Decree>) -> GenesisValues {
+        GenesisValues::from_fn(|figure| match figure {
+            GenesisField::Real => self.real.map(|real| real.to_string()),
+            GenesisField::Title => self.title.as_ref().map(GenesisValues::title),
+            GenesisField::OriginPrefix => self.origin_prefix.clone(),
+            GenesisField::DecreeNumber => decree.map(|decree| decree.number.clone()),
+            GenesisField::DecreeDate => decree.map(|decree| decree.date.clone()),
+            GenesisField::DecreeText => decree.map(|decree| decree.sha256.to_string()),
+            GenesisField::Embargo => self.embargo_ms.map(iso_utc),
+            GenesisField::OfficialHours => self.hours().map(|hours| GenesisValues::hours(&hours)),
+            GenesisField::CheckpointInterval => self.checkpoint_interval_ms.map(|value| value.to_string()),
+            GenesisField::CellPapersMin => self.cell_papers_min.map(|value| value.to_string()),
+            GenesisField::AttestationValidity => self.attestation_validity_ms.map(|value| value.to_string()),
+            GenesisField::MemberQuorum => self.member_quorum.map(|value| value.to_string()),
+            GenesisField::OfflineIdentificationsMax => self.offline_identifications_max.map(|value| value.to_string()),
+            GenesisField::Retention => self.retention_months.map(|value| value.to_string()),
         })
     }
 }

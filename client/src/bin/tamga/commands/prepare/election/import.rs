@@ -17,7 +17,7 @@ use tamga_client::election::import::{
     TerritoryImport, includes, known_constituencies, read_candidates_for, read_stations_for, with_list,
 };
 use tamga_client::streams::FileReader;
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Format, Table};
 use tamga_words::{Language, say};
@@ -108,7 +108,7 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
     }
     let clean = imported.problems.is_empty();
     output.print(NAME, if clean { "written" } else { "faults" }, &imported, || imported.text(output.language()));
-    if clean { Ok(()) } else { Err(Failure::Reported(Weight::Refuted)) }
+    if clean { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
 impl ElectionImportOutput {

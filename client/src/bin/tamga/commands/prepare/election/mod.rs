@@ -21,9 +21,9 @@ use serde::Serialize;
 use show::{DefinitionDetails, DefinitionSummary};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::Scribe;
+use tamga_client::author::RecordBuilder;
 use tamga_client::election::{shipped_election, shipped_elections};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::{Body as _, DefinitionPart};
@@ -94,7 +94,7 @@ fn write_parts(place: &DefinitionArgs, out: &Path, disk: &Arc<dyn Disk>, output:
 /// Submits the definition's parts. They must match the genesis record's list and order, or nodes would refuse them.
 fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let due = &opened.trust.election().parts;
     let mut parts = Vec::with_capacity(arguments.parts.len());
     match &arguments.parts[..] {
@@ -145,7 +145,7 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
     if parts.len() != due.len() {
         return Err(usage_error!("the genesis record lists {due} parts: name all of them", due = due.len()));
     }
-    let draft = |builder: &Scribe, commission: PublicKey| {
+    let draft = |builder: &RecordBuilder, commission: PublicKey| {
         parts.iter().map(|part| builder.draft(Scope::Election, &[commission], part)).collect()
     };
     submit_all(NAME, &opened, &arguments.submit, draft, disk, output)

@@ -13,9 +13,9 @@ use crate::support::submit_all::submit_all;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tamga_client::author::Scribe;
+use tamga_client::author::RecordBuilder;
 use tamga_client::election::discrepancies;
-use tamga_client::verify::{Opened, prove};
+use tamga_client::verify::{VerifiedSource, prove};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{CarriedRevocation, KeyRevocation};
 use tamga_ledger::record::Scope;
@@ -47,7 +47,7 @@ pub(super) fn verify_second_round(
     let size =
         plan.follows().ok_or_else(|| usage_error!("this definition is not a second round: it has no [follows]"))?.size;
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let language = output.language();
     let earlier = Some(TreeSize::new(size).map_err(library_error)?).filter(|size| *size < opened.size());
     let (audit, checkpoint) = resume_audit_with_earlier(&opened, &AuditCacheArgs::default(), earlier, output)?;
@@ -107,16 +107,17 @@ fn with_uncopied(
     arguments: &BothRoundsArgs,
     disk: &Arc<dyn Disk>,
     output: &Output,
-    then: impl FnOnce(&Opened<'_>, &Opened<'_>, Vec<UncopiedRevocation>) -> CliResult,
+    then: impl FnOnce(&VerifiedSource<'_>, &VerifiedSource<'_>, Vec<UncopiedRevocation>) -> CliResult,
 ) -> CliResult {
     let second_source = open_source(&arguments.place.source, disk)?;
-    let second = Opened::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let second =
+        VerifiedSource::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, second_state) = require_audit(NAME, &second, output.language(), output)?;
     let carried = second_state.definition().carried_keys();
     let carried =
         carried.ok_or_else(|| usage_error!("this election carries no keys over: name the second round first"))?;
     let first_source = open_source(&arguments.first_round, disk)?;
-    let first = Opened::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));
+    let first = VerifiedSource::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));
     let (_, first_state) = require_audit(NAME, &first, output.language(), output)?;
     let uncopied = second_state.uncopied_revocations(&first_state);
     then(&first, &second, uncopied.into_iter().map(|(key, leaf)| UncopiedRevocation { key, leaf }).collect())
@@ -164,7 +165,7 @@ pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn D
         uncopied.iter().for_each(|one| by_leaf.entry(one.leaf).or_default().push(one.key));
         let copies = by_leaf.into_iter().map(|(leaf, keys)| build_carried_revocation(first, leaf, keys));
         let copies = copies.collect::<Result<Vec<_>, _>>()?;
-        let draft = |builder: &Scribe, organisation: PublicKey| {
+        let draft = |builder: &RecordBuilder, organisation: PublicKey| {
             copies.iter().map(|copy| builder.draft(Scope::Election, &[organisation], copy)).collect()
         };
         submit_all(NAME, second, &arguments.submit, draft, disk, output)
@@ -172,7 +173,11 @@ pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn D
 }
 
 /// Builds the record that repeats the first round's revocation at `leaf` for these keys, which must be ascending.
-fn build_carried_revocation(first: &Opened<'_>, leaf: u64, keys: Vec<KeyId>) -> Result<CarriedRevocation, Failure> {
+fn build_carried_revocation(
+    first: &VerifiedSource<'_>,
+    leaf: u64,
+    keys: Vec<KeyId>,
+) -> Result<CarriedRevocation, Failure> {
     let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(library_error)?)?;
     let body = record_of(verified.entry()).map(|record| record.body).unwrap_or_default();
     let reason = KeyRevocation::from_any_version(&body).map_err(library_error)?.reason;

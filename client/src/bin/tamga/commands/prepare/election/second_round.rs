@@ -9,8 +9,8 @@ use crate::support::files::{read_file, write_file};
 use crate::support::output::Output;
 use crate::support::source::{open_source, scratch_space};
 use std::sync::Arc;
-use tamga_client::election::{Appointed, SecondRound, second_round};
-use tamga_client::verify::Opened;
+use tamga_client::election::{SecondRound, SecondRoundDecree, second_round};
+use tamga_client::verify::VerifiedSource;
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
@@ -27,7 +27,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
         return Err(usage_error!("{main} is there already: name another folder", main));
     }
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
     let election = opened.trust.election();
     let act = arguments.decree.as_ref().map(|path| read_file(disk, path, DECREE_BYTES_MAX)).transpose()?;
@@ -39,7 +39,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let date = arguments.decree_date.clone().unwrap_or(today);
     let extension = arguments.decree.as_ref().and_then(|path| path.extension()).and_then(|one| one.to_str());
     let file = extension.map_or(DECREE_FILE.to_owned(), |extension| format!("{DECREE_FILE}.{extension}"));
-    let appointed = Appointed { day: arguments.day, number, date, file };
+    let appointed = SecondRoundDecree { day: arguments.day, number, date, file };
     let language = output.language();
     let result =
         second_round(&state, election, appointed, act).map_err(|error| library_error(error.in_words(language)))?;

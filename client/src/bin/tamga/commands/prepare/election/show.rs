@@ -4,15 +4,14 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_client::document::Problem;
-use tamga_client::election::{ElectionPlan, Follows, NotOnBallot, Rules, Voting, describe_choices, describe_extras};
+use tamga_client::election::{
+    ElectionPlan, Follows, NotOnBallot, PollingHours, Rules, describe_choices, describe_extras,
+};
 use tamga_ledger::definition::{Definition, LegalChoices, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Decree, OfficialHour, Station, Title};
-use tamga_platform::calendar::iso_utc;
+use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, iso_utc};
 use tamga_words::{Language, say};
-
-/// Bishkek has been on UTC+6 without daylight saving time since 2005.
-const BISHKEK_MINUTES: i64 = 6 * 60;
 
 /// Summary statistics of a definition.
 #[derive(Serialize)]
@@ -161,7 +160,7 @@ pub(super) struct DefinitionDetails<'a> {
     /// Each pair of opening and closing times (milliseconds since the Unix epoch), with its number of stations.
     voting: Vec<((u64, u64), usize)>,
     /// The voting hours, with the stations' time zones.
-    hours: &'a [Voting],
+    hours: &'a [PollingHours],
     constituency_list: &'a [tamga_ledger::kinds::Constituency],
     not_on_ballot: &'a [NotOnBallot],
     form_list: Vec<FormView<'a>>,
@@ -217,8 +216,11 @@ impl<'a> DefinitionDetails<'a> {
         let hours = self.official_hours.iter().map(|hour| hour.label.as_str()).collect::<Vec<_>>().join(", ");
         let number = &self.decree.number;
         let date = &self.decree.date;
-        let embargo =
-            format!("{} ({})", format_local_time(self.embargo_ms, BISHKEK_MINUTES), language.say("Bishkek time"));
+        let embargo = format!(
+            "{} ({})",
+            format_local_time(self.embargo_ms, BISHKEK_OFFSET_MINUTES),
+            language.say("Bishkek time")
+        );
         let members = self.rules.member_quorum;
         let cell = self.rules.cell_papers_min;
         let _ = write!(text, "\n\n");
@@ -241,10 +243,10 @@ impl<'a> DefinitionDetails<'a> {
             let _ =
                 writeln!(text, "{}", say!(language, "At most {most} of one sex are elected in a constituency", most));
         }
-        for Voting { opens_ms, closes_ms, offset_minutes: ahead, stations } in self.hours {
-            let opens = format_local_time(*opens_ms, BISHKEK_MINUTES);
-            let closes = format_local_time(*closes_ms, BISHKEK_MINUTES);
-            let line = if *ahead == BISHKEK_MINUTES {
+        for PollingHours { opens_ms, closes_ms, offset_minutes: ahead, stations } in self.hours {
+            let opens = format_local_time(*opens_ms, BISHKEK_OFFSET_MINUTES);
+            let closes = format_local_time(*closes_ms, BISHKEK_OFFSET_MINUTES);
+            let line = if *ahead == BISHKEK_OFFSET_MINUTES {
                 say!(
                     language,
                     "Voting {opens} to {closes} (Bishkek time): {stations} stations",

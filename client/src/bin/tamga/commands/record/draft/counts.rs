@@ -19,7 +19,7 @@ use tamga_client::counting::{COUNTS_BYTES_MAX, PART_BYTES_MAX, Part, UnitSeed, r
 use tamga_client::drafting::{
     BatchInput, DraftError, NextBatch, PartProblem, TotalBuilder, check_embargo_ended, open_unit_count,
 };
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::{Basis, TotalOpening};
@@ -76,7 +76,7 @@ pub(super) fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, F
 }
 
 /// Reads a part file and checks that it belongs to this election.
-fn read_part(path: &Path, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Part, Failure> {
+fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> Result<Part, Failure> {
     let bytes = Zeroizing::new(read_file(disk, path, PART_BYTES_MAX as u64)?);
     let part = Part::from_json(&bytes).map_err(|error| invalid_file(path, error))?;
     if part.election != *opened.trust.election_id() {
@@ -119,7 +119,7 @@ pub(super) fn draft_batch(
     files: &BatchFiles<'_>,
     (number, last): (u32, bool),
     (scope, signers): (Scope, &[PublicKey]),
-    (opened, known): (&Opened<'_>, &Definition),
+    (opened, known): (&VerifiedSource<'_>, &Definition),
     disk: &Arc<dyn Disk>,
     language: Language,
 ) -> Result<Draft, Failure> {
@@ -198,7 +198,7 @@ fn claim_seed_for_unit(
 }
 
 /// Audits the ledger and returns its state. Fails if the embargo has not ended.
-fn audit_after_embargo(opened: &Opened<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
+fn audit_after_embargo(opened: &VerifiedSource<'_>, scope: Scope, output: &Output) -> Result<State, Failure> {
     let (_, state) = require_audit(NAME, opened, Language::En, output)?;
     check_embargo_ended(&state, scope, SystemClock.now_ms()).map_err(draft_error)?;
     Ok(state)
@@ -208,7 +208,7 @@ fn audit_after_embargo(opened: &Opened<'_>, scope: Scope, output: &Output) -> Re
 pub(super) fn open_own_count(
     path: &Path,
     scope: Scope,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<TotalOpening, Failure> {
@@ -231,7 +231,7 @@ pub(super) fn open_total(
     paths: &[PathBuf],
     side: TotalBasisName,
     scope: Scope,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<TotalOpening, Failure> {
@@ -268,7 +268,7 @@ pub(super) fn open_total(
 fn add_parts(
     builder: &mut TotalBuilder<'_>,
     paths: &[PathBuf],
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> CliResult {
     let mut failures: Vec<(Option<UnitId>, Failure)> = Vec::new();

@@ -28,13 +28,13 @@ use tamga_client::author::{
 };
 use tamga_client::counting::Opening;
 use tamga_client::drafting::check_member_roles;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_keys::Key;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, Maybe, PublicKey};
 use tamga_ledger::kinds::{
-    Body, CHECKS, CHECKS_ALL, ClosureReason, Counters, Countersign, Custody, Finding, IdentificationVoid, LineValue,
-    MemberRole, Phase, Setup, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
+    Body, CHECKS, CHECKS_ALL, ClosureReason, Counters, Countersign, CountersignFinding, Custody, IdentificationVoid,
+    LineValue, MemberRole, Phase, Setup, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
@@ -52,7 +52,7 @@ pub(crate) fn draft_day_record(
         return Err(usage_error!("only a phase names members by their roles: leave --role away"));
     }
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let keys = resolve_signers(arguments, kind, &opened, disk)?;
     let key = load_reservation_key(&arguments.numbering, disk)?;
     let own_keys = load_signing_keys(&arguments.numbering, disk)?;
@@ -93,7 +93,7 @@ struct DraftExtras {
 /// Builds an unnumbered draft for one scope and one list of signers.
 #[derive(Clone, Copy)]
 struct DayDrafter<'a> {
-    opened: &'a Opened<'a>,
+    opened: &'a VerifiedSource<'a>,
     scope: Scope,
     signers: &'a [PublicKey],
     disk: &'a Arc<dyn Disk>,
@@ -203,7 +203,7 @@ fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<
 }
 
 /// Whether this is a protocol that its members should announce, because it has to wait for the end of the embargo.
-fn needs_notice(what: &DayRecord, draft: &Draft, opened: &Opened<'_>) -> Result<bool, Failure> {
+fn needs_notice(what: &DayRecord, draft: &Draft, opened: &VerifiedSource<'_>) -> Result<bool, Failure> {
     let is_by_members = matches!(what, DayRecord::Protocol(protocol) if protocol.basis != BasisName::Transcribed);
     Ok(has_rules_4(opened) && is_by_members && is_held_by_embargo(opened, draft.record())?)
 }
@@ -212,7 +212,7 @@ fn needs_notice(what: &DayRecord, draft: &Draft, opened: &Opened<'_>) -> Result<
 fn resolve_signers(
     arguments: &DayCommonArgs,
     what: &DayRecord,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<PublicKey>, Failure> {
     let alone = matches!(what, DayRecord::Seal { .. } | DayRecord::CloseUnit { .. } | DayRecord::Total { .. })
@@ -229,7 +229,7 @@ fn resolve_signers(
 /// Resolves the members' roles. Each member may appear once, and there is at most one chair and one secretary.
 fn resolve_roles(
     named: &[(u8, String)],
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<MemberRole>, Failure> {
     let member = |(role, who): &(u8, String)| Ok(MemberRole { key: resolve_key_id(opened, who, disk)?, role: *role });
@@ -238,16 +238,20 @@ fn resolve_roles(
     Ok(roles)
 }
 
-const fn countersign_finding(name: FindingName) -> Finding {
+const fn countersign_finding(name: FindingName) -> CountersignFinding {
     match name {
-        FindingName::Assent => Finding::Assent,
-        FindingName::Copy => Finding::Copy,
-        FindingName::CopyRefused => Finding::CopyRefused,
-        FindingName::NotPosted => Finding::NotPosted,
+        FindingName::Assent => CountersignFinding::Assent,
+        FindingName::Copy => CountersignFinding::Copy,
+        FindingName::CopyRefused => CountersignFinding::CopyRefused,
+        FindingName::NotPosted => CountersignFinding::NotPosted,
     }
 }
 
-fn build_custody(arguments: &CustodyEventArgs, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Custody, Failure> {
+fn build_custody(
+    arguments: &CustodyEventArgs,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+) -> Result<Custody, Failure> {
     let id = |who: &Option<String>| who.as_ref().map(|who| resolve_key_id(opened, who, disk)).transpose();
     let mut checks = 0;
     for point in &arguments.holds {

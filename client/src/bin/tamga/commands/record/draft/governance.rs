@@ -25,7 +25,7 @@ use std::sync::Arc;
 use tamga_client::author::{
     node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release,
 };
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
 use tamga_ledger::kinds::{Governance as Decision, NodeKeys};
@@ -67,7 +67,7 @@ fn read_node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure
     })
 }
 
-fn build_decision(what: &DecisionKind, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<Decision, Failure> {
+fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> Result<Decision, Failure> {
     let trust = &opened.trust;
     Ok(match what {
         DecisionKind::ClusterEpoch { voters, learners } => {
@@ -139,7 +139,7 @@ pub(crate) fn write_policy(arguments: &PolicyArgs, disk: &Arc<dyn Disk>, output:
         policy: String,
     }
     let source = open_source(&arguments.place.source, disk)?;
-    let trust = Opened::open(&*source, &arguments.place.pinned.genesis)?.trust;
+    let trust = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.trust;
     if let Some(unknown) = arguments.without.iter().find(|name| trust.registry().organisation(name).is_none()) {
         return Err(unknown_organisation(unknown));
     }
@@ -160,7 +160,7 @@ pub(crate) fn draft_decision(
     output: &Output,
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let trust = &opened.trust;
     let signers = organisation_record_keys(&opened, &arguments.by)?;
     let commission = trust.election().organisations.first().map(|one| one.name.as_str());

@@ -11,13 +11,13 @@ use crate::support::signers::organisation_record_keys;
 use crate::support::source::open_source;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::codec;
 use tamga_ledger::hidden::{HOLDERS_MAX, THRESHOLD_MAX};
 use tamga_ledger::kinds::Holder as HolderEntry;
 use tamga_platform::disk::Disk;
 
-fn read_holder_request(path: &Path, opened: &Opened<'_>, disk: &Arc<dyn Disk>) -> Result<HolderEntry, Failure> {
+fn read_holder_request(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> Result<HolderEntry, Failure> {
     let bytes = read_file(disk, path, SMALL_FILE_BYTES_MAX)?;
     let entry = codec::decode::<HolderEntry>(&bytes, bytes.len()).ok();
     let entry = entry.filter(|entry| entry.possesses_keys(opened.trust.election_id())).ok_or_else(|| {
@@ -39,7 +39,7 @@ pub(crate) fn draft_holders(
     output: &Output,
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_shares(&opened)?;
     let holders = arguments.requests.iter().map(|path| read_holder_request(path, &opened, disk));
     let holders = holders.collect::<Result<Vec<_>, _>>()?;

@@ -14,9 +14,9 @@ use crate::support::source::open_source;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::{GrantFault, Scribe, check_grant, place_in_words, with_version_4_kinds};
+use tamga_client::author::{GrantFault, RecordBuilder, check_grant, place_in_words, with_version_4_kinds};
 use tamga_client::source::{DraftAnswer, Objection};
-use tamga_client::verify::{Opened, definition};
+use tamga_client::verify::{VerifiedSource, definition};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration};
@@ -47,7 +47,7 @@ pub(crate) fn draft_keys(
 ) -> CliResult {
     let KeyDraftArgs { place, requests, by, numbering, out } = arguments;
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let keys = signers_or_commission(&opened, by, disk)?;
     let mut request_files = requests.iter().map(|path| read_request(path, disk)).collect::<Result<Vec<_>, _>>()?;
     if request_files.iter().any(|one| one.grant.needs_second_signature()) {
@@ -113,8 +113,8 @@ impl InvalidRequest {
 /// if it would refuse the record as a whole.
 fn find_invalid_requests(
     request_files: &[RequestFile<'_>],
-    opened: &Opened<'_>,
-    (scribe, keys): (&Scribe, &[PublicKey]),
+    opened: &VerifiedSource<'_>,
+    (scribe, keys): (&RecordBuilder, &[PublicKey]),
     output: &Output,
 ) -> Result<Vec<InvalidRequest>, Failure> {
     let known = definition(opened)?;
@@ -152,7 +152,7 @@ fn find_invalid_requests(
         return Ok(invalid);
     };
     for one in request_files {
-        let alone = draft(vec![one.grant.clone()])?.numbered(answer.sequence).map_err(library_error)?;
+        let alone = draft(vec![one.grant.clone()])?.with_sequence(answer.sequence).map_err(library_error)?;
         let refusal = preview_quietly(opened, &alone, 0, output.language()).and_then(|answer| of_grant(&answer));
         invalid.extend(refusal.map(|refusal| error(one, RequestProblem::Ledger(refusal))));
     }

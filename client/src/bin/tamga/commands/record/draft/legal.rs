@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_client::author::Draft;
 use tamga_client::drafting::{act_effective_ms, acts_to_record};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{ActEffect, Case, CaseState, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
@@ -27,7 +27,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-fn build_effect(effect: &ActKind, scope: Scope, opened: &Opened<'_>) -> Result<ActEffect, Failure> {
+fn build_effect(effect: &ActKind, scope: Scope, opened: &VerifiedSource<'_>) -> Result<ActEffect, Failure> {
     Ok(match effect {
         ActKind::Annul => ActEffect::Annul,
         ActKind::Cancel { act } => ActEffect::Cancel { act: *act },
@@ -58,7 +58,7 @@ pub(crate) fn draft_act(
     output: &Output,
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
@@ -106,7 +106,7 @@ pub(crate) fn draft_act(
 /// Numbers and writes the drafts that set aside all copies of an act, and submits them if the keys were given.
 fn propose_all(
     family: CommandFamily,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
     arguments: &ActCommonArgs,
     disk: &Arc<dyn Disk>,
@@ -148,7 +148,7 @@ pub(crate) fn draft_case(
     output: &Output,
 ) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let author = resolve_key(&opened, &arguments.by, disk)?;
     let case = Case {
         category: match arguments.category {

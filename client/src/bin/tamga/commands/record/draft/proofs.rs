@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tamga_client::author::Draft;
 use tamga_client::counting::{Opening, ShareRecipients, hide_cells};
 use tamga_client::drafting::collect_hidden_counts;
-use tamga_client::verify::{Opened, prove};
+use tamga_client::verify::{VerifiedSource, prove};
 use tamga_ledger::commitment::commit;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::PublicKey;
@@ -22,7 +22,7 @@ use tamga_platform::disk::Disk;
 
 /// Reads the holders: the last Holders record before the Roll seal. Its entry is verified, because whoever chose these
 /// keys could read the shares.
-fn read_share_recipients(opened: &Opened<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
+fn read_share_recipients(opened: &VerifiedSource<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
     let unnamed = || usage_error!("the ledger has not named any holders yet");
     let roll_seal = read_accepted_records(opened, Kind::Seal, output)?.first().map_or(u64::MAX, |seal| seal.leaf);
     let mut leaves = read_accepted_records(opened, Kind::Holders, output)?.into_iter().map(|holders| holders.leaf);
@@ -41,7 +41,7 @@ pub(crate) fn draft_protocol_proofs(
     protocol: &Draft,
     mut openings: Vec<Opening>,
     signers: &[PublicKey],
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> Result<Vec<Draft>, Failure> {
     let Scope::Unit(unit) = protocol.record().scope else { return Ok(Vec::new()) };
@@ -61,7 +61,7 @@ pub(crate) fn draft_protocol_proofs(
 pub(super) fn redraft_proofs(
     arguments: &ProofArgs,
     (scope, signers): (Scope, &[PublicKey]),
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<Vec<Draft>, Failure> {
@@ -83,7 +83,7 @@ fn draft_proofs(
     unit: UnitId,
     openings: &[Opening],
     signers: &[PublicKey],
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> Result<Vec<Draft>, Failure> {
     if openings.is_empty() {

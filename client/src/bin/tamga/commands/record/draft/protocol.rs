@@ -11,7 +11,7 @@ use tamga_client::author::{AuthorError, lines_of, swapped_lines};
 use tamga_client::counting::{Opening, Part, UnitSeed, commit_cells, hide_cells, protocol_number};
 use tamga_client::drafting::{collect_hidden_counts, counts_to_show, order_lines};
 use tamga_client::protocols::Unlikely;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::{Form, Form as ProtocolForm, LineValue, Protocol, ProtocolBasis, SummaryTable};
@@ -59,7 +59,7 @@ fn lines_from_args(figures: &FiguresArgs, form: &Form) -> Result<Vec<LineValue>,
 pub(crate) fn build_protocol(
     arguments: &ProtocolArgs,
     scope: Scope,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     definition: &Definition,
     disk: &Arc<dyn Disk>,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
@@ -121,7 +121,7 @@ pub(crate) fn build_protocol(
 pub(super) fn build_summary_table(
     figures: &FiguresArgs,
     sources: &[RecordId],
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<SummaryTable, Failure> {
     let definition = require_definition(opened)?;

@@ -4,13 +4,13 @@ use crate::support::error::{CliResult, Failure, draft_error, usage_error};
 use crate::support::ledger::{has_rules_4, require_definition};
 use tamga_client::author::{TypedTime, time_in_words};
 use tamga_client::drafting::extension_end_ms;
-use tamga_client::verify::{Opened, definition};
+use tamga_client::verify::{VerifiedSource, definition};
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
 /// Resolves the end of extended voting, which must be after the station's closing time by at most a week.
-pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &Opened<'_>) -> Result<u64, Failure> {
+pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
         return Err(usage_error!("name the station: --station, and --unit if it is about one unit"));
     };
@@ -19,7 +19,7 @@ pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &Opened<
 
 /// Warns if voting would outlast the embargo on counts. Before rules version 4, the embargo is fixed in the genesis
 /// record, and no act can move it.
-pub(super) fn warn_of_early_counts(until_ms: u64, opened: &Opened<'_>, language: Language) {
+pub(super) fn warn_of_early_counts(until_ms: u64, opened: &VerifiedSource<'_>, language: Language) {
     let embargo_ms = opened.trust.election().embargo_ms;
     if until_ms > embargo_ms && !has_rules_4(opened) {
         let until = time_in_words(until_ms);
@@ -38,7 +38,7 @@ pub(super) fn warn_of_early_counts(until_ms: u64, opened: &Opened<'_>, language:
 }
 
 /// Warns if a unit is being closed before its closing time, since later voters could not vote there.
-pub(super) fn warn_of_early_close(scope: Scope, opened: &Opened<'_>, language: Language) -> CliResult {
+pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, language: Language) -> CliResult {
     let loaded = definition(opened)?;
     let station = scope.station().and_then(|number| loaded.as_ref()?.station(number));
     let closes_ms = station.map_or(0, |station| station.closes_ms);

@@ -24,7 +24,7 @@ use tamga_client::author::{
 };
 use tamga_client::drafting::check_seal_allowed;
 use tamga_client::report::surviving_copies;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_keys::Key;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
@@ -43,7 +43,7 @@ pub(super) fn draft_seal(
     keys: &[PublicKey],
     key: Option<&Key>,
     yes: bool,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> Result<Draft, Failure> {
     let language = output.language();
@@ -115,7 +115,12 @@ pub(super) fn draft_seal(
     draft.map_err(library_error)
 }
 
-fn build_voting_seal(state: &State, root: Digest, keys: &[PublicKey], opened: &Opened<'_>) -> Result<Draft, Failure> {
+fn build_voting_seal(
+    state: &State,
+    root: Digest,
+    keys: &[PublicKey],
+    opened: &VerifiedSource<'_>,
+) -> Result<Draft, Failure> {
     let head = opened.checkpoint.checkpoint().head();
     let builder = record_builder(opened);
     let draft = if state.rules() >= 2 {
@@ -131,7 +136,7 @@ fn build_voting_seal(state: &State, root: Digest, keys: &[PublicKey], opened: &O
 fn fetch_admitted_root(
     draft: &Draft,
     key: Option<&Key>,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> Result<Digest, Failure> {
     let language = output.language();

@@ -6,7 +6,7 @@ use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{record_builder, require_rules_4, select_form};
 use crate::support::output::Output;
 use tamga_client::author::Draft;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::{check_territorial_table, compute_territorial_table};
@@ -17,7 +17,7 @@ use tamga_words::say;
 pub(super) fn draft_territory_table(
     (territory, form): (u32, Option<&str>),
     (scope, signers): (Scope, &[PublicKey]),
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     output: &Output,
 ) -> Result<Draft, Failure> {
     require_rules_4(opened)?;

@@ -12,9 +12,9 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead as _, IsTerminal as _};
 use std::sync::Arc;
-use tamga_client::author::{RollChange, Scribe};
+use tamga_client::author::{RecordBuilder, RollChange};
 use tamga_client::drafting::{check_voters_on_one_roll, diff_rolls};
-use tamga_client::verify::{Opened, rolls_and_seal};
+use tamga_client::verify::{VerifiedSource, rolls_and_seal};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::AmendmentBasis;
 use tamga_ledger::verdict::Refusal;
@@ -28,7 +28,7 @@ type RollChanges = BTreeMap<u32, RollChange>;
 
 pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
     let bar = output.progress("reading");
     let (recorded, sealed) = rolls_and_seal(&opened, |done, all| advance(&bar, done, all))?;
@@ -44,7 +44,8 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
     }
     let document = arguments.document.as_deref().map(|path| hash_file(disk, path)).transpose()?;
     let basis = amendment_basis(arguments.basis);
-    let draft = |builder: &Scribe, registry: PublicKey| builder.amendment_drafts(registry, &changes, basis, document);
+    let draft =
+        |builder: &RecordBuilder, registry: PublicKey| builder.amendment_drafts(registry, &changes, basis, document);
     if sealed && !changes.is_empty() {
         check_after_roll_seal(&opened, &preview, basis, output)?;
     }
@@ -145,7 +146,7 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, languag
 /// Checks an amendment made after the Roll seal, when nobody can be struck off or moved. Rules version 2 still allows
 /// adding voters who were left out or whom a court has named.
 fn check_after_roll_seal(
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     preview: &AmendmentPreview,
     basis: AmendmentBasis,
     output: &Output,

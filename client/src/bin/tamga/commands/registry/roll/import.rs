@@ -10,10 +10,10 @@ use crate::support::output::{Output, advance};
 use serde::Serialize;
 use std::io::{self, BufWriter};
 use std::path::Path;
-use tamga_client::election::{ElectionFile, ElectionPlan, Folder, shipped_election};
+use tamga_client::election::{DefinitionFolder, ElectionFile, ElectionPlan, shipped_election};
 use tamga_client::registry::{ImportedRoll, RollFault, RollFile, RollFileError, RollRead};
 use tamga_client::streams::{FileReader, StagedFile};
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_words::{Language, say};
@@ -21,10 +21,10 @@ use zeroize::Zeroizing;
 
 fn read_definition(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, Failure> {
     let read = match definition.to_str().and_then(shipped_election) {
-        Some(shipped) => ElectionPlan::shipped(shipped.code),
+        Some(shipped) => ElectionPlan::from_shipped(shipped.code),
         None => {
             let main = if definition.is_dir() { definition.join(MAIN_FILE) } else { definition.to_owned() };
-            let (folder, name) = Folder::of(disk, &main);
+            let (folder, name) = DefinitionFolder::from_main_file(disk, &main);
             ElectionPlan::read(&folder, &name)
         }
     };
@@ -185,5 +185,5 @@ fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Fail
         };
         say!(language, "{listed}{more}\nFaults: {total}; nothing was imported", listed, more, total)
     });
-    Failure::Reported(Weight::Refuted)
+    Failure::Reported(FailureKind::Refuted)
 }

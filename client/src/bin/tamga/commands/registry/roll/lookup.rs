@@ -14,7 +14,7 @@ use std::sync::Arc;
 use tamga_client::author::time_in_words;
 use tamga_client::device::Question;
 use tamga_client::registry::{PersonalNumber, RegistryAdapter as _};
-use tamga_client::verify::{Opened, Weight, prove};
+use tamga_client::verify::{FailureKind, VerifiedSource, prove};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
@@ -35,7 +35,8 @@ struct FindOutput {
 fn read_personal_number() -> Result<PersonalNumber, Failure> {
     let mut line = String::new();
     let read = io::stdin().lock().read_line(&mut line);
-    let number = read.map_err(library_error).and_then(|_| PersonalNumber::typed(line.trim()).map_err(library_error));
+    let number =
+        read.map_err(library_error).and_then(|_| PersonalNumber::parse_grouped(line.trim()).map_err(library_error));
     line.zeroize();
     number
 }
@@ -67,7 +68,7 @@ fn as_text<S: serde::Serializer>(unit: &UnitId, serializer: S) -> Result<S::Ok, 
 }
 
 /// Looks up and verifies where and when a voter was identified, so that staff can explain a refusal to the voter.
-fn look_up_identification(opened: &Opened<'_>, leaf: LeafIndex) -> Option<IdentificationView> {
+fn look_up_identification(opened: &VerifiedSource<'_>, leaf: LeafIndex) -> Option<IdentificationView> {
     let entry = Entry::from_bytes(&prove(opened, leaf).ok()?.0.entry).ok()?;
     let Scope::Unit(unit) = record_of(&entry)?.scope else { return None };
     Some(IdentificationView { time_ms: entry.time_ms, unit })
@@ -90,7 +91,7 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
     if let Some(home_station) = station {
         let key = load_record_key(disk, &arguments.key, &arguments.passphrase)?;
         let source = open_source(&arguments.source, disk)?;
-        let opened = Opened::open(&*source, &arguments.keys.pinned.genesis)?;
+        let opened = VerifiedSource::open(&*source, &arguments.keys.pinned.genesis)?;
         let question = Question { home_station, tag, standing: None };
         let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         let answer = sender.inquire(&question, key.signer())?.answer;
@@ -104,7 +105,7 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
     let outcome = if content.listed { "listed" } else { "not-listed" };
     let language = output.language();
     output.print(NAME, outcome, &content, || content.text(language));
-    if content.listed { Ok(()) } else { Err(Failure::Reported(Weight::Refuted)) }
+    if content.listed { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
 impl InquiryOutput {
@@ -152,5 +153,5 @@ pub(super) fn find_voter(arguments: &RollFindArgs, disk: &dyn Disk, output: &Out
         }
         None => language.say("on no roll").to_owned(),
     });
-    if found.listed { Ok(()) } else { Err(Failure::Reported(Weight::Refuted)) }
+    if found.listed { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }

@@ -20,10 +20,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufReader, IsTerminal as _};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::Scribe;
+use tamga_client::author::RecordBuilder;
 use tamga_client::registry::ImportedRoll;
 use tamga_client::streams::FileReader;
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;
@@ -95,7 +95,7 @@ fn read_roll(path: &Path, disk: &dyn Disk) -> Result<(ImportedRoll, Digest), Fai
 /// Reads an imported roll and checks that it belongs to the opened ledger's election.
 pub(super) fn read_roll_for_ledger(
     path: &Path,
-    opened: &Opened<'_>,
+    opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<ImportedRoll, Failure> {
     read_roll_for_election(path, opened.trust.election_id(), &**disk)
@@ -121,7 +121,7 @@ fn read_roll_for_election(path: &Path, asked: &ElectionId, disk: &dyn Disk) -> R
 /// recorded explicitly.
 fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
     let definition = require_definition(&opened)?;
     let allowed = stations_with_ballot(&definition);
@@ -135,7 +135,7 @@ fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output
         confirm_empty_rolls(&empty, arguments.yes, output.language())?;
     }
     let leaves = |station: &u32| roll.stations().get(station).cloned().unwrap_or_default();
-    let draft = |builder: &Scribe, registry: PublicKey| {
+    let draft = |builder: &RecordBuilder, registry: PublicKey| {
         let of = |station: &u32| builder.roll_drafts(registry, *station, arguments.list_version, leaves(station));
         Ok(own.iter().map(of).collect::<Result<Vec<_>, _>>()?.concat())
     };

@@ -14,11 +14,11 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_client::election::{FormFile, shipped_form, shipped_forms};
 use tamga_client::protocols::{
-    Broken, CheckError, Finding, Mapping, Notice, RelationReport, Report, RowFault, check, draft_of,
+    Broken, CheckError, CheckReport, Mapping, Notice, RelationReport, RowFault, TableFinding, check, draft_of,
 };
 use tamga_client::report::no_formula;
 use tamga_client::streams::{FileReader, StagedFile};
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
 use tamga_words::Language;
@@ -163,7 +163,7 @@ impl FindingsFile {
         Ok(Self::Plain(Box::new(out)))
     }
 
-    fn take(&mut self, form: &FormFile, finding: &Finding) -> io::Result<()> {
+    fn take(&mut self, form: &FormFile, finding: &TableFinding) -> io::Result<()> {
         match self {
             Self::Nowhere => {}
             Self::Plain(out) => {
@@ -196,10 +196,10 @@ impl FindingsFile {
 }
 
 /// Formats a finding as a workbook row.
-fn workbook_row(form: &FormFile, finding: &Finding, language: Language) -> [Cell; 7] {
+fn workbook_row(form: &FormFile, finding: &TableFinding, language: Language) -> [Cell; 7] {
     let (place, what, column) = match finding {
-        Finding::Fault(fault) => (&fault.place, fault.what.in_words(language), fault.column.as_deref()),
-        Finding::Broken(Broken { place, relation, left, right }) => {
+        TableFinding::Fault(fault) => (&fault.place, fault.what.in_words(language), fault.column.as_deref()),
+        TableFinding::Broken(Broken { place, relation, left, right }) => {
             let relation = form.relations.get(*relation).map_or("", |named| &named.expression);
             (place, format!("{relation}: {left} {} {right}", language.say("against")), None)
         }
@@ -212,11 +212,11 @@ fn workbook_row(form: &FormFile, finding: &Finding, language: Language) -> [Cell
 }
 
 impl FindingCollector<'_> {
-    fn take(&mut self, finding: Finding) -> io::Result<()> {
+    fn take(&mut self, finding: TableFinding) -> io::Result<()> {
         self.out.take(self.form, &finding)?;
         match &finding {
-            Finding::Fault(fault) => self.last_malformed = Some(fault.place.line),
-            Finding::Broken(broken) => {
+            TableFinding::Fault(fault) => self.last_malformed = Some(fault.place.line),
+            TableFinding::Broken(broken) => {
                 self.malformed_and_broken += u64::from(self.last_malformed.take() == Some(broken.place.line));
             }
         }
@@ -226,8 +226,8 @@ impl FindingCollector<'_> {
         }
         self.kept += 1;
         match finding {
-            Finding::Fault(fault) => self.faults.push(fault),
-            Finding::Broken(broken) => {
+            TableFinding::Fault(fault) => self.faults.push(fault),
+            TableFinding::Broken(broken) => {
                 if let Some(places) = self.broken.get_mut(broken.relation) {
                     places.push(broken);
                 }
@@ -237,10 +237,10 @@ impl FindingCollector<'_> {
     }
 }
 
-fn csv_row(form: &FormFile, finding: &Finding) -> Vec<String> {
+fn csv_row(form: &FormFile, finding: &TableFinding) -> Vec<String> {
     let place = match finding {
-        Finding::Broken(broken) => &broken.place,
-        Finding::Fault(fault) => &fault.place,
+        TableFinding::Broken(broken) => &broken.place,
+        TableFinding::Fault(fault) => &fault.place,
     };
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
     let mut cells = vec![
@@ -251,7 +251,7 @@ fn csv_row(form: &FormFile, finding: &Finding) -> Vec<String> {
         text(&place.precinct),
     ];
     match finding {
-        Finding::Broken(broken) => {
+        TableFinding::Broken(broken) => {
             let (code, expression, hard) = form
                 .relations
                 .get(broken.relation)
@@ -259,7 +259,7 @@ fn csv_row(form: &FormFile, finding: &Finding) -> Vec<String> {
             cells.extend(["broken", code, if hard { "hard" } else { "soft" }, expression].map(ToOwned::to_owned));
             cells.extend([broken.left.to_string(), broken.right.to_string(), String::new(), String::new()]);
         }
-        Finding::Fault(fault) => {
+        TableFinding::Fault(fault) => {
             cells.extend(["malformed", fault.kind.code(), "", "", "", ""].map(ToOwned::to_owned));
             cells.extend([text(&fault.column), fault.what.to_string()]);
         }
@@ -305,13 +305,13 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
     let outcome = if clean { "clean" } else { "findings" };
     output.print(NAME, outcome, &content, || format_check(&content, output.language()));
     // Findings exit with 1. Exit code 2 would mean that the table could not be checked.
-    if clean { Ok(()) } else { Err(Failure::Reported(Weight::Refuted)) }
+    if clean { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
 fn build_output(
     arguments: &ProtocolsCheckArgs,
     form: &FormFile,
-    report: Report,
+    report: CheckReport,
     findings: FindingCollector<'_>,
 ) -> CheckOutput {
     let relations = report.relations.into_iter().zip(findings.broken);

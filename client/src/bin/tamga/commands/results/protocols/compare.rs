@@ -15,8 +15,8 @@ use std::cmp::Reverse;
 use std::fmt::Write as _;
 use std::sync::Arc;
 use tamga_client::election::import::{RowFault, TypedProtocol};
-use tamga_client::report::Figure;
-use tamga_client::verify::{Opened, Weight};
+use tamga_client::report::ProtocolFigure;
+use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, Body as _, Form, Kind, LineValue, Protocol, ProtocolBasis};
@@ -70,7 +70,7 @@ struct MatchingProtocol {
 
 #[derive(Serialize)]
 struct FigureDifference {
-    figure: Figure,
+    figure: ProtocolFigure,
     copy: u64,
     ledger: u64,
 }
@@ -79,7 +79,7 @@ impl DifferingCopy {
     /// Returns the sort key. Differences in votes rank above differences in lines, because votes decide seats.
     fn rank(&self) -> (u64, u64) {
         let most = |votes: bool| {
-            let differences = self.figures.iter().filter(|one| matches!(one.figure, Figure::Line(_)) != votes);
+            let differences = self.figures.iter().filter(|one| matches!(one.figure, ProtocolFigure::Line(_)) != votes);
             differences.map(|one| one.copy.abs_diff(one.ledger)).max().unwrap_or(0)
         };
         (most(true), most(false))
@@ -108,7 +108,7 @@ impl MatchingProtocol {
 
 pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // Report errors in the input files before starting a long audit.
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let definition = &require_definition(&opened)?;
@@ -150,9 +150,9 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
         file.write(&[content.table(definition, form, output.language())], disk)?;
     }
     let (outcome, done) = match (compared, content.differing.len()) {
-        (0, _) => ("unchecked", Err(Failure::Reported(Weight::Unchecked))),
+        (0, _) => ("unchecked", Err(Failure::Reported(FailureKind::Unchecked))),
         (_, 0) => ("clean", Ok(())),
-        _ => ("findings", Err(Failure::Reported(Weight::Refuted))),
+        _ => ("findings", Err(Failure::Reported(FailureKind::Refuted))),
     };
     output.print(NAME, outcome, &content, || content.text(definition, form, output.language()));
     done
@@ -190,19 +190,23 @@ fn differing_figures(
     for (code, value) in copy.lines.iter().filter(|(code, _)| !(hidden && discloses(code))) {
         let line = lines.iter().find(|line| line.code == *code);
         if let Some(line) = line.filter(|line| line.value != *value) {
-            figures.push(FigureDifference { figure: Figure::Line(code.clone()), copy: *value, ledger: line.value });
+            figures.push(FigureDifference {
+                figure: ProtocolFigure::Line(code.clone()),
+                copy: *value,
+                ledger: line.value,
+            });
         }
     }
     for ((place, copy), ledger) in (1..).zip(&copy.counts).zip(counts) {
         if let Some(copy) = copy.filter(|copy| copy != ledger) {
-            figures.push(FigureDifference { figure: Figure::Position(place), copy, ledger: *ledger });
+            figures.push(FigureDifference { figure: ProtocolFigure::Position(place), copy, ledger: *ledger });
         }
     }
     if hidden && !copy.counts.is_empty() {
         // There is no total if any count is illegible.
         let sum = copy.counts.iter().try_fold(0_u64, |sum, count| Some(sum.saturating_add((*count)?)));
         if let Some(copy) = sum.filter(|sum| *sum != papers) {
-            figures.push(FigureDifference { figure: Figure::Papers(home), copy, ledger: papers });
+            figures.push(FigureDifference { figure: ProtocolFigure::Papers(home), copy, ledger: papers });
         }
     }
     figures
@@ -235,14 +239,20 @@ fn find_matching_protocol(
 }
 
 /// Returns a figure's label as it is printed on the paper form.
-fn figure_label(figure: &Figure, unit: UnitId, definition: &Definition, form: &Form, language: Language) -> String {
+fn figure_label(
+    figure: &ProtocolFigure,
+    unit: UnitId,
+    definition: &Definition,
+    form: &Form,
+    language: Language,
+) -> String {
     match figure {
-        Figure::Line(code) => {
+        ProtocolFigure::Line(code) => {
             let title = form.lines.iter().find(|line| line.code == *code).map(|line| &line.title);
             let title = title.map_or("", |title| language.of(&title.ky, &title.ru, &title.en));
             format!("{code}. {title}")
         }
-        Figure::Position(position) => {
+        ProtocolFigure::Position(position) => {
             let home =
                 definition.station(unit.station).and_then(|station| definition.constituency(station.constituency));
             let candidates = home.map_or(&[][..], |home| &home.candidates);
@@ -253,7 +263,7 @@ fn figure_label(figure: &Figure, unit: UnitId, definition: &Definition, form: &F
                 None => language.say("invalid").to_owned(),
             }
         }
-        Figure::Papers(_) => language.say("all papers of the constituency").to_owned(),
+        ProtocolFigure::Papers(_) => language.say("all papers of the constituency").to_owned(),
     }
 }
 

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use tamga_client::author::{DraftSet, check_protocol};
 use tamga_client::counting::Opening;
 use tamga_client::election::import::{ImportError, RowFault, RowFaults, TypedProtocol, complete};
-use tamga_client::verify::Opened;
+use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
@@ -65,7 +65,7 @@ struct DraftFileView {
 
 pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
-    let opened = Opened::open(&*source, &arguments.place.pinned.genesis)?;
+    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let signers = signers_or_commission(&opened, &arguments.by, disk)?;
     require_second_signer(&opened, &signers)?;
     if arguments.secrets.is_none() && !has_rules_4(&opened) {
@@ -183,7 +183,7 @@ fn transcribe(
     one: &TypedProtocol,
     scan: &Path,
     arguments: &ProtocolsEnterArgs,
-    (opened, known, form): (&Opened<'_>, &Definition, &Form),
+    (opened, known, form): (&VerifiedSource<'_>, &Definition, &Form),
     disk: &Arc<dyn Disk>,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
     let secret = |extension: &str| arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, extension));

@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_client::election::import::{ImportError, TypedProtocols, read_protocols};
-use tamga_client::verify::Weight;
+use tamga_client::verify::FailureKind;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
@@ -78,7 +78,7 @@ pub(super) fn read_protocol_table(
 /// Reports every error in a table. The outcome is "unchecked", because nothing was compared or drafted.
 pub(super) fn report_unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
     match report_import_error("protocols", table, error, output) {
-        Failure::Reported(_) => Failure::Reported(Weight::Unchecked),
+        Failure::Reported(_) => Failure::Reported(FailureKind::Unchecked),
         other => other,
     }
 }

@@ -9,7 +9,7 @@ use tamga_client::verify::ConstituencyView;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{
-    BasisResult, CertainResult, ConstituencyResult, Elected, Flip, Outcome, Seats, Shares, Turnout,
+    BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Flip, Outcome, Seats, Shares, Turnout,
 };
 use tamga_words::{Language, results as words, say};
 
@@ -114,7 +114,7 @@ impl ConstituencySection<'_> {
     }
 
     /// Formats one line for each ballot position. An asterisk marks the elected candidates.
-    fn count_lines(&self, shares: &Shares, elected: &[Elected]) -> Vec<String> {
+    fn count_lines(&self, shares: &Shares, elected: &[ElectedCandidate]) -> Vec<String> {
         let Self { known, row, language, .. } = *self;
         let by_hand = language.say("by hand");
         let by_machine = language.say("by machine");

@@ -21,7 +21,7 @@ use tamga_client::report::{
     Stamp, SurvivingCopy, about_word, all_result_tables, effect_word, is_single_office, issuer_word, surviving_copies,
     withheld_word, withheld_word_v4,
 };
-use tamga_client::verify::{CertainView, Opened, ResultsView, cited, results};
+use tamga_client::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Coverage, Shares};
@@ -58,7 +58,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
     let place = &arguments.place;
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let source = open_source(&place.source, disk)?;
-    let opened = Opened::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     if let Some(since) = arguments.since {
         let newest_ms = opened.trust.election().official_hours.last().map_or(0, |hour| hour.at_ms);
         return since::run(arguments, since.on_day_of(newest_ms), &opened, output);
@@ -71,7 +71,10 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
     let checkpoint = match earlier {
         None => {
             let from_audit = checkpoint.from_audit;
-            CheckpointView { from_audit, ..CheckpointView::new(&cited(&opened, &audited.state)?, &opened.trust) }
+            CheckpointView {
+                from_audit,
+                ..CheckpointView::new(&cited_checkpoint(&opened, &audited.state)?, &opened.trust)
+            }
         }
         Some(_) => checkpoint,
     };

@@ -10,7 +10,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_client::author::time_in_words;
 use tamga_client::report::{about_word, effect_word, issuer_word};
-use tamga_client::verify::{ActView, Opened, audit_keeping, results};
+use tamga_client::verify::{ActView, VerifiedSource, audit_keeping, results};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::tally::ConstituencyResult;
@@ -37,7 +37,7 @@ struct ConstituencyChange {
 }
 
 /// Finds the ledger's size at `time_ms` by binary search. Entry times never decrease.
-fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
+fn size_at(opened: &VerifiedSource<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
     let size = opened.size();
     let times = |index: u64| -> Result<Vec<u64>, Failure> {
         let bundle = opened.files.entries(index, size).map_err(library_error)?;
@@ -55,7 +55,7 @@ fn size_at(opened: &Opened<'_>, time_ms: u64) -> Result<TreeSize, Failure> {
 }
 
 /// Audits the ledger, and shows what has changed in it since `time_ms`.
-pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &Opened<'_>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
     let since = size_at(opened, time_ms)?;
     let bar = output.progress("auditing entries");
     let audited = audit_keeping(opened, Some(since), |done, all| advance(&bar, done, all));

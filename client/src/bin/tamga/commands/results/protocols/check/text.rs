@@ -3,7 +3,7 @@
 use super::{CheckOutput, RelationOutput};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use tamga_client::protocols::{FaultKind, Notice, Place, RowFault};
+use tamga_client::protocols::{FaultKind, Notice, RowFault, RowLocation};
 use tamga_words::{Language, say};
 
 /// The maximum number of rows listed per group.
@@ -174,7 +174,7 @@ fn append_remainder(text: &mut String, total: u64, listed: usize, language: Lang
     }
 }
 
-fn format_row_location(place: &Place, language: Language) -> String {
+fn format_row_location(place: &RowLocation, language: Language) -> String {
     let names = [&place.region, &place.constituency, &place.commission, &place.precinct];
     let names = names.into_iter().flatten().map(String::as_str).collect::<Vec<_>>().join(" / ");
     let line = format!("{} {}", language.say("line"), place.line);
