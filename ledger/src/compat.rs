@@ -33,10 +33,6 @@ pub(crate) mod evidence {
     pub use crate::evidence::{KeyHolder as Holder, StatementContent as What, VerifiedSigner as Signer};
 }
 
-// TEMPORARY
-pub(crate) mod hidden {
-    pub use crate::hidden::ShareCommitments as Sharing;
-}
 
 pub(crate) mod inquiry {
     pub use crate::inquiry::VoterPresence as Standing;

@@ -12,13 +12,11 @@ pub(crate) mod root {
     pub use crate::VOTER_LIST_BYTES_MAX as PACK_BYTES_MAX;
     pub use crate::VoterListError as PackError;
     pub use crate::connection as line;
-    // TEMPORARY
     pub use crate::MemberFigures as Typed;
     pub use crate::MemberReport as Report;
     pub use crate::OfflineVoterList as StationPack;
     pub use crate::ReportOutcome as Reported;
     pub use crate::VisitState as Progress;
-    pub use crate::VoterListFile as PackFile;
 }
 
 pub(crate) mod connection {

@@ -35,8 +35,6 @@ mod prover;
 mod range;
 mod shares;
 
-#[doc(hidden)]
-pub use crate::compat::hidden::*;
 pub use cells::{CELL_BALLOTS_MAX, CELLS_MAX, PROOF_BYTES_MAX, ProvenCell, ProvenCells, RECORD_POSITIONS_MAX};
 pub use complaint::Complaint;
 pub use encryption::{CIPHERTEXTS_BYTES_MAX, digest_ciphertext};

@@ -16,8 +16,6 @@ pub(crate) mod files {
 
 pub(crate) mod view {
     pub use crate::view::DecisionSubject as About;
-    // TEMPORARY
-    pub use crate::view::UnitDetailsView as UnitDetails;
 }
 
 impl CheckpointInfo {

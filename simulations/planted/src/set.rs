@@ -99,7 +99,7 @@ impl Set {
             language.say("The folder “honest” has a ledger without errors. Each numbered folder has a copy with one error: find it. Some errors no audit can find."),
             language.say("Check each copy by itself, for example:"),
             &format!("    tamga audit 01 --genesis {}", self.genesis),
-            language.say("How to write a program that checks ledgers is on the page docs/guides/test-an-auditor.md of Tamga."),
+            language.say("How to write a program that checks ledgers is on the page docs/AUDITORS.md of Tamga."),
             language.say("The answers are in another file. Its SHA-256 stands in answers.sha256, so that nobody can change them afterwards."),
             "",
         ]
