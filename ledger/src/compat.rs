@@ -33,7 +33,6 @@ pub(crate) mod evidence {
     pub use crate::evidence::{KeyHolder as Holder, StatementContent as What, VerifiedSigner as Signer};
 }
 
-
 pub(crate) mod inquiry {
     pub use crate::inquiry::VoterPresence as Standing;
 }

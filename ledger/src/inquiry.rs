@@ -86,7 +86,8 @@ pub struct Inquiry {
 }
 
 /// The reason an inquiry was refused. The message is meant for the sender and reveals nothing about the voter.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("inquiry")]
 #[non_exhaustive]
 pub enum InquiryError {
     /// The encoding is not canonical.
@@ -240,7 +241,8 @@ struct AnswerBytes {
 }
 
 /// The reason an answer is invalid.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("inquiry_answer")]
 #[non_exhaustive]
 pub enum AnswerError {
     /// The encoding is not canonical.

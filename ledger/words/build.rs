@@ -1,4 +1,4 @@
-//! Makes one sorted table of the translators' files, so that a sentence is looked up without reading anything at run time.
+//! Compiles the PO files into sorted tables, so that a lookup reads no files at run time.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -6,28 +6,43 @@ use std::path::PathBuf;
 
 include!("po.rs");
 
+/// The files in the order of `Language::ALL`.
+const FILES: [&str; 3] = ["po/ky.po", "po/ru.po", "po/en.po"];
+
+#[derive(Default)]
+struct Row {
+    count: String,
+    forms: [Vec<String>; 3],
+}
+
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=po");
     println!("cargo:rerun-if-changed=po.rs");
-    let mut table = BTreeMap::<(String, String), [String; 2]>::new();
-    for (place, path) in ["po/ky.po", "po/ru.po"].into_iter().enumerate() {
-        for sentence in read_po(&std::fs::read_to_string(path)?).map_err(|what| format!("{path}, {what}"))? {
-            let Sentence { comments: _, context, english, text } = sentence;
-            if english.is_empty() {
-                continue;
+    let mut rows = BTreeMap::<(String, String), Row>::new();
+    let mut codes = BTreeMap::new();
+    for (language, path) in FILES.into_iter().enumerate() {
+        let entries = parse_po(&std::fs::read_to_string(path)?).map_err(|error| format!("{path}, {error}"))?;
+        for entry in entries.into_iter().filter(|entry| !entry.english.is_empty()) {
+            let key = (entry.context.clone(), entry.english.clone());
+            codes.extend(entry.annotations("code").map(|code| (code.to_owned(), key.clone())));
+            let row = rows.entry(key).or_default();
+            if let Some(count) = entry.annotations("count").next() {
+                count.clone_into(&mut row.count);
             }
-            let again = format!("{path} has {english:?} twice");
-            let texts = table.entry((context, english)).or_default();
-            if !std::mem::replace(&mut texts[place], text).is_empty() {
-                return Err(again.into());
+            if entry.is_translated() && !std::mem::replace(&mut row.forms[language], entry.forms).is_empty() {
+                return Err(format!("{path} has {:?} twice", entry.english).into());
             }
         }
     }
-    let mut code = String::from("&[\n");
-    for ((context, english), [ky, ru]) in &table {
-        writeln!(code, "Entry {{ context: {context:?}, english: {english:?}, ky: {ky:?}, ru: {ru:?} }},")?;
+    let mut entries = String::new();
+    for ((context, english), Row { count, forms: [ky, ru, en] }) in &rows {
+        let forms = format!("[&{ky:?}, &{ru:?}, &{en:?}]");
+        writeln!(entries, "Entry {{ context: {context:?}, english: {english:?}, count: {count:?}, forms: {forms} }},")?;
     }
-    code.push(']');
-    std::fs::write(PathBuf::from(std::env::var("OUT_DIR")?).join("table.rs"), code)?;
+    let indices: BTreeMap<_, _> = rows.keys().zip(0_usize..).collect();
+    let codes: Vec<_> = codes.iter().map(|(code, key)| (code, indices[key])).collect();
+    let folder = PathBuf::from(std::env::var("OUT_DIR")?);
+    std::fs::write(folder.join("entries.rs"), format!("&[\n{entries}]"))?;
+    std::fs::write(folder.join("codes.rs"), format!("&{codes:?}"))?;
     Ok(())
 }

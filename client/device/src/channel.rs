@@ -114,7 +114,8 @@ async fn connect(stream: Box<dyn Connection>, tls: Option<TlsConnector>) -> io::
 }
 
 /// The error for a server with the wrong key, which is usually a TLS-terminating proxy.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("wrong_server_key")]
 #[error(
     "another server answers at this address: its key is not the node's. Name the node's own address; a proxy in between has to pass TLS through"
 )]

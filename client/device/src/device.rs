@@ -74,7 +74,8 @@ impl std::fmt::Debug for Lock {
 }
 
 /// The reason a device could not store or deliver a record.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("delivery")]
 #[non_exhaustive]
 pub enum DeliveryError {
     /// The spool failed, so the record was neither stored nor sent.

@@ -20,7 +20,8 @@ impl fmt::Display for Attempt {
 
 /// The reason a device got no trustworthy answer. The record may still be in the ledger, and resubmitting the same
 /// bytes is always safe.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("device")]
 #[non_exhaustive]
 pub enum DeviceError {
     /// No nodes were configured.

@@ -40,7 +40,8 @@ pub struct Broken {
 }
 
 /// The reason promises could not be loaded or checked.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("promise_book")]
 #[non_exhaustive]
 pub enum PromiseBookError {
     /// The folder or one of its files could not be accessed.

@@ -35,7 +35,8 @@ const KEPT: u8 = 1;
 const FORGOTTEN: u8 = 2;
 
 /// Why a spool cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("spool")]
 #[non_exhaustive]
 pub enum SpoolError {
     /// The disk failed. The spool accepts no more writes, because the file's state is unknown.

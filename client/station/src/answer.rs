@@ -188,8 +188,8 @@ impl DeskAnswer {
             Self::OfflineLimit(limit) => {
                 say!(language, "{limit} voters were identified without a line: more are not allowed.", limit)
             }
-            Self::Refused(refusal) => language.say(refusal.text()).to_owned(),
-            Self::NotTaken(text) | Self::Disk(text) => language.fault(text),
+            Self::Refused(refusal) => language.localize(refusal.text()).to_owned(),
+            Self::NotTaken(text) | Self::Disk(text) => language.translate_error(text),
         }
     }
 }

@@ -29,7 +29,8 @@ pub struct StationCard {
 }
 
 /// The error for a file that is not a validly signed card.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("station_card")]
 #[error("this is no device's card, or it was altered; make it again with tamga station card")]
 pub struct CardInvalid;
 

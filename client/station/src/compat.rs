@@ -9,14 +9,14 @@ pub(crate) mod root {
     pub use crate::AttestationResponse as Attested;
     pub use crate::DeskAnswer as Answer;
     pub use crate::ListedVoter as Listed;
-    pub use crate::VOTER_LIST_BYTES_MAX as PACK_BYTES_MAX;
-    pub use crate::VoterListError as PackError;
-    pub use crate::connection as line;
     pub use crate::MemberFigures as Typed;
     pub use crate::MemberReport as Report;
     pub use crate::OfflineVoterList as StationPack;
     pub use crate::ReportOutcome as Reported;
+    pub use crate::VOTER_LIST_BYTES_MAX as PACK_BYTES_MAX;
     pub use crate::VisitState as Progress;
+    pub use crate::VoterListError as PackError;
+    pub use crate::connection as line;
 }
 
 pub(crate) mod connection {

@@ -38,7 +38,8 @@ const NAME_BYTES_MAX: usize = 200;
 pub const VOTER_LIST_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY_BYTES + NAME_BYTES_MAX + 2) + 4_096) as u64;
 
 /// The reason an offline voter list could not be created or used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("voter_list")]
 #[non_exhaustive]
 pub enum VoterListError {
     /// The table of voters is unreadable or invalid.

@@ -21,7 +21,8 @@ const P256_HEAD: [u8; 26] = [
 ];
 
 /// The reason a card is invalid.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("card")]
 #[non_exhaustive]
 pub enum CardError {
     /// The file is not a card, or has a newer version.

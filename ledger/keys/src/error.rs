@@ -8,7 +8,8 @@ use crate::pbes2::EncryptError;
 use crate::purpose::Purpose;
 
 /// Why a key file cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("key_file")]
 #[non_exhaustive]
 pub enum KeyFileError {
     /// A file operation failed.

@@ -38,7 +38,8 @@ const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;
 const CLEAR: &str = "PRIVATE KEY";
 
 /// Why a key cannot be encrypted or decrypted.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("encrypt")]
 #[non_exhaustive]
 pub enum EncryptError {
     /// The input is not a PKCS #8 key in PEM format.

@@ -128,7 +128,8 @@ impl Entry {
 }
 
 /// An error from decoding an entry.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("entry")]
 #[non_exhaustive]
 pub enum EntryError {
     /// The bytes are not canonical or have the wrong structure.

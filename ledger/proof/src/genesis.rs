@@ -183,7 +183,8 @@ impl NodeRegistration {
 }
 
 /// An error from validating a genesis record.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("genesis")]
 #[non_exhaustive]
 pub enum GenesisError {
     /// This software does not support the rules version.

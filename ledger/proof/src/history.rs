@@ -52,7 +52,8 @@ pub struct History {
 }
 
 /// An error from decoding or verifying a history.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("history")]
 #[non_exhaustive]
 pub enum HistoryError {
     /// The encoding is not canonical.

@@ -4,7 +4,8 @@ use std::fmt;
 use std::str::FromStr;
 
 /// An error from parsing a hexadecimal identifier.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("parse_id")]
 #[error(
     "expected {expected_digits} hexadecimal digits (in quotation marks if there are blanks between them), got {got:?}"
 )]

@@ -221,7 +221,8 @@ fn check<K: IntoIterator<Item = VerificationKey>>(
 }
 
 /// An error from decoding or verifying a promise or refusal.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("promise")]
 #[non_exhaustive]
 pub enum PromiseError {
     /// The encoding is not canonical.

@@ -240,7 +240,8 @@ impl Record {
 }
 
 /// The keys given are not exactly the record's signers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("sign")]
 #[error("the keys given are not exactly the signers the record names")]
 pub struct SignError;
 
@@ -326,7 +327,8 @@ impl SignedRecord {
 }
 
 /// The reason why bytes are not an authentic record. Such bytes never become a leaf.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("record")]
 #[non_exhaustive]
 pub enum RecordError {
     /// The bytes are not canonical, or do not have the structure of a header.

@@ -77,7 +77,8 @@ pub fn submission_digest(bytes: &[u8]) -> Digest {
 }
 
 /// The reason why a submission was rejected without becoming a leaf.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("rejection")]
 #[non_exhaustive]
 pub enum Rejection {
     /// The submission itself is not canonical.

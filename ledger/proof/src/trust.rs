@@ -25,7 +25,8 @@ pub struct Trust {
 }
 
 /// The reason why a genesis record is invalid or is not the pinned one.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("trust")]
 #[non_exhaustive]
 pub enum TrustError {
     /// The record belongs to a different election.

@@ -8,7 +8,8 @@ use zeroize::{Zeroize, Zeroizing};
 const CONTEXT: &str = "tamga 2025 commitment blinding v1";
 
 /// An error from decoding a blinding factor.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("blinding")]
 pub enum BlindingError {
     /// The value is not less than the group order.
     #[error("the 32 bytes are not a canonical scalar of ristretto255")]

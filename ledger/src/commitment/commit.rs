@@ -11,7 +11,8 @@ use super::counts::{Counts, CountsError};
 use super::generators::{g, h};
 
 /// An error from decoding a commitment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("commitment")]
 pub enum CommitmentError {
     /// The encoding is invalid under RFC 9496 §4.3.1.
     #[error("the 32 bytes are not the canonical encoding of a ristretto255 element")]
@@ -19,7 +20,8 @@ pub enum CommitmentError {
 }
 
 /// Why an opening is refused.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("opening")]
 pub enum OpeningError {
     /// The blinding factor is malformed.
     #[error(transparent)]

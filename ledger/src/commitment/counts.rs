@@ -6,7 +6,8 @@ pub const POSITIONS_MAX: usize = 64;
 pub const COUNT_MAX: u64 = 1 << 32;
 
 /// An error from creating or adding counts.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("counts")]
 pub enum CountsError {
     /// There are more than [`POSITIONS_MAX`] positions.
     #[error("{0} positions; at most 64 can be committed to")]

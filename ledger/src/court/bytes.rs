@@ -72,7 +72,8 @@ pub struct CourtBundle {
 }
 
 /// An error from decoding a court bundle.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("court_file")]
 #[non_exhaustive]
 pub enum CourtFileError {
     /// The encoding is not canonical.

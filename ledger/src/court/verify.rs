@@ -50,7 +50,8 @@ pub struct VerifiedItem {
 }
 
 /// The reason why a bundle failed verification.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("court")]
 #[non_exhaustive]
 pub enum CourtError {
     /// The genesis record is invalid or is not the pinned one.

@@ -160,7 +160,8 @@ pub fn genesis_of_entry(entry: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// The reason why an evidence file proves nothing or cannot be verified.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("evidence")]
 #[non_exhaustive]
 pub enum EvidenceError {
     /// The encoding is not canonical.

@@ -22,7 +22,8 @@ pub const RELATION_TERMS_MAX: usize = 128;
 const COEFFICIENT_MAX: u32 = 1_000_000;
 
 /// A syntax error in a relation, with its position.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("expression")]
 #[error("character {}: {what}", .at + 1)]
 pub struct ExpressionError {
     /// The zero-based position in the text, in characters.

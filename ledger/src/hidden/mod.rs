@@ -44,7 +44,8 @@ pub use prover::{CellOpening, ProvenRecord, prove};
 pub use shares::{Share, ShareCommitments, SummedShare, interpolate};
 
 /// The reason why a proof, share or complaint is invalid or cannot be created.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("hidden")]
 #[non_exhaustive]
 pub enum HiddenError {
     /// The named field has a wrong length, exceeds a limit or is not canonically encoded.

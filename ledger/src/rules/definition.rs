@@ -259,7 +259,8 @@ pub struct Definition {
 }
 
 /// An error in a definition part.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("definition")]
 #[error("definition part {part}: {what}")]
 pub struct DefinitionError {
     /// Number of the part.

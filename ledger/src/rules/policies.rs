@@ -16,7 +16,8 @@ use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 
 /// A human-readable reason for refusing a new trust policy.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("epoch_objection")]
 #[non_exhaustive]
 pub enum EpochObjection {
     /// The epoch number is out of sequence.

@@ -263,7 +263,8 @@ fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
 }
 
 /// The reason why a saved state is discarded. No data is lost: a full replay of the entries rebuilds the same state.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("state_cache")]
 #[non_exhaustive]
 pub enum SavedError {
     /// The head file is malformed or damaged.

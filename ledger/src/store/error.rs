@@ -8,7 +8,8 @@ use crate::tree::{LeafIndex, PositionError, ProofError, TreeSize};
 use super::types::Fault;
 
 /// An error from a store operation.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("store")]
 pub enum StoreError {
     /// A file system operation failed.
     #[error("cannot {action} {path}: {source}; check the disk and its free space, then start the node again")]

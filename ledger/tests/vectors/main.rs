@@ -229,7 +229,15 @@ fn every_context_is_in_the_format() {
     let format = format();
     let mut files = Vec::new();
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    for folder in ["ledger/src", "ledger/keys/src", "node/src", "client/src", "client/author/src", "client/station/src", "consensus/src"] {
+    for folder in [
+        "ledger/src",
+        "ledger/keys/src",
+        "node/src",
+        "client/src",
+        "client/author/src",
+        "client/station/src",
+        "consensus/src",
+    ] {
         sources(&root.join(folder), &mut files);
     }
     let mut seen = 0;

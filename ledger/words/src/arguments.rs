@@ -14,7 +14,7 @@ impl ValueEnum for Language {
     }
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
-        Some(PossibleValue::new(self.of("ky", "ru", "en")))
+        Some(PossibleValue::new(self.select("ky", "ru", "en")))
     }
 }
 
@@ -26,7 +26,7 @@ pub fn parse<A: Parser>(words: &[OsString]) -> Result<A, Error> {
     let mut command = A::command();
     let language = language(words);
     if language != Language::En {
-        command = translated(command, language);
+        command = translate_help(command, language);
     }
     command.try_get_matches_from(words).and_then(|matches| A::from_arg_matches(&matches))
 }
@@ -37,7 +37,7 @@ pub fn end(error: &Error, words: &[OsString]) -> ! {
     if language == Language::En {
         error.exit();
     }
-    let text = told(error, language);
+    let text = render_error(error, language);
     // Ignore write errors such as a closed pipe.
     let _ = if error.use_stderr() { write!(std::io::stderr(), "{text}") } else { write!(std::io::stdout(), "{text}") };
     std::process::exit(error.exit_code());
@@ -46,10 +46,10 @@ pub fn end(error: &Error, words: &[OsString]) -> ! {
 /// Returns the requested language. This runs before argument parsing, so that usage errors are translated too.
 #[must_use]
 pub fn language(words: &[OsString]) -> Language {
-    asked(words, std::env::var_os("TAMGA_LANG"))
+    requested_language(words, std::env::var_os("TAMGA_LANG"))
 }
 
-fn asked(words: &[OsString], environment: Option<OsString>) -> Language {
+fn requested_language(words: &[OsString], environment: Option<OsString>) -> Language {
     let mut language = environment.as_deref().and_then(OsStr::to_str);
     let mut words = words.iter().map(|word| word.to_str().unwrap_or_default()).take_while(|word| *word != "--");
     while let Some(word) = words.next() {
@@ -69,7 +69,7 @@ fn asked(words: &[OsString], environment: Option<OsString>) -> Language {
 /// The message context of `--help` texts in the `.po` files.
 const HELP: &str = "help";
 
-fn translated(mut command: Command, language: Language) -> Command {
+fn translate_help(mut command: Command, language: Language) -> Command {
     let text = |english: Option<&clap::builder::StyledStr>| language.translated(HELP, &english?.to_string());
     if let Some(about) = text(command.get_about()) {
         command = command.about(about);
@@ -90,7 +90,7 @@ fn translated(mut command: Command, language: Language) -> Command {
         argument
     });
     let names: Vec<String> = command.get_subcommands().map(|one| one.get_name().to_owned()).collect();
-    names.into_iter().fold(command, |command, name| command.mut_subcommand(name, |one| translated(one, language)))
+    names.into_iter().fold(command, |command, name| command.mut_subcommand(name, |one| translate_help(one, language)))
 }
 
 /// Returns the `--help` texts that lack a translation.
@@ -108,28 +108,28 @@ pub fn untranslated(command: &Command) -> Vec<String> {
 }
 
 /// Renders clap's output with its built-in phrases translated.
-fn told(error: &Error, language: Language) -> String {
+fn render_error(error: &Error, language: Language) -> String {
     let coloured = if error.use_stderr() { std::io::stderr().is_terminal() } else { std::io::stdout().is_terminal() }
         && std::env::var_os("NO_COLOR").is_none();
     match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             let text = error.render();
-            framed(if coloured { text.ansi().to_string() } else { text.to_string() }, language)
+            translate_labels(if coloured { text.ansi().to_string() } else { text.to_string() }, language)
         }
         _ => {
             let usage = match error.get(ContextKind::Usage) {
-                Some(ContextValue::StyledStr(usage)) => framed(usage.to_string(), language) + "\n\n",
+                Some(ContextValue::StyledStr(usage)) => translate_labels(usage.to_string(), language) + "\n\n",
                 _ => String::new(),
             };
             let heading = language.say_as("help", "error:");
             let more = language.say_as("help", "For more information, try '--help'.");
-            format!("{heading} {}\n\n{usage}{more}\n", wrong_use(error, language))
+            format!("{heading} {}\n\n{usage}{more}\n", describe_usage_error(error, language))
         }
     }
 }
 
 /// Translates clap's built-in headings and labels.
-fn framed(text: String, language: Language) -> String {
+fn translate_labels(text: String, language: Language) -> String {
     let words = [
         ("Usage:", language.say_as("help", "Usage:")),
         ("Commands:", language.say_as("help", "Commands:")),
@@ -162,7 +162,7 @@ fn framed(text: String, language: Language) -> String {
     text.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }
 
-fn wrong_use(error: &Error, language: Language) -> String {
+fn describe_usage_error(error: &Error, language: Language) -> String {
     let given = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
     let argument = given(ContextKind::InvalidArg);
     let value = given(ContextKind::InvalidValue);
@@ -187,7 +187,7 @@ fn wrong_use(error: &Error, language: Language) -> String {
             say!(language, "{argument}: “{value}” is none of {values}", argument, value, values)
         }
         ErrorKind::ValueValidation => {
-            let what = error.source().map(|source| language.fault(&source.to_string())).unwrap_or_default();
+            let what = error.source().map(|source| language.translate_error(&source.to_string())).unwrap_or_default();
             say!(language, "{argument}: “{value}” cannot be used: {what}", argument, value, what)
         }
         _ => error.to_string(),
@@ -207,7 +207,7 @@ mod tests {
     fn the_language_is_known_before_the_arguments_are() {
         let found = |arguments: &[&str], environment: Option<&str>| {
             let words: Vec<OsString> = arguments.iter().map(OsString::from).collect();
-            asked(&words, environment.map(OsString::from))
+            requested_language(&words, environment.map(OsString::from))
         };
         assert_eq!(found(&["day", "--lang", "ru", "--help"], Some("ky")), Language::Ru);
         assert_eq!(found(&["--lang=ky", "nonsense"], None), Language::Ky);

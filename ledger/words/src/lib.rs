@@ -1,25 +1,55 @@
 //! Translates user-facing text into Kyrgyz and Russian.
 //!
-//! The English text in the code is the lookup key. Translations are in `po/ky.po` and `po/ru.po`, which standard
-//! translation tools can edit. An untranslated message is shown in English, and the `complete` test reports it.
+//! Translations are in `po/ky.po` and `po/ru.po`, which standard translation tools can edit. Errors are looked up by
+//! their code, and other messages by their English text. A missing or fuzzy translation is shown in English, and the
+//! `complete` test reports it.
+//!
+//! `po/en.po` has the English plural forms. It also rewords messages whose text in the source code cannot change,
+//! because it appears in JSON that programs compare.
 //!
 //! ```
 //! use tamga_words::{Language, say};
 //!
-//! let (size, language) = (7, Language::Ru);
-//! assert_eq!(language.say("What was signed:"), "Что подписано:");
-//! assert_eq!(say!(Language::En, "checkpoint of {size} entries", size), "checkpoint of 7 entries");
-//! assert_ne!(say!(language, "checkpoint of {size} entries", size), "");
+//! assert_eq!(Language::Ru.say("Constituency"), "Округ");
+//! assert_eq!(say!(Language::Ru, "and {count} more", count = 7), "и ещё 7");
 //! ```
 
 #[cfg(feature = "arguments")]
 pub mod arguments;
-mod fault;
-mod places;
+mod catalogue;
+mod compat;
+mod errors;
 pub mod results;
 
-pub use fault::SYSTEM;
-pub use places::{check, fill};
+pub use catalogue::source_english;
+pub use errors::{SYSTEM, error_code};
+pub use tamga_message::template::{check, fill};
+pub use tamga_message::{Message, ToMessage, message};
+
+use catalogue::Entry;
+use std::fmt::Display;
+
+/// Translates a message into the given language, chooses its plural form and fills in its placeholders.
+///
+/// ```
+/// # use tamga_words::{Language, say};
+/// let path = "a.txt";
+/// assert_eq!(say!(Language::En, "{path}: {bytes} bytes", path, bytes = 3 + 4), "a.txt: 7 bytes");
+/// ```
+///
+/// A placeholder without a value, or a value without a placeholder, is a compile error.
+#[macro_export]
+macro_rules! say {
+    ($language:expr, $context:literal => $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
+        const { $crate::check($english, &[$(stringify!($name)),*]) };
+        $language.format($context, $english, &[$((stringify!($name), $crate::say!(@ $name $(= $value)?))),*])
+    }};
+    ($language:expr, $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
+        $crate::say!($language, "" => $english $(, $name $(= $value)?)*)
+    };
+    (@ $name:ident) => { &$name };
+    (@ $name:ident = $value:expr) => { &$value };
+}
 
 /// A supported language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,24 +62,13 @@ pub enum Language {
     En,
 }
 
-/// A message and its translations. An empty translation is missing.
-struct Entry {
-    context: &'static str,
-    english: &'static str,
-    ky: &'static str,
-    ru: &'static str,
-}
-
-/// The translation table, sorted by context and English text. `build.rs` generates it from `po/`.
-static TABLE: &[Entry] = include!(concat!(env!("OUT_DIR"), "/table.rs"));
-
 impl Language {
     /// All languages.
     pub const ALL: [Self; 3] = [Self::Ky, Self::Ru, Self::En];
 
     /// Selects the text for this language.
     #[must_use]
-    pub const fn of<'a>(self, ky: &'a str, ru: &'a str, en: &'a str) -> &'a str {
+    pub const fn select<'a>(self, ky: &'a str, ru: &'a str, en: &'a str) -> &'a str {
         match self {
             Self::Ky => ky,
             Self::Ru => ru,
@@ -57,7 +76,7 @@ impl Language {
         }
     }
 
-    /// Translates an English text, or returns it unchanged if it has no translation.
+    /// Translates an English text, or returns it unchanged if it has no translation. English is never reworded.
     #[must_use]
     pub const fn say(self, english: &str) -> &str {
         self.say_as("", english)
@@ -75,55 +94,38 @@ impl Language {
     /// Looks up a translation. Returns `None` if there is none for this language.
     #[must_use]
     pub const fn translated(self, context: &str, english: &str) -> Option<&'static str> {
-        let mut from = 0;
-        let mut to = TABLE.len();
-        while from < to {
-            let middle = usize::midpoint(from, to);
-            let entry = &TABLE[middle];
-            match order(entry.context, context, order(entry.english, english, 0)) {
-                0 => {
-                    let text = self.of(entry.ky, entry.ru, entry.english);
-                    return if text.is_empty() { None } else { Some(text) };
-                }
-                1 => to = middle,
-                _ => from = middle + 1,
-            }
+        match Entry::find(context, english) {
+            Some(entry) if matches!(self, Self::En) => Some(entry.english),
+            Some(entry) => entry.text(self),
+            None => None,
         }
-        None
+    }
+
+    /// Translates a text like [`say`](Self::say), but also applies the English rewordings. Use this to display a text
+    /// that is also part of the JSON output.
+    #[must_use]
+    pub fn localize(self, english: &str) -> &str {
+        let entry = Entry::find("", english).filter(|_| !catalogue::keeps_source(self));
+        entry.and_then(|entry| entry.text(self)).unwrap_or(english)
+    }
+
+    /// Implements [`say!`], which also checks the placeholders at compile time.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn format(self, context: &str, english: &str, values: &[(&str, &dyn Display)]) -> String {
+        Entry::find(context, english).map_or_else(|| fill(english, values), |entry| entry.format(self, values))
     }
 
     /// Formats hundredths of a percent as `36,90 %`, or `36.90 %` in English, with a non-breaking space.
     #[must_use]
     pub fn share(self, hundredths: u32) -> String {
-        let point = self.of(",", ",", ".");
+        let point = self.select(",", ",", ".");
         format!("{}{point}{:02}\u{a0}%", hundredths / 100, hundredths % 100)
     }
 
-    /// Translates an English error message by matching it against the messages with context `error`. Unrecognised
-    /// parts, such as names and most operating system messages, are left unchanged.
+    /// Translates an error and its causes. Text from other software is left unchanged.
     #[must_use]
-    pub fn fault(self, english: &str) -> String {
-        fault::translate(self, english)
-    }
-}
-
-/// Compares two strings bytewise, returning -1 if `left` sorts first, 1 if it sorts last, and `equal` if they are the
-/// same. `Ord` is not available in const functions.
-const fn order(left: &str, right: &str, equal: i8) -> i8 {
-    let left = left.as_bytes();
-    let right = right.as_bytes();
-    let mut at = 0;
-    while at < left.len() && at < right.len() {
-        if left[at] != right[at] {
-            return if left[at] < right[at] { -1 } else { 1 };
-        }
-        at += 1;
-    }
-    if left.len() == right.len() {
-        equal
-    } else if left.len() < right.len() {
-        -1
-    } else {
-        1
+    pub fn translate_error(self, error: &(impl ToMessage + ?Sized)) -> String {
+        errors::translate(self, &error.to_message())
     }
 }

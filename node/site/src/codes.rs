@@ -7,7 +7,7 @@ use super::lang::Lang;
 
 /// Returns the translated message for a refusal.
 pub fn refusal_text(lang: Lang, refusal: Refusal) -> &'static str {
-    lang.language().say(refusal.text())
+    lang.language().localize(refusal.text())
 }
 
 /// Returns a translated sentence that names the field at fault in an invalid body.
@@ -17,7 +17,7 @@ pub fn field_hint(lang: Lang, field: &str) -> String {
 
 /// Returns the translated message for a flag.
 pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
-    lang.language().say(code.text())
+    lang.language().localize(code.text())
 }
 
 /// Returns the message for a flag's number. A flag from a later version has none, so its number is shown.

@@ -399,7 +399,12 @@ impl Scene {
         self.lang.phrase(word)
     }
 
-    /// Translates an English text into the page's language. `say!` uses this too.
+    /// Lets `say!` take a scene in place of a language.
+    fn format(&self, context: &str, english: &str, values: &[(&str, &dyn std::fmt::Display)]) -> String {
+        self.lang.language().format(context, english, values)
+    }
+
+    /// Translates an English text into the page's language.
     const fn say<'a>(&self, english: &'a str) -> &'a str {
         self.lang.language().say(english)
     }

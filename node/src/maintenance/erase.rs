@@ -17,7 +17,8 @@ use tamga_platform::disk::Disk;
 const STEP: u64 = 4_096;
 
 /// The reason erasure failed.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("erase")]
 #[non_exhaustive]
 pub enum EraseError {
     /// The node is running.

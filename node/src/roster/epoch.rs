@@ -51,7 +51,8 @@ pub(crate) struct NewEpoch {
 }
 
 /// The reason some bytes are not a valid epoch decision.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("cluster_epoch")]
 pub(crate) enum NotAnEpoch {
     #[error("it is no signed record")]
     Unreadable,

@@ -95,7 +95,8 @@ pub struct Addresses {
 }
 
 /// Why a node did not start, or had to stop.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("node_start")]
 #[non_exhaustive]
 pub enum RunError {
     /// The genesis file cannot be read.

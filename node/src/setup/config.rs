@@ -320,7 +320,8 @@ pub struct Peer {
 }
 
 /// Why a configuration cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("config")]
 #[non_exhaustive]
 pub enum ConfigError {
     /// The file cannot be read.

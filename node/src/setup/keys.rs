@@ -38,7 +38,8 @@ use crate::tls::TlsIdentity;
 const SECRET_FILES: [&str; 5] = ["cosigner.key", "log.key", "promise.key", "batch.key", "tls.key"];
 
 /// Why keys cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("node_key")]
 #[non_exhaustive]
 pub enum KeyError {
     /// A key file cannot be used.

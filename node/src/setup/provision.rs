@@ -31,7 +31,8 @@ use crate::keys::{KeyError, NodeIdentity, Protection, PublicNode, Purpose, io_er
 use crate::tls::{TlsError, TlsIdentity};
 
 /// The reason provisioning failed.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("provision")]
 #[non_exhaustive]
 pub enum ProvisionError {
     /// A TLS key or certificate could not be generated.

@@ -46,7 +46,8 @@ pub struct MissingCosigner {
 }
 
 /// Why there is no receipt (yet).
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("node_receipt")]
 #[non_exhaustive]
 pub enum ReceiptError {
     /// No published checkpoint covers the leaf yet.
@@ -66,7 +67,8 @@ pub enum ReceiptError {
 }
 
 /// Why a read that must be linearizable is not possible now.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("barrier")]
 #[error("no linearizable read is possible now: {0}; retrying is safe")]
 pub struct BarrierError(pub String);
 
@@ -83,7 +85,8 @@ pub enum InquiryFailed {
 }
 
 /// Why a core did not start.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("core")]
 #[non_exhaustive]
 pub enum CoreError {
     /// The configuration contradicts the genesis record.

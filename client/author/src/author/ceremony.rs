@@ -196,7 +196,9 @@ pub fn review(
         real: election.real != 0,
         quorum,
         organisations: election.organisations.iter().map(fingerprint).collect(),
-        lines: description::describe_draft(election, &definition, quorum, Language::En),
+        lines: tamga_words::source_english(|english| {
+            description::describe_draft(election, &definition, quorum, english)
+        }),
         translated: [Language::Ky, Language::Ru]
             .map(|language| description::describe_draft(election, &definition, quorum, language)),
     })

@@ -22,7 +22,8 @@ pub enum TypedTime {
 }
 
 /// An error from parsing a time.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("time")]
 pub enum TimeError {
     /// The text matches none of the accepted formats.
     #[error(
@@ -69,7 +70,8 @@ impl FromStr for TypedTime {
 }
 
 /// Text that is not a date, or that could be two dates.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("date")]
 #[error("write the date as 2025-12-05 or 05.12.2025")]
 #[non_exhaustive]
 pub struct DateError;

@@ -32,7 +32,8 @@ pub const HOLDERS: usize = 3;
 const INFO: &[u8] = b"tamga/holders/v1";
 
 /// An error in a holder's card, a holder list, a drill answer or an encrypted part.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("holder")]
 #[non_exhaustive]
 pub enum HolderError {
     /// The file is not of the expected type, or its content is invalid.

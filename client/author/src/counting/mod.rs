@@ -81,7 +81,8 @@ impl Opening {
 }
 
 /// Why counts cannot be committed or added.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("counting")]
 #[non_exhaustive]
 pub enum CountingError {
     /// The election has no such constituency.

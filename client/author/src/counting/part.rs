@@ -42,7 +42,8 @@ pub struct Part {
 }
 
 /// The reason a part could not be read, extended or checked.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("part")]
 #[non_exhaustive]
 pub enum PartError {
     /// The file is not a valid part for this unit.

@@ -51,7 +51,8 @@ impl fmt::Display for Problem {
 }
 
 /// The problems found in one or more files.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, thiserror::Error)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("election_file")]
 #[error("{}", format_problems(.list, *.total))]
 pub struct Problems {
     /// The first [`PROBLEMS_LISTED_MAX`], in the order in which they were found; sorted by [`Problems::sorted`].

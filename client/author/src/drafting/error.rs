@@ -8,7 +8,7 @@ use tamga_ledger::kinds::Title;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::Refusal;
 use tamga_verify::verify::VerifyError;
-use tamga_words::{Language, say};
+use tamga_words::{Language, error_code, say, source_english};
 
 /// The reason why a record should not be drafted. `Display` gives the English message.
 #[derive(Debug)]
@@ -156,13 +156,45 @@ impl DraftError {
         Self::Record(error.to_string())
     }
 
+    /// Returns the error's stable code.
+    #[must_use]
+    pub fn code(&self) -> &'static str {
+        match self {
+            Self::Verify(error) => error_code(error),
+            Self::Record(error) => error_code(error),
+            Self::WouldBeRejected { .. } => "draft.would_be_rejected",
+            Self::DefinitionMissing => "draft.definition_missing",
+            Self::Embargo { .. } => "draft.embargo",
+            Self::LastBatchRecorded => "draft.last_batch_recorded",
+            Self::BatchRecorded { .. } => "draft.batch_recorded",
+            Self::UnusablePart { .. } => "draft.unusable_part",
+            Self::PartsMissing { .. } => "draft.parts_missing",
+            Self::NothingToSum => "draft.nothing_to_sum",
+            Self::UnknownLine { .. } => "draft.unknown_line",
+            Self::RepeatedLine { .. } => "draft.repeated_line",
+            Self::MissingLine { .. } => "draft.missing_line",
+            Self::RepeatedConstituency { .. } => "draft.repeated_constituency",
+            Self::TooFewBallots { .. } => "draft.too_few_ballots",
+            Self::RepeatedMember { .. } => "draft.repeated_member",
+            Self::RepeatedRole { .. } => "draft.repeated_role",
+            Self::ActRecorded { .. } => "draft.act_recorded",
+            Self::UnknownStation { .. } => "draft.unknown_station",
+            Self::ExtensionOutOfRange { .. } => "draft.extension_out_of_range",
+            Self::ImplausibleDate { .. } => "draft.implausible_date",
+            Self::HoldersMissing => "draft.holders_missing",
+            Self::HoldersUntested { .. } => "draft.holders_untested",
+            Self::QuorumTooEarly { .. } => "draft.quorum_too_early",
+            Self::VoterOnTwoRolls { .. } => "draft.voter_on_two_rolls",
+        }
+    }
+
     /// Returns the message in the given language.
     #[must_use]
     pub fn message(&self, language: Language) -> String {
-        let translate = |value: &dyn Display| language.fault(&value.to_string());
+        let translate = |value: &dyn Display| language.translate_error(value.to_string().as_str());
         let time = |time_ms: &u64| translate(&time_in_words(*time_ms));
         match self {
-            Self::Verify(error) => translate(error),
+            Self::Verify(error) => language.translate_error(error),
             Self::Record(error) => translate(error),
             Self::WouldBeRejected { refusal, waiting_for } => describe_rejection(*refusal, waiting_for, language),
             Self::DefinitionMissing => {
@@ -194,7 +226,7 @@ impl DraftError {
                 language,
                 "line \"{code}\" ({title}) is missing",
                 code,
-                title = language.of(&title.ky, &title.ru, &title.en)
+                title = language.select(&title.ky, &title.ru, &title.en)
             ),
             Self::RepeatedConstituency { number } => {
                 say!(language, "votes for constituency {number} are given twice, and would count once", number)
@@ -258,7 +290,7 @@ impl DraftError {
 
 impl Display for DraftError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.message(Language::En))
+        formatter.write_str(&source_english(|english| self.message(english)))
     }
 }
 
@@ -300,7 +332,7 @@ impl PartProblem {
                 language,
                 "{path}: it is not the part of this unit's batches with the last one: {part}",
                 path,
-                part = language.fault(summary)
+                part = language.translate_error(summary)
             ),
             Self::OtherBasis => {
                 say!(language, "{file}: it is of the other count: machine and hand are summed apart", file = path)
@@ -319,7 +351,7 @@ impl PartProblem {
                 here = found
             ),
             Self::Unsummable(error) => {
-                say!(language, "{path}: {error}", path, error = language.fault(&error.to_string()))
+                say!(language, "{path}: {error}", path, error = language.translate_error(&error))
             }
         }
     }
@@ -327,7 +359,7 @@ impl PartProblem {
 
 fn describe_rejection(refusal: Refusal, waiting_for: &[UnitId], language: Language) -> String {
     let code = refusal.slug();
-    let text = language.say(refusal.text());
+    let text = language.localize(refusal.text());
     let message = say!(language, "the ledger would refuse it ({code}): {text}", code, text);
     if waiting_for.is_empty() {
         return message;

@@ -44,7 +44,8 @@ use tamga_platform::disk::Disk;
 use zeroize::Zeroizing;
 
 /// The reason a holder cannot continue.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("share_holder")]
 #[non_exhaustive]
 pub enum ShareHolderError {
     /// The ledger has no Holders record.

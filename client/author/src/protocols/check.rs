@@ -29,7 +29,8 @@ const PROGRESS_ROWS: u64 = 1_024;
 const EXCHANGES_MAX: u64 = 10_000;
 
 /// Why a table could not be checked.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("protocol_check")]
 #[non_exhaustive]
 pub enum CheckError {
     /// The table cannot be read.

@@ -10,7 +10,8 @@ use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, 
 const ROWS_MORE: usize = 20;
 
 /// The root cause of a mismatch between a table and a mapping. Most messages suggest the setting that fixes it.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("mapping_mismatch")]
 pub(super) enum MappingMismatch {
     #[error("the table ends inside its header")]
     Ends,

@@ -97,7 +97,7 @@ impl MalformedReason {
             Self::Undecodable { byte, encoding } => {
                 say!(language, "byte {byte} is no letter in {encoding}", byte = format_args!("{byte:#04x}"), encoding)
             }
-            Self::Row(defect) => language.fault(&defect.to_string()),
+            Self::Row(defect) => language.translate_error(&defect),
             Self::Empty => language.say("a figure is missing").to_owned(),
             Self::Blank => language.say("no figure above zero: the protocol is not filled in").to_owned(),
             Self::Negative(text) => say!(language, "{text} is below zero", text),
@@ -116,7 +116,7 @@ impl MalformedReason {
 
 impl fmt::Display for MalformedReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.in_words(Language::En))
+        f.write_str(&tamga_words::source_english(|english| self.in_words(english)))
     }
 }
 

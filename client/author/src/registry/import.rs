@@ -24,7 +24,8 @@ const CONTEXT: &str = "tamga 2025 imported roll v1";
 const LEAF_BYTES: usize = 16;
 
 /// Why an imported roll cannot be used.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("imported_roll")]
 #[non_exhaustive]
 pub enum ImportedRollError {
     /// An I/O error.

@@ -5,7 +5,8 @@ use std::str::FromStr;
 use zeroize::{Zeroize as _, Zeroizing};
 
 /// The error for text that is not a personal number. It omits the text, because error messages end up in logs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("personal_number")]
 #[error("a personal number is 14 decimal digits")]
 pub struct NumberError;
 

@@ -117,7 +117,7 @@ impl RollFaultKind {
                      text",
                 )
                 .to_owned(),
-            Self::Row(defect) => language.fault(&defect.to_string()),
+            Self::Row(defect) => language.translate_error(&defect),
             Self::SameVoter { first } => say!(language, "the same voter as in line {first}", first),
         }
     }
@@ -135,6 +135,6 @@ impl RollFault {
 
 impl fmt::Display for RollFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.in_words(Language::En))
+        f.write_str(&tamga_words::source_english(|english| self.in_words(english)))
     }
 }

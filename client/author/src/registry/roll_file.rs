@@ -36,7 +36,8 @@ pub struct RollLine {
 }
 
 /// An error that fails the import of a roll file.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("roll_file")]
 #[non_exhaustive]
 pub enum RollFileError {
     /// The file cannot be read.

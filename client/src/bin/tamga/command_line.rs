@@ -102,6 +102,7 @@ fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failur
         let pinned = pins.get(value.trim()).map(|pin| pin.genesis);
         return pinned.map_or_else(|| value.parse(), Ok).map_err(|error| {
             usage_error!(
+                "cli.invalid_genesis_variable",
                 "{variable} is neither a digest nor the name of a pinned election: {error}",
                 variable = GENESIS_VARIABLE,
                 error
@@ -114,12 +115,17 @@ fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failur
     match elections[..] {
         [only] => Ok(only),
         [] => Err(usage_error!(
+            "cli.election_missing",
             "which election? Give --genesis with the digest from the gazette, or pin it once: tamga trust add NAME \
              DIGEST URL"
         )),
         _ => {
             let names = pins.0.keys().cloned().collect::<Vec<_>>().join(", ");
-            Err(usage_error!("several elections are pinned: {names}. Say which one with --genesis NAME", names))
+            Err(usage_error!(
+                "cli.election_ambiguous",
+                "several elections are pinned: {names}. Say which one with --genesis NAME",
+                names
+            ))
         }
     }
 }

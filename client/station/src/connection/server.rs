@@ -42,7 +42,8 @@ const HEADER_BYTES_MAX: usize = 16 << 10;
 const COMPACT_METRICS_EVERY: Duration = Duration::from_secs(5);
 
 /// Why the server cannot be created.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("registry_server")]
 #[non_exhaustive]
 pub enum ServerError {
     /// The election is real, so it needs [`RegistryServer::from_ledger`].

@@ -96,7 +96,7 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
                 (say!(
                     language,
                     "Nodes do not take something that is kept here. Tell the commission: {reason}",
-                    reason = language.fault(&reason)
+                    reason = language.translate_error(&reason)
                 ))
             }
         }
@@ -172,7 +172,7 @@ fn describe_conflict(conflict: &Conflict, language: Language) -> String {
             leaf
         ),
         (None, refusal) => {
-            let reason = refusal.map_or("", |refusal| language.say(refusal.text()));
+            let reason = refusal.map_or("", |refusal| language.localize(refusal.text()));
             say!(
                 language,
                 "The voter identified at {time} got a ballot, and the ledger refuses the identification (entry {leaf}): {reason} Write it into the station's log and tell the commission.",
@@ -200,7 +200,7 @@ fn render_reports(day: &Day, language: Language) -> Markup {
                     }
                     td {
                         @match (report.leaf, Refusal::from_number(report.refusal)) {
-                            (_, Some(refusal)) => (language.say(refusal.text())),
+                            (_, Some(refusal)) => (language.localize(refusal.text())),
                             (Some(leaf), None) if report.elsewhere == Some(true) => {
                                 (say!(language, "entry {leaf}, signed elsewhere", leaf))
                             }
@@ -222,7 +222,7 @@ async fn post_ballot_given(
     let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let identification = fields.get("identification").and_then(|id| id.parse::<RecordId>().ok());
     let result = identification.map_or(Ok(()), |id| site.desk().mark_ballot_given(&id));
-    respond_to_form(&site, language, result.map_err(|error| language.fault(&error.to_string())))
+    respond_to_form(&site, language, result.map_err(|error| language.translate_error(&error)))
 }
 
 async fn post_admitted(
@@ -233,7 +233,7 @@ async fn post_admitted(
     let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let typed = |name| parse_figure(&site, &fields, name, language);
     let counted = typed("own").and_then(|own| Ok([own, typed("other")?]));
-    let corrected = |counted| site.desk().correct_admitted(counted).map_err(|error| language.fault(&error.to_string()));
+    let corrected = |counted| site.desk().correct_admitted(counted).map_err(|error| language.translate_error(&error));
     respond_to_form(&site, language, counted.and_then(corrected))
 }
 

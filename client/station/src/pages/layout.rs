@@ -23,7 +23,7 @@ pub(super) fn parse_language(code: &str) -> Option<Language> {
 }
 
 pub(super) const fn language_code(language: Language) -> &'static str {
-    language.of("ky", "ru", "en")
+    language.select("ky", "ru", "en")
 }
 
 pub(super) fn render_page(site: &PageState, language: Language, path: &str, main: &Markup) -> Response {

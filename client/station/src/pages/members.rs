@@ -100,7 +100,7 @@ fn require_quorum<T>(site: &PageState, keys: Vec<T>, language: Language) -> Resu
 }
 
 fn signing_error(member: &SigningMember, error: &dyn Display, language: Language) -> String {
-    let error = language.fault(&error.to_string());
+    let error = language.translate_error(&error);
     say!(language, "{name} has not signed: {error}", name = member.name, error)
 }
 

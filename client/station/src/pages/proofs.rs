@@ -24,7 +24,11 @@ pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Ma
         }
         ProofStatus::Missing => language.say("The hidden counts have no proof yet.").to_owned(),
         ProofStatus::Rejected(reason) => {
-            say!(language, "The proof of the hidden counts was rejected: {reason}", reason = language.fault(reason))
+            say!(
+                language,
+                "The proof of the hidden counts was rejected: {reason}",
+                reason = language.translate_error(reason)
+            )
         }
         ProofStatus::Complaint => {
             language.say("A holder has shown that its share of the hidden counts is invalid.").to_owned()
@@ -64,5 +68,5 @@ pub(super) async fn sign_form(site: &PageState, fields: &Fields, language: Langu
         return Ok(());
     }
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
-    site.desk().prove_again(&signers).await.map_err(|error| language.fault(&error.to_string()))
+    site.desk().prove_again(&signers).await.map_err(|error| language.translate_error(&error))
 }

@@ -52,7 +52,7 @@ pub(super) fn sheet<'a>(site: &'a PageState, params: &Fields) -> Option<Sheet<'a
 async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Query(params): Query<Fields>) -> Response {
     let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let refused = site.desk().protocol_refusal().map(|reason| {
-        (false, say!(language, "No node takes the protocol: {reason}", reason = language.fault(&reason)))
+        (false, say!(language, "No node takes the protocol: {reason}", reason = language.translate_error(&reason)))
     });
     let notice = site.notices().remark.take().map(|remark| (true, remark)).or(refused);
     render_page(&site, language, "/protocol", &render_current_step(&site, language, &params, notice))
@@ -114,7 +114,7 @@ pub(super) struct FieldGroup {
 pub(super) fn field_groups(sheet: &Sheet<'_>, language: Language) -> Vec<FieldGroup> {
     let field = |constituency, place: usize| Field { constituency, place: u32::try_from(place).unwrap_or(u32::MAX) };
     let lines = sheet.form.lines.iter().enumerate().map(|(place, line)| {
-        let title = language.of(&line.title.ky, &line.title.ru, &line.title.en);
+        let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
         (field(0, place), format!("{}. {title}", line.code))
     });
     let lines = FieldGroup { title: language.say("Lines of the protocol").to_owned(), fields: lines.collect() };
@@ -131,8 +131,8 @@ pub(super) fn field_groups(sheet: &Sheet<'_>, language: Language) -> Vec<FieldGr
 /// Returns the labels of a ballot's positions: the candidates, "against all" and invalid ballots.
 fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
     let candidates = constituency.candidates.iter();
-    let names =
-        candidates.map(|one| format!("{}. {}", one.position, language.of(&one.name_ky, &one.name_ru, &one.name_ky)));
+    let names = candidates
+        .map(|one| format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ky)));
     names.chain([language.say("Against all").to_owned(), language.say("Invalid papers").to_owned()]).collect()
 }
 
@@ -378,7 +378,7 @@ fn render_signing(site: &PageState, language: Language, sheet: &Sheet<'_>, count
     html! {
         @match (count.leaf, Refusal::from_number(count.refusal)) {
             (_, Some(refusal)) => p.notice.bad {
-                (say!(language, "The ledger refuses the protocol: {reason}", reason = language.say(refusal.text())))
+                (say!(language, "The ledger refuses the protocol: {reason}", reason = language.localize(refusal.text())))
             },
             (Some(leaf), None) => p.notice { (say!(language, "The protocol is in the ledger: entry {leaf}.", leaf)) },
             (None, None) if due.is_some() => p { (language.say("Each member signs with the own passphrase.")) },
@@ -536,7 +536,7 @@ async fn post_step(
 type StepResult = Result<Option<String>, String>;
 
 fn error_message(error: &DeskError, language: Language) -> String {
-    let error = language.fault(&error.to_string());
+    let error = language.translate_error(&error);
     say!(language, "Nothing was kept or signed: {error}", error)
 }
 
@@ -608,7 +608,7 @@ async fn add_signature(site: &PageState, fields: &Fields, language: Language) ->
         site.desk().sign_protocol(&shown, key.signer()).await.map_err(|error| error_message(&error, language))?;
     match outcome {
         Some(ReportOutcome::Recorded(flags)) if !flags.is_empty() => {
-            let flags = flags.into_iter().filter_map(FlagCode::from_number).map(|flag| language.say(flag.text()));
+            let flags = flags.into_iter().filter_map(FlagCode::from_number).map(|flag| language.localize(flag.text()));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             Ok(Some(say!(language, "Recorded, with a remark: {remarks}", remarks)))
         }
@@ -671,7 +671,7 @@ fn render_recorded_figures(protocol: &Protocol, sheet: &Sheet<'_>, language: Lan
             caption { (language.say("Lines of the protocol")) }
             @for (line, form) in protocol.lines.iter().zip(&sheet.form.lines) {
                 tr {
-                    td { (line.code) ". " (language.of(&form.title.ky, &form.title.ru, &form.title.en)) }
+                    td { (line.code) ". " (language.select(&form.title.ky, &form.title.ru, &form.title.en)) }
                     td.n { @if hidden && form.discloses == 1 { "—" } @else { (line.value) } }
                 }
             }

@@ -398,10 +398,10 @@ pub(super) async fn sign_report(
     for (identification, ballot) in left {
         // If the ledger refuses this record, the list of reports shows it.
         let signed = site.desk().left_without_ballot(&signers, &identification, ballot).await;
-        signed.map_err(|error| language.fault(&error.to_string()))?;
+        signed.map_err(|error| language.translate_error(&error))?;
     }
     let reported = site.desk().report(&signers, &body).await;
-    let reported = reported.map_err(|error| language.fault(&error.to_string()))?;
+    let reported = reported.map_err(|error| language.translate_error(&error))?;
     match reported {
         ReportOutcome::Refused(_) | ReportOutcome::NotTaken(_) => {
             Err(describe_outcome(phase_name(kind, language), &reported, language))
@@ -445,13 +445,13 @@ pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: L
         ReportOutcome::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
         ReportOutcome::Recorded(flags) => {
             let flags =
-                flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.say(flag.text()));
+                flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.localize(flag.text()));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             say!(language, "{name}: recorded, with a remark: {remarks}", name, remarks)
         }
         ReportOutcome::Kept => say!(language, "{name}: signed and kept. It is sent when the line is back.", name),
         ReportOutcome::Refused(refusal) => {
-            say!(language, "{name}: refused. {reason}", name, reason = language.say(refusal.text()))
+            say!(language, "{name}: refused. {reason}", name, reason = language.localize(refusal.text()))
         }
         ReportOutcome::NotTaken(reason) => say!(language, "{name}: refused. {reason}", name, reason),
     }

@@ -102,12 +102,12 @@ pub(super) async fn sign_answers(
     };
     if fields.contains_key(SCANNER_FAILED) && desk.can_report_scanner_failure() {
         let outcome = desk.report_scanner_failure(signers).await;
-        check(desk.unit(), Setup::ScannerFailed, outcome.map_err(|error| language.fault(&error.to_string()))?)?;
+        check(desk.unit(), Setup::ScannerFailed, outcome.map_err(|error| language.translate_error(&error))?)?;
     }
     for unit in desk.mobile_boxes() {
         if fields.get(&box_field(unit)).is_some_and(|answer| answer == UNUSED) {
             let outcome = desk.report_unused_box(signers, unit).await;
-            check(unit, Setup::Unused, outcome.map_err(|error| language.fault(&error.to_string()))?)?;
+            check(unit, Setup::Unused, outcome.map_err(|error| language.translate_error(&error))?)?;
         }
     }
     Ok(())

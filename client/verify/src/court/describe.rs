@@ -168,7 +168,7 @@ impl<'a> Signers<'a> {
         };
         if let Some((name, _)) = organisations.find(|(_, entry)| holds(entry)) {
             let known = self.trust.election().organisations.iter().find(|one| one.name == name);
-            let title = known.map(|one| language.of(&one.title.ky, &one.title.ru, &one.title.en));
+            let title = known.map(|one| language.select(&one.title.ky, &one.title.ru, &one.title.en));
             return title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned();
         }
         match self.granted.get(key) {
@@ -242,7 +242,7 @@ fn subject(subject: &Subject, language: Language) -> String {
 fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<(&'static str, String)> {
     let title = &verified.trust.election().title;
     let mut facts = vec![
-        (language.say("Election"), language.of(&title.ky, &title.ru, &title.en).to_owned()),
+        (language.say("Election"), language.select(&title.ky, &title.ru, &title.en).to_owned()),
         (language.say("Election id"), verified.trust.election_id().to_string()),
         (
             language.say("A real election"),
@@ -362,12 +362,12 @@ fn describe_body(item: &VerifiedItem, language: Language) -> Option<String> {
 pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
     match verdict {
         Verdict::Refused(refusal) => {
-            say!(language, "refused: {why} ({code})", why = language.say(refusal.text()), code = refusal.slug())
+            say!(language, "refused: {why} ({code})", why = language.localize(refusal.text()), code = refusal.slug())
         }
         verdict if verdict.flags().is_empty() => language.say("accepted").to_owned(),
         verdict => {
             let flags = verdict.flags().iter().map(|flag| match FlagCode::from_number(flag.code) {
-                Some(known) => format!("{} ({})", language.say(known.text()), known.slug()),
+                Some(known) => format!("{} ({})", language.localize(known.text()), known.slug()),
                 None => flag.code.to_string(),
             });
             say!(language, "accepted with flags: {flags}", flags = flags.collect::<Vec<_>>().join(" "))

@@ -29,7 +29,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
             let form = definition.form(&body.form, body.form_version)?;
             let title = |code: &str| form.lines.iter().find(|line| line.code == code).map(|line| &line.title);
             let line = |line: &tamga_ledger::kinds::LineValue| {
-                let title = title(&line.code).map(|title| language.of(&title.ky, &title.ru, &title.en));
+                let title = title(&line.code).map(|title| language.select(&title.ky, &title.ru, &title.en));
                 format!("{}. {}: {}", line.code, title.unwrap_or_default(), line.value)
             };
             let Scope::Unit(unit) = record.scope else { return None };
@@ -48,7 +48,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
         // attribute votes to the wrong candidates.
         let constituency = definition.constituency(constituency).filter(|one| one.positions() == counts.len())?;
         let names = constituency.candidates.iter();
-        let names = names.map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
+        let names = names.map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
         let last = [language.say("against all"), language.say("invalid")];
         figures.extend(names.chain(last).zip(&counts).map(|(name, count)| format!("{name}: {count}")));
     }
@@ -62,7 +62,7 @@ pub(super) fn describe_location(subject: &Subject, definition: &Definition, lang
             return None;
         }
         let title = &definition.constituency(number)?.title;
-        let name = language.of(&title.ky, &title.ru, &title.en);
+        let name = language.select(&title.ky, &title.ru, &title.en);
         Some(format!("{} № {number}, {name}", language.say("constituency")))
     };
     match subject {

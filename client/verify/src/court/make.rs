@@ -37,7 +37,8 @@ pub struct BundleRequest<'a> {
 }
 
 /// Why a bundle cannot be made.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("court_bundle")]
 #[non_exhaustive]
 pub enum MakeError {
     /// The source could not be read, or its data failed verification.

@@ -66,7 +66,8 @@ pub enum UpdateStep {
 }
 
 /// The reason a mirror was not updated. The published copy is unchanged.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("mirror")]
 #[non_exhaustive]
 pub enum MirrorError {
     /// The source could not be read, or its data failed verification.

@@ -103,7 +103,7 @@ impl PlainPage<'_> {
     }
 
     fn title<'t>(&self, title: &'t Title) -> &'t str {
-        self.language.of(&title.ky, &title.ru, &title.en)
+        self.language.select(&title.ky, &title.ru, &title.en)
     }
 
     fn name<'t>(&self, candidate: &'t Candidate) -> &'t str {

@@ -21,7 +21,8 @@ const STATE_BYTES_MAX: u64 = 16 << 20;
 const HISTORY_FILE: &str = "history";
 
 /// An error that stops the monitor.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("monitor")]
 #[non_exhaustive]
 pub enum MonitorError {
     /// One of the monitor's own files cannot be read or written.

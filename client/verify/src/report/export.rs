@@ -177,7 +177,7 @@ impl TableBuilder<'_> {
 
     fn constituency(&self, number: u32) -> Cell {
         let title = self.definition.constituency(number).map(|known| &known.title);
-        title.map(|title| self.language.of(&title.ky, &title.ru, &title.en)).into()
+        title.map(|title| self.language.select(&title.ky, &title.ru, &title.en)).into()
     }
 
     fn station(&self, number: u32) -> Cell {
@@ -189,7 +189,7 @@ impl TableBuilder<'_> {
         let Some(Constituency { candidates, .. }) = known else { return Cell::Empty };
         let last = [self.language.say("against all"), self.language.say("invalid")];
         match candidates.get(place) {
-            Some(one) => self.language.of(&one.name_ky, &one.name_ru, &one.name_ru).into(),
+            Some(one) => self.language.select(&one.name_ky, &one.name_ru, &one.name_ru).into(),
             None => last.get(place - candidates.len()).copied().into(),
         }
     }

@@ -16,7 +16,7 @@ pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, languag
     };
     let name = |position: u32| {
         let found = known.candidates.iter().find(|candidate| candidate.position == position);
-        found.map_or("?", |one| language.of(&one.name_ky, &one.name_ru, &one.name_ru))
+        found.map_or("?", |one| language.select(&one.name_ky, &one.name_ru, &one.name_ru))
     };
     let names = |positions: &mut dyn Iterator<Item = u32>| positions.map(name).collect::<Vec<_>>().join(", ");
     let certain = names(&mut going_on.iter().map(|one| one.position));

@@ -110,7 +110,7 @@ pub(super) fn candidate_names(
     language: Language,
 ) -> String {
     let candidates = positions.filter_map(|position| known.candidates.iter().find(|one| one.position == position));
-    let names: Vec<&str> = candidates.map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru)).collect();
+    let names: Vec<&str> = candidates.map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru)).collect();
     names.join(", ")
 }
 

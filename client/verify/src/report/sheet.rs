@@ -80,7 +80,7 @@ pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (Str
 pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Language) -> Markup {
     html! {
         h1 { (what) }
-        p.election { (language.of(&title.ky, &title.ru, &title.en)) }
+        p.election { (language.select(&title.ky, &title.ru, &title.en)) }
         @if rehearsal {
             p.trial { (language.say("A rehearsal: no real election.")) }
         }
@@ -146,7 +146,7 @@ pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, lang
     let row = |organisation: &tamga_ledger::policy::Name| {
         let name = organisation.to_string();
         let known = trust.election().organisations.iter().find(|one| one.name == name);
-        let title = known.map(|one| language.of(&one.title.ky, &one.title.ru, &one.title.en).to_owned());
+        let title = known.map(|one| language.select(&one.title.ky, &one.title.ru, &one.title.en).to_owned());
         let times = checkpoint.cosignatures().iter().filter(|one| one.organisation.as_ref() == Some(organisation));
         let time = times.map(|one| one.time_s).min().map(|time_s| local_time(time_s.saturating_mul(1_000)));
         let title = title.filter(|title| !title.is_empty() && *title != name);

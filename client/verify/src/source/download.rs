@@ -20,7 +20,8 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, Open};
 
 /// The reason a download failed.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("download")]
 #[non_exhaustive]
 pub enum DownloadError {
     /// The source could not be read.

@@ -239,7 +239,7 @@ impl Source for HttpSource {
         let unreadable = |what: String| SourceError::Unreadable { place: place.clone(), what };
         // The answer is unsigned and users act on it, so the server's certificate must be known.
         let request = self.strict.post(&place).header("Content-Type", "application/json");
-        let request = request.header("Accept-Language", language.of("ky", "ru", "en"));
+        let request = request.header("Accept-Language", language.select("ky", "ru", "en"));
         let sent = request.send(question.to_string());
         let mut response = sent.map_err(|error| Self::unreadable(&place, &error))?;
         let mut body = Vec::new();

@@ -280,7 +280,8 @@ impl<S: Source + ?Sized> Source for Arc<S> {
 }
 
 /// An error from reading a source.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("source")]
 #[non_exhaustive]
 pub enum SourceError {
     /// The source is unreachable, or an I/O error occurred.

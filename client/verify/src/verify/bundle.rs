@@ -53,7 +53,8 @@ pub struct ProofBundle {
 }
 
 /// The reason a file is not a valid proof bundle.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("bundle_file")]
 #[non_exhaustive]
 pub enum BundleFileError {
     /// The encoding is not canonical.

@@ -24,7 +24,8 @@ pub enum FailureKind {
 }
 
 /// Why something does not verify, or could not be checked.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("verify")]
 #[non_exhaustive]
 pub enum VerifyError {
     /// The source could not be read, or a file is missing or malformed.

@@ -46,7 +46,8 @@ pub enum TransitChange {
 }
 
 /// The reason a file is not a proof.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("no_receipt")]
 #[non_exhaustive]
 pub enum NoReceipt {
     /// The file is empty.
@@ -85,7 +86,8 @@ pub enum NoReceipt {
 }
 
 /// A common file type, recognised by its first bytes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("verify_file")]
 #[non_exhaustive]
 pub enum Everyday {
     /// An email, which may have the receipt attached.

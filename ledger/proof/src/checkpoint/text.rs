@@ -20,7 +20,8 @@ pub const ORIGIN_BYTES_MAX: usize = KEY_NAME_BYTES_MAX;
 const BLAKE3_LINE: &str = "blake3 ";
 
 /// An error from parsing the text of a checkpoint.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("checkpoint")]
 pub enum CheckpointError {
     /// The text does not have exactly four lines.
     #[error("a checkpoint is origin, size, SHA-256 root and a blake3 line, each ending in a newline; found {0} lines")]

@@ -9,7 +9,8 @@ use crate::policy::{Evaluation, Name, Policy, Witness};
 use std::sync::Arc;
 
 /// The reason why a note was not accepted as a checkpoint under a policy.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("checkpoint_verify")]
 pub enum CheckpointVerifyError {
     /// The bytes are not a signed note.
     #[error("not a signed note: {0}")]

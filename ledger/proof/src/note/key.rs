@@ -13,7 +13,8 @@ use sha2::{Digest, Sha256};
 pub const KEY_NAME_BYTES_MAX: usize = 255;
 
 /// An error from parsing or constructing a verifier key.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("verifier_key")]
 pub enum VerifierKeyError {
     /// The text does not have the form `name+hash+key`.
     #[error("a verifier key is written name+hash+base64; a plus sign is missing")]

@@ -17,7 +17,8 @@ pub const NOTE_SIGNATURES_MAX: usize = 64;
 pub const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
 
 /// An error from parsing or building a signed note.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("note")]
 pub enum NoteError {
     /// The note is larger than [`NOTE_BYTES_MAX`].
     #[error("the note has {0} bytes; at most 65536 are read")]

@@ -13,7 +13,8 @@ use crate::sign::{Signer, SignerError};
 const TIME_MAX_S: u64 = i64::MAX as u64;
 
 /// Why a signature does not verify under a key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("signature")]
 pub enum SignatureError {
     /// The line's name or key hash does not match the key.
     #[error("the signature line names another key")]
@@ -35,7 +36,8 @@ pub enum SignatureError {
 }
 
 /// An error from cosigning a note.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("cosign")]
 pub enum CosignError {
     /// The timestamp is later than the specification allows.
     #[error("time {0} s is above 2^63 - 1, the latest a cosignature may state")]

@@ -47,7 +47,8 @@ pub struct CounterExample {
 }
 
 /// The reason why a policy fails the intersection check.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("intersection")]
 pub enum IntersectionError {
     /// Two satisfying sets have too few organisations in common.
     #[error(

@@ -20,7 +20,8 @@ pub const NAME_BYTES_MAX: usize = 255;
 pub const URL_BYTES_MAX: usize = 2048;
 
 /// A policy parse error, with its line number.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("policy")]
 #[error("trust policy, line {line}: {problem}")]
 pub struct PolicyError {
     /// The line number, starting at 1.
@@ -30,7 +31,8 @@ pub struct PolicyError {
 }
 
 /// A problem with one line of a policy.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("policy_problem")]
 pub enum PolicyProblem {
     /// The whole text is too long.
     #[error("the text has {0} bytes; at most 262144 are read")]

@@ -7,7 +7,8 @@ pub const ENTRIES_PER_BUNDLE: usize = 256;
 pub const ENTRY_BYTES_MAX: usize = u16::MAX as usize;
 
 /// An error from encoding or decoding an entry bundle.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("entry_bundle")]
 pub enum BundleError {
     /// The bundle has more than 256 entries.
     #[error("an entry bundle holds at most 256 entries; there are more, from byte {at} on")]

@@ -37,7 +37,8 @@ pub struct TreeHead {
 }
 
 /// An error from restoring a stored frontier.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("frontier")]
 pub enum FrontierError {
     /// The number of hashes does not match the size. A tree of size n has one complete subtree per set bit of n.
     #[error("a frontier of size {size} has {expected} subtree hashes, but {actual} were given")]

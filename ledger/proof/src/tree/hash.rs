@@ -15,7 +15,8 @@ use sha2::{Digest, Sha256};
 pub struct Hash([u8; 32]);
 
 /// An error from parsing a [`Hash`](struct@Hash).
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("hash_parse")]
 pub enum HashParseError {
     /// Not 64 lower-case hexadecimal digits.
     #[error("a hash is written as 64 lower-case hexadecimal digits; these {length} bytes are not that")]

@@ -24,7 +24,8 @@ pub struct MultiProof<H> {
 }
 
 /// An error from verifying a proof for several leaves.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("multi_proof")]
 pub enum MultiProofError {
     /// The list of leaves is empty or not in ascending order.
     #[error("the leaves are not one or more in ascending order")]

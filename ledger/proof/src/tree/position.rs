@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 pub const POSITION_MAX: u64 = (1 << 53) - 1;
 
 /// An invalid leaf index or tree size.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("tree_position")]
 pub enum PositionError {
     /// A tree size above [`POSITION_MAX`].
     #[error("tree size {0} is above the limit of 2^53 - 1")]

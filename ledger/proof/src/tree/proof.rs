@@ -13,7 +13,8 @@ use super::position::{LeafIndex, TreeSize};
 pub const PROOF_HASHES_MAX: usize = 64;
 
 /// An error from building or verifying a proof.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("proof")]
 pub enum ProofError {
     /// More than [`PROOF_HASHES_MAX`] hashes.
     #[error("the proof has {0} hashes; no tree needs more than 64")]

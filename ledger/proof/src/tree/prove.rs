@@ -35,7 +35,8 @@ where
 }
 
 /// An error from building a proof.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("prove")]
 pub enum ProveError<E> {
     /// No such proof exists.
     #[error(transparent)]

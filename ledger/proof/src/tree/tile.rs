@@ -20,7 +20,8 @@ const LEVEL_MAX: u8 = 63;
 const PATH_BYTES_MAX: usize = 64;
 
 /// An invalid tile or tile path.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("tile")]
 pub enum TileError {
     /// The text is not a canonical tile path.
     #[error(

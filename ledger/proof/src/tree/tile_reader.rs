@@ -16,7 +16,8 @@ use super::tile::{TILE_HEIGHT, TILE_WIDTH, TileError, TileKind, TilePath, comple
 const CACHED_TILES_MAX: usize = 64;
 
 /// An error from reading a hash out of tiles.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("tile_read")]
 pub enum TileReadError<E> {
     /// The source failed.
     #[error("a tile could not be read: {0}")]

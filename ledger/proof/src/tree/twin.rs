@@ -8,7 +8,8 @@ use super::position::{LeafIndex, TreeSize};
 use super::proof::{ConsistencyProof, InclusionProof, ProofError};
 
 /// A proof error, tagged with the tree in which it occurred.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("twin_proof")]
 pub enum TwinProofError {
     /// The SHA-256 tree.
     #[error("SHA-256 tree: {0}")]

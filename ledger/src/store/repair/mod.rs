@@ -281,7 +281,8 @@ pub struct RepairSummary {
 }
 
 /// The reason why a ledger was not repaired. Nothing has been changed unless the variant says otherwise.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("repair")]
 #[non_exhaustive]
 pub enum RepairError {
     /// A file cannot be read or written.

@@ -4,7 +4,8 @@ use super::csv_rows::{COLUMNS_MAX, ROW_BYTES_MAX};
 use std::io;
 
 /// The quantity by which a workbook exceeds a limit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("table_limit")]
 pub enum Measure {
     /// The size of the file.
     #[error("MiB")]
@@ -24,7 +25,8 @@ pub enum Measure {
 }
 
 /// Why a row cannot be trusted. Messages never repeat a cell, which may hold a personal number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("table_row")]
 #[non_exhaustive]
 pub enum Defect {
     /// The row has the wrong number of cells, so its values may be in the wrong columns.
@@ -82,7 +84,8 @@ pub enum Defect {
 }
 
 /// Why a table cannot be used as a whole.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("table")]
 #[non_exhaustive]
 pub enum TableError {
     /// The file cannot be read.

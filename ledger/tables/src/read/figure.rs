@@ -11,7 +11,8 @@
 use super::names::trimmed;
 
 /// Why a cell is not a whole number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("table_number")]
 #[non_exhaustive]
 pub enum NotWhole {
     /// The cell is empty.

@@ -94,7 +94,8 @@ pub enum Form {
 }
 
 /// Why a table cannot be written.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("table_write")]
 pub enum WriteError {
     /// The table exceeds the size of a sheet.
     #[error("{rows} rows and {columns} columns do not fit into a spreadsheet: save the table as CSV")]

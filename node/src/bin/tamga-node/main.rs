@@ -81,12 +81,12 @@ fn language() -> Language {
 
 /// Translates formatted English text, line by line, into the selected language.
 fn translate(text: &str) -> String {
-    if language() == Language::En || text.starts_with(['{', '[']) {
+    if text.starts_with(['{', '[']) {
         return text.to_owned();
     }
     let line = |line: &str| {
         let trimmed = line.trim_start();
-        format!("{}{}", &line[..line.len() - trimmed.len()], language().fault(trimmed))
+        format!("{}{}", &line[..line.len() - trimmed.len()], language().translate_error(trimmed))
     };
     text.split('\n').map(line).collect::<Vec<_>>().join("\n")
 }

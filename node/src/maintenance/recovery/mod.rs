@@ -56,7 +56,8 @@ const ROUND_ENTRIES: u64 = 4_096;
 const ROUND_BYTES: usize = 8 << 20;
 
 /// The reason a recovery failed. Nothing has changed unless the error says otherwise.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("recover")]
 #[non_exhaustive]
 pub enum RecoverError {
     /// The genesis record, keys or configuration are invalid or unreadable.

@@ -67,7 +67,8 @@ pub struct RepairOptions {
 }
 
 /// Why a repair could not start.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("repair_command")]
 #[non_exhaustive]
 pub enum RepairCommandError {
     /// The genesis record, keys or configuration cannot be used.
@@ -331,7 +332,8 @@ fn predict_remedy(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool)
 }
 
 /// Why a repair did not finish.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("repair_failure")]
 pub(crate) enum RepairFailure {
     #[error(transparent)]
     Ledger(#[from] RepairError),

@@ -126,7 +126,7 @@ fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> 
     for constituency in definition.constituencies() {
         let title = &constituency.title;
         if constituencies > 1 {
-            lines.push(format!("  {}:", language.of(&title.ky, &title.ru, &title.en)));
+            lines.push(format!("  {}:", language.select(&title.ky, &title.ru, &title.en)));
         }
         let registered = definition.registration_order(constituency.number).unwrap_or_default();
         for Candidate { position, name_ky, name_ru, .. } in &constituency.candidates {

@@ -6,7 +6,8 @@ use tamga_keys::CardError;
 use tamga_verify::evidence::Language;
 
 /// The reason a draft cannot be assembled or must not be signed.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("ceremony")]
 #[non_exhaustive]
 pub enum CeremonyError {
     /// An organisation's card is invalid.
@@ -54,7 +55,7 @@ pub enum CeremonyError {
         closes: String,
     },
     /// A value in the draft differs from the election's definition.
-    #[error("DO NOT SIGN: {}", .0.in_words(Language::En))]
+    #[error("DO NOT SIGN: {}", tamga_words::source_english(|english| Contradiction::in_words(.0, english)))]
     Contradiction(Contradiction),
     /// The definition has a majority rule, which this rules version does not support.
     #[error(
@@ -76,6 +77,6 @@ impl CeremonyError {
     /// Returns the error message in `language`.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
-        language.fault(&self.to_string())
+        language.translate_error(self)
     }
 }

@@ -14,7 +14,8 @@ const CANDIDATE: &[&str] =
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 
 /// Why a row's counts do not fit the ballot of constituency `number`.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("counts_columns")]
 pub(super) enum ArrangeError {
     #[error(
         "the heading of column {column} names no position on the ballot of constituency {number}, or names one twice: \

@@ -48,7 +48,8 @@ const CONSTITUENCY_NAMES: &[&str] = &[
 ];
 
 /// An error from importing a table.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("import")]
 pub enum ImportError {
     /// The table as a whole is unusable.
     #[error(transparent)]
@@ -66,7 +67,8 @@ pub struct RowFaults {
 }
 
 /// An error in one row of a table.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("row_fault")]
 #[non_exhaustive]
 pub enum RowFault {
     /// The cell does not contain a constituency number.

@@ -90,7 +90,8 @@ pub struct SecondRound {
 }
 
 /// The reason a second round cannot be generated from a ledger.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("second_round")]
 #[non_exhaustive]
 pub enum SecondRoundError {
     /// Every constituency has a winner, or no majority is required.
@@ -134,7 +135,7 @@ impl SecondRoundError {
     /// Returns the error message in the given language.
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
-        language.fault(&self.to_string())
+        language.translate_error(self)
     }
 }
 

@@ -10,7 +10,8 @@ use tamga_ledger::state::State;
 use tamga_ledger::tally::tally;
 
 /// A way in which a second round's definition contradicts the first round's ledger.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("carried_keys")]
 #[non_exhaustive]
 pub enum Discrepancy {
     /// `[follows]` or the list of keys names another checkpoint or result.

@@ -90,7 +90,7 @@ pub(crate) fn resume_audit_with_earlier(
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     let (audited, checkpoint) = run_audit(opened, cache, earlier, output)?;
     if let Some(why) = &audited.memory_unused {
-        output.print_notice(&output.language().fault(why));
+        output.print_notice(&output.language().translate_error(why));
     }
     Ok((audited, checkpoint))
 }

@@ -1,5 +1,4 @@
-//! All failure handling: the [`Failure`] type, its translated messages, how it is printed, and the exit code. JSON
-//! output carries the English message, because programs compare it.
+//! All failure handling: the [`Failure`] type, its translated messages, how it is printed, and the exit code.
 
 use super::output::{Output, headline};
 use serde::Serialize;
@@ -16,7 +15,7 @@ use tamga_ledger::evidence::EvidenceError;
 
 use tamga_ledger::note::{CheckpointVerifyError, KeyName};
 use tamga_ledger::receipt::ReceiptError;
-use tamga_words::{Language, say};
+use tamga_words::{Language, ToMessage, error_code, say, source_english};
 
 /// The reason a command exits with a nonzero code.
 pub(crate) enum Failure {
@@ -28,16 +27,26 @@ pub(crate) enum Failure {
     Usage(LocalizedMessage),
 }
 
-/// A message in all three languages.
+/// An error's code, and its message in all three languages.
 pub(crate) struct LocalizedMessage {
+    code: &'static str,
+    /// The English of the source code, which JSON carries as `error`.
+    source: String,
     ky: String,
     ru: String,
     en: String,
 }
 
 impl LocalizedMessage {
+    /// Returns a failure with the same code, whose message is `change` applied to this one.
+    fn map(&self, change: impl Fn(&str, Language) -> String) -> Failure {
+        let [ky, ru, en] = Language::ALL.map(|language| change(self.get(language), language));
+        let source = source_english(|english| change(&self.source, english));
+        Failure::Usage(Self { code: self.code, source, ky, ru, en })
+    }
+
     pub(crate) fn get(&self, language: Language) -> &str {
-        language.of(&self.ky, &self.ru, &self.en)
+        language.select(&self.ky, &self.ru, &self.en)
     }
 }
 
@@ -45,10 +54,8 @@ impl Failure {
     /// Appends the list of built-in alternatives to an error about an unreadable file.
     pub(crate) fn with_builtin_names(self, known: &str) -> Self {
         match self {
-            Self::Usage(message) => localized_error(|language| {
-                let what = message.get(language);
-                say!(language, "{what}; those that come with the program: {known}", what, known)
-            }),
+            Self::Usage(message) => message
+                .map(|what, language| say!(language, "{what}; those that come with the program: {known}", what, known)),
             other => other,
         }
     }
@@ -70,70 +77,71 @@ fn exit_code(weight: FailureKind) -> ExitCode {
     }
 }
 
-/// Wraps and translates an English error message from a library.
-pub(crate) fn library_error(what: impl Display) -> Failure {
-    let what = what.to_string();
-    localized_error(|language| language.fault(&what))
+/// Wraps and translates an error from a library.
+pub(crate) fn library_error(error: impl ToMessage) -> Failure {
+    let message = error.to_message();
+    localized_error(error_code(&message), |language| language.translate_error(&message))
 }
 
-/// Builds a usage failure from a function that produces the message in a given language.
-pub(crate) fn localized_error(say: impl Fn(Language) -> String) -> Failure {
-    Failure::Usage(LocalizedMessage { ky: say(Language::Ky), ru: say(Language::Ru), en: say(Language::En) })
+/// Builds a usage failure from its code and a function that produces the message in a given language.
+pub(crate) fn localized_error(code: &'static str, say: impl Fn(Language) -> String) -> Failure {
+    let [ky, ru, en] = Language::ALL.map(&say);
+    Failure::Usage(LocalizedMessage { code, source: source_english(say), ky, ru, en })
 }
 
-/// Joins usage failures, one per line. If there is any other kind of failure, returns that alone.
+/// Joins usage failures, one per line, under the first one's code. If there is any other kind of failure, returns that
+/// alone.
 pub(crate) fn join_errors(failures: impl IntoIterator<Item = Failure>) -> Failure {
-    let mut sentences = Vec::new();
+    let mut messages = Vec::new();
     for failure in failures {
         match failure {
-            Failure::Usage(sentence) => sentences.push(sentence),
+            Failure::Usage(message) => messages.push(message),
             other => return other,
         }
     }
-    localized_error(|language| sentences.iter().map(|one| one.get(language)).collect::<Vec<_>>().join("\n"))
+    let join = |text: &dyn Fn(&LocalizedMessage) -> &str| messages.iter().map(text).collect::<Vec<_>>().join("\n");
+    let [ky, ru, en] = Language::ALL.map(|language| join(&|message| message.get(language)));
+    let code = messages.first().map_or("other", |message| message.code);
+    Failure::Usage(LocalizedMessage { code, source: join(&|message| &message.source), ky, ru, en })
 }
 
-/// Builds a translated usage failure: `usage_error!("there is no unit {unit}", unit)`. Error messages in
-/// placeholders are translated too.
+/// Builds a usage failure from its code, its English text and the values of its placeholders:
+/// `usage_error!("cli.unknown_unit", "there is no unit {unit}", unit)`. Errors among the values are translated too.
 macro_rules! usage_error {
-    ($english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
-        $crate::support::error::localized_error(|language| {
-            tamga_words::say!(
-                language,
-                $english
-                $(, $name = language.fault(&tamga_words::say!(@ $name $(= $value)?).to_string()))*
-            )
-        })
-    };
+    ($code:literal, $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
+        const { tamga_words::check($english, &[$(stringify!($name)),*]) };
+        let arguments = vec![$((stringify!($name), tamga_words::message!(*tamga_words::say!(@ $name $(= $value)?)))),*];
+        $crate::support::error::library_error(tamga_words::Message::Coded { code: $code, template: $english, arguments })
+    }};
 }
 pub(crate) use usage_error;
 
 /// Returns the failure for a file that cannot be read.
-pub(crate) fn read_error(path: &Path, error: impl Display) -> Failure {
+pub(crate) fn read_error(path: &Path, error: impl ToMessage) -> Failure {
     let path = path.display();
-    usage_error!("cannot read {path}: {error}", path, error)
+    usage_error!("cli.read_failed", "cannot read {path}: {error}", path, error)
 }
 
 /// Returns the failure for a file that cannot be written.
-pub(crate) fn write_error(path: &Path, error: impl Display) -> Failure {
+pub(crate) fn write_error(path: &Path, error: impl ToMessage) -> Failure {
     let path = path.display();
-    usage_error!("cannot write {path}: {error}", path, error)
+    usage_error!("cli.write_failed", "cannot write {path}: {error}", path, error)
 }
 
 /// Returns the failure for a file with invalid contents.
-pub(crate) fn invalid_file(path: &Path, error: impl Display) -> Failure {
+pub(crate) fn invalid_file(path: &Path, error: impl ToMessage) -> Failure {
     let path = path.display();
-    usage_error!("{path}: {error}", path, error)
+    usage_error!("cli.invalid_file", "{path}: {error}", path, error)
 }
 
 /// Returns the failure for an organisation that is not in the election.
 pub(crate) fn unknown_organisation(name: impl Display) -> Failure {
-    usage_error!("there is no organisation “{name}”", name)
+    usage_error!("cli.unknown_organisation", "there is no organisation “{name}”", name)
 }
 
 /// Returns the failure for a constituency that is not in the election.
 pub(crate) fn unknown_constituency(number: u32) -> Failure {
-    usage_error!("there is no constituency {number}", number)
+    usage_error!("cli.unknown_constituency", "there is no constituency {number}", number)
 }
 
 /// Returns a failure's message, or an empty string if it has already been printed.
@@ -147,10 +155,9 @@ pub(crate) fn describe_failure(failure: &Failure, language: Language) -> String 
 
 /// Translates an error. Text from third-party programs is left unchanged.
 pub(crate) fn describe_verify_error(error: &VerifyError, language: Language) -> String {
-    describe_proof_error(error, language).unwrap_or_else(|| match language {
-        Language::En => error.to_string(),
-        _ => describe_source_error(error, language).unwrap_or_else(|| language.fault(&error.to_string())),
-    })
+    describe_proof_error(error, language)
+        .or_else(|| describe_source_error(error, language).filter(|_| language != Language::En))
+        .unwrap_or_else(|| language.translate_error(error))
 }
 
 /// Translates source errors whose English text is just a location and a cause, adding what is wrong with the location.
@@ -158,22 +165,22 @@ fn describe_source_error(error: &VerifyError, language: Language) -> Option<Stri
     let (VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error))) = error else { return None };
     let (place, error) = match error {
         SourceError::Unreadable { place, what } => {
-            let error = language.fault(what);
+            let error = language.translate_error(what);
             return Some(say!(language, "cannot read {path}: {error}", path = place, error));
         }
-        SourceError::Malformed { place, what } => (place, what.clone()),
-        SourceError::Tile { place, error } => (place, error.to_string()),
-        SourceError::Bundle { place, error } => (place, error.to_string()),
+        SourceError::Malformed { place, what } => (place, what.to_message()),
+        SourceError::Tile { place, error } => (place, error.to_message()),
+        SourceError::Bundle { place, error } => (place, error.to_message()),
         _ => return None,
     };
-    Some(say!(language, "{place} is damaged: {error}", place, error = language.fault(&error)))
+    Some(say!(language, "{place} is damaged: {error}", place, error = language.translate_error(&error)))
 }
 
 /// Converts an error from the drafting rules, which have their own translations.
 pub(crate) fn draft_error(error: DraftError) -> Failure {
     match error {
         DraftError::Verify(error) => Failure::Verify(*error),
-        error => localized_error(|language| error.message(language)),
+        error => localized_error(error.code(), |language| error.message(language)),
     }
 }
 
@@ -185,10 +192,26 @@ pub(crate) fn embargo_error(ends_ms: u64) -> Failure {
 /// The JSON output for a failure.
 #[derive(Serialize)]
 struct ErrorOutput {
+    /// The stable code that programs should compare.
+    code: &'static str,
+    /// The English message for people. Its wording may change.
+    message: String,
+    /// The English message in its original wording, for programs that were written before there were codes.
     error: String,
     /// The number of the audit check that failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<u16>,
+}
+
+impl ErrorOutput {
+    fn from_verify_error(error: &VerifyError) -> Self {
+        Self {
+            code: error_code(error),
+            message: describe_verify_error(error, Language::En),
+            error: error.to_string(),
+            number: error.check().map(Check::number),
+        }
+    }
 }
 
 impl Output {
@@ -206,24 +229,28 @@ impl Output {
     /// Prints a failure unless it was already printed, and returns the exit code.
     pub(crate) fn report_failure(&self, command: &str, failure: Failure) -> ExitCode {
         let language = self.language();
-        let mut number = None;
         let (kind, text, error) = match failure {
             Failure::Reported(kind) => return exit_code(kind),
             Failure::Verify(error) => {
-                number = error.check().map(Check::number);
                 let prefix = match error.weight() {
                     FailureKind::Refuted => headline(false, language),
                     FailureKind::Unchecked => language.say("could not check"),
                 };
-                (error.weight(), format!("{prefix}: {}", describe_verify_error(&error, language)), error.to_string())
+                (
+                    error.weight(),
+                    format!("{prefix}: {}", describe_verify_error(&error, language)),
+                    ErrorOutput::from_verify_error(&error),
+                )
             }
             Failure::Usage(message) => {
-                (FailureKind::Unchecked, format!("tamga {command}: {}", message.get(language)), message.en)
+                let text = format!("tamga {command}: {}", message.get(language));
+                let LocalizedMessage { code, source, en, .. } = message;
+                (FailureKind::Unchecked, text, ErrorOutput { code, message: en, error: source, number: None })
             }
         };
         if self.is_json() {
             let outcome = if kind == FailureKind::Refuted { "refuted" } else { "unchecked" };
-            self.print(command, outcome, &ErrorOutput { error, number }, String::new);
+            self.print(command, outcome, &error, String::new);
         } else {
             let _ = writeln!(std::io::stderr(), "{text}");
         }
@@ -236,7 +263,7 @@ impl Output {
 fn describe_proof_error(error: &VerifyError, language: Language) -> Option<String> {
     match error {
         VerifyError::OtherElection { pinned, found, title, rehearsal } => {
-            let name = language.of(&title.ky, &title.ru, &title.en);
+            let name = language.select(&title.ky, &title.ru, &title.en);
             let what = election_kind(*rehearsal, language);
             Some(say!(
                 language,
@@ -247,7 +274,7 @@ fn describe_proof_error(error: &VerifyError, language: Language) -> Option<Strin
                 pinned
             ))
         }
-        VerifyError::NoReceipt(cause) => Some(language.fault(&cause.to_string())),
+        VerifyError::NoReceipt(cause) => Some(language.translate_error(&cause)),
         other => describe_checkpoint_error(checkpoint_error(other)?, language),
     }
 }

@@ -28,8 +28,9 @@ pub(crate) fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Seria
 /// Reads a text that an editor may have saved with a byte order mark, CR LF or as UTF-16.
 pub(crate) fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String, Failure> {
     let bytes = disk.read(path, max).map_err(|error| read_error(path, error))?;
-    let text = tamga_keys::decode_text(&bytes)
-        .ok_or_else(|| usage_error!("{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display()))?;
+    let text = tamga_keys::decode_text(&bytes).ok_or_else(|| {
+        usage_error!("cli.not_text", "{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display())
+    })?;
     Ok(text.as_str().to_owned())
 }
 

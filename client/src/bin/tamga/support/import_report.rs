@@ -87,7 +87,7 @@ pub(crate) fn report_import_error(command: &str, table: &Path, error: ImportErro
     output.print(command, "faults", &content, || {
         let row = language.say("row");
         let line =
-            |(line, fault): &(u64, RowFault)| format!("{table}, {row} {line}: {}", language.fault(&fault.to_string()));
+            |(line, fault): &(u64, RowFault)| format!("{table}, {row} {line}: {}", language.translate_error(&fault));
         let mut lines: Vec<String> = faults.list.iter().take(ROW_ERRORS_SHOWN_MAX).map(line).collect();
         if faults.list.len() > ROW_ERRORS_SHOWN_MAX {
             lines.push(format!("{} {}", language.say("and more:"), faults.list.len() - ROW_ERRORS_SHOWN_MAX));

@@ -148,18 +148,18 @@ pub(crate) fn translate_verdict(verdict: &str, language: Language) -> String {
     if let Some(code) = verdict.strip_prefix("refused: ")
         && let Some(refusal) = Refusal::ALL.iter().find(|refusal| refusal.slug() == code)
     {
-        return say!(language, "refused: {why} ({code})", why = language.say(refusal.text()), code);
+        return say!(language, "refused: {why} ({code})", why = language.localize(refusal.text()), code);
     }
     if let Some(codes) = verdict.strip_prefix("accepted with flags ") {
         let flags = codes.split(' ').map(|code| match FlagCode::ALL.iter().find(|flag| flag.slug() == code) {
-            Some(flag) => format!("{} ({code})", language.say(flag.text())),
+            Some(flag) => format!("{} ({code})", language.localize(flag.text())),
             None => code.to_owned(),
         });
         return say!(language, "accepted with flags: {flags}", flags = flags.collect::<Vec<_>>().join(" "));
     }
     match verdict {
         "accepted" => language.say("accepted").to_owned(),
-        other => language.fault(other),
+        other => language.translate_error(other),
     }
 }
 

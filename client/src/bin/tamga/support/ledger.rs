@@ -110,7 +110,7 @@ pub(crate) fn select_form<'a>(definition: &'a Definition, code: Option<&str>) ->
     let newest = matching().max_by_key(|form| form.version);
     newest.filter(|newest| matching().all(|form| form.code == newest.code)).ok_or_else(|| {
         let all = definition.forms().values().map(|form| form.code.as_str()).collect::<Vec<_>>().join(", ");
-        usage_error!("name one form of the election with --form: {all}", all)
+        usage_error!("cli.form_ambiguous", "name one form of the election with --form: {all}", all)
     })
 }
 
@@ -137,7 +137,11 @@ pub(crate) fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
         return Ok(());
     }
     let version = opened.trust.election().rules_version;
-    Err(usage_error!("this needs rules version 4, and the election has version {version}", version))
+    Err(usage_error!(
+        "cli.needs_rules_4",
+        "this needs rules version 4, and the election has version {version}",
+        version
+    ))
 }
 
 /// Fails for an election whose holders exchange files instead of shares.
@@ -146,6 +150,7 @@ pub(crate) fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
         return Ok(());
     }
     Err(usage_error!(
+        "cli.holder_needs_rules_4",
         "this election has rules version {version}, whose holders exchange files: start with tamga holders card",
         version = opened.trust.election().rules_version
     ))
@@ -157,6 +162,7 @@ pub(crate) fn require_parts(opened: &VerifiedSource<'_>) -> CliResult {
         return Ok(());
     }
     Err(usage_error!(
+        "cli.no_parts_in_rules_4",
         "this election has rules version 4, so there are no parts to hand over or add up. Encrypted shares travel with \
          each protocol, and the holders open the totals with tamga holders release"
     ))

@@ -61,7 +61,7 @@ pub(super) fn host_and_port(url: &str) -> Option<String> {
 
 /// The error for a command that has to submit and knows only a mirror or a copy.
 pub(crate) fn not_a_node_error() -> Failure {
-    usage_error!("this is no node: say with --node N=HOST:PORT where to submit")
+    usage_error!("cli.source_not_a_node", "this is no node: say with --node N=HOST:PORT where to submit")
 }
 
 /// Creates a client that tries these nodes in order. Call it inside a runtime.

@@ -64,7 +64,7 @@ impl Pin {
 
     /// Returns the election's title, marked if it is a rehearsal.
     pub(crate) fn display_title(&self, language: Language) -> String {
-        let title = self.title.as_ref().map(|title| language.of(&title.ky, &title.ru, &title.en).to_owned());
+        let title = self.title.as_ref().map(|title| language.select(&title.ky, &title.ru, &title.en).to_owned());
         let title = title.unwrap_or_else(|| language.say("its title is not known yet").to_owned());
         match self.rehearsal {
             Some(true) => format!("{title} ({})", language.say("REHEARSAL, no real election")),
@@ -87,15 +87,16 @@ impl Pins {
             Err(error) => return Err(read_error(&path, error)),
         };
         let text = tamga_keys::decode_text(&bytes).ok_or_else(|| {
-            usage_error!("{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display())
+            usage_error!("cli.not_text", "{path} is not UTF-8 or UTF-16 text: save it as UTF-8", path = path.display())
         })?;
         toml::from_str(&text).map_err(|error| invalid_file(&path, error.message()))
     }
 
     /// Replaces the file atomically and returns its path.
     pub(crate) fn write(&self, disk: &dyn Disk) -> Result<PathBuf, Failure> {
-        let folder = config_folder()
-            .ok_or_else(|| usage_error!("this system names no folder for settings: set the variable HOME"))?;
+        let folder = config_folder().ok_or_else(|| {
+            usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
+        })?;
         let path = folder.join(PINS_FILE);
         let text = toml::to_string(self).map_err(|error| write_error(&path, error))?;
         disk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;

@@ -247,7 +247,7 @@ fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: 
 /// Returns the message for an objection, falling back to the node's text if the code is unknown. For an invalid body,
 /// the node's text comes first, because it names the field.
 pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &str {
-    let known = Refusal::from_number(objection.code).map(|refusal| language.say(refusal.text()));
+    let known = Refusal::from_number(objection.code).map(|refusal| language.localize(refusal.text()));
     let of_node = objection.text.as_deref();
     let names_field = objection.code == Refusal::ContentInvalid.number();
     if names_field { of_node.or(known) } else { known.or(of_node) }.unwrap_or_default()
@@ -280,7 +280,7 @@ fn format_expected_verdict(answer: &DraftAnswer) -> String {
 /// Fails if the refusal is permanent.
 fn ensure_not_permanent(refusal: &Objection) -> CliResult {
     if Refusal::from_number(refusal.code).is_some_and(is_permanent_refusal) {
-        return Err(localized_error(|language| {
+        return Err(localized_error("cli.draft_would_be_rejected", |language| {
             let code = objection_name(refusal);
             let text = describe_objection(refusal, language);
             say!(language, "the ledger would refuse it ({code}): {text}", code, text)

@@ -52,6 +52,7 @@ fn unknown_signer(opened: &VerifiedSource<'_>, who: &str) -> Failure {
     let known: Vec<&str> = opened.trust.election().organisations.iter().map(|one| one.name.as_str()).collect();
     let known = known.join(", ");
     usage_error!(
+        "cli.unknown_signer",
         "“{who}” is no organisation ({known}), neither a public key nor the id of one, and there is no file \
          {who}.{REQUEST} here",
         who,
@@ -81,6 +82,7 @@ pub(crate) fn require_second_signer(opened: &VerifiedSource<'_>, keys: &[PublicK
     let commission = names.next().unwrap_or_default();
     let others = names.collect::<Vec<_>>().join(", ");
     Err(usage_error!(
+        "cli.second_organisation_missing",
         "a second organisation must sign this record. Name both signers, for example --by {commission} --by NAME, \
          where NAME is one of: {others}",
         commission,

@@ -18,7 +18,8 @@ impl<'a> SpreadsheetFile<'a> {
     pub(crate) fn from_args(arguments: &'a SpreadsheetArgs) -> Result<Option<Self>, Failure> {
         let Some(path) = arguments.out.as_deref() else { return Ok(None) };
         let form = path.extension().and_then(|extension| extension.to_str()).and_then(Form::of_ending);
-        form.map(|form| Some(Self { path, form })).ok_or_else(|| usage_error!("a table is a file .xlsx or .csv"))
+        form.map(|form| Some(Self { path, form }))
+            .ok_or_else(|| usage_error!("cli.table_extension", "a table is a file .xlsx or .csv"))
     }
 
     /// Writes the file. A workbook gets all tables; a CSV file gets only the first.

@@ -74,6 +74,7 @@ pub(crate) fn submit_all(
             if !same {
                 let path = arguments.records.display();
                 return Err(usage_error!(
+                    "cli.records_file_differs",
                     "{path} holds other records than these: name another file with --records",
                     path
                 ));
@@ -229,7 +230,7 @@ fn read_records(path: &Path, disk: &dyn Disk) -> Result<Option<Vec<Submission>>,
         let length = u32::from_be_bytes(length) as usize;
         if length > LARGE_SUBMISSION_BYTES_MAX {
             let path = path.display();
-            return Err(usage_error!("{path}: this is no file of signed records", path));
+            return Err(usage_error!("cli.invalid_records_file", "{path}: this is no file of signed records", path));
         }
         let mut bytes = vec![0; length];
         reader.read_exact(&mut bytes).map_err(|error| read_error(path, error))?;

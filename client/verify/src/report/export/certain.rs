@@ -133,7 +133,7 @@ impl TableBuilder<'_> {
             let Some(known) = self.definition.territory(result.territory) else { continue };
             let row = |choice: Cell, counts: [Cell; 4]| {
                 let figures = [
-                    language.of(&known.title.ky, &known.title.ru, &known.title.en).into(),
+                    language.select(&known.title.ky, &known.title.ru, &known.title.en).into(),
                     choice,
                     result.territory.into(),
                     (known.parent != 0).then_some(known.parent).into(),

@@ -3,7 +3,8 @@
 use std::fmt::Display;
 use tamga_ledger::tree::TreeSize;
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("audit_cache")]
 pub(super) enum CacheError {
     #[error("the memory stays as it was: it is one side of the contradiction")]
     Contradicted,

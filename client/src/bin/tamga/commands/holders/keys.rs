@@ -92,6 +92,7 @@ pub(super) fn destroy_key(arguments: &HolderArgs, yes: bool, disk: &Arc<dyn Disk
     )?;
     if state.seal(Stage::Archive).is_none() {
         return Err(usage_error!(
+            "cli.key_still_needed",
             "the Archive seal is not in the ledger yet, so this key may still be needed to open a total"
         ));
     }

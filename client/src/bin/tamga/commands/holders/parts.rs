@@ -97,6 +97,7 @@ fn load_signing_key(arguments: &HolderKeyArgs, disk: &Arc<dyn Disk>) -> Result<B
         Key::Device(_) => {
             let path = arguments.key.display();
             Err(usage_error!(
+                "cli.holder_key_in_device",
                 "{path}: a device holds this key, and it only signs: a holder needs a key in a file (tamga key new)",
                 path
             ))
@@ -154,7 +155,7 @@ fn contribute(sealed: &SealedPart, key: &OpeningKey, path: &Path) -> Result<Cont
         return Ok(contribution);
     };
     let error = DraftError::Embargo { ends_ms: embargo_ms };
-    Err(localized_error(|language| format!("{}: {}", path.display(), error.message(language))))
+    Err(localized_error(error.code(), |language| format!("{}: {}", path.display(), error.message(language))))
 }
 
 /// Lists the holders with their key ids, which staff compare with the published ones.
@@ -357,7 +358,7 @@ pub(super) fn decrypt_parts(
             let other = contributions.iter().find(|one| one.sealed == digest).ok_or_else(|| {
                 let path = path.display();
                 let with = with.display();
-                usage_error!("{path}: {with} has no contribution to it", path, with)
+                usage_error!("cli.contribution_missing", "{path}: {with} has no contribution to it", path, with)
             })?;
             let own = contribute(&sealed, &key, path)?;
             sealed.open(other, &own).map_err(|error| invalid_file(path, error))

@@ -53,7 +53,7 @@ pub(super) fn audit_as_holder(
     bar.finish_and_clear();
     let audited = audited?;
     if let Some(why) = &audited.memory_unused {
-        output.print_notice(&output.language().fault(why));
+        output.print_notice(&output.language().translate_error(why));
     }
     if audited.report.ok {
         return Ok(audited.state);
@@ -147,11 +147,15 @@ impl<'a> HolderSession<'a> {
 
 pub(super) fn rejection_error(verdict: &str, output: &Output) -> Failure {
     usage_error!(
+        "cli.holder_record_rejected",
         "the ledger did not accept this holder's record: {verdict}",
         verdict = translate_verdict(verdict, output.language())
     )
 }
 
 pub(super) fn unpublished_error() -> Failure {
-    usage_error!("this holder's record was accepted, but no checkpoint covers it yet. Run the command again later")
+    usage_error!(
+        "cli.holder_record_unpublished",
+        "this holder's record was accepted, but no checkpoint covers it yet. Run the command again later"
+    )
 }

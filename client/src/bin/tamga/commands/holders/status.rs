@@ -49,7 +49,8 @@ pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     require_shares(&opened)?;
     let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
-    let recorded = state.holders().ok_or_else(|| usage_error!("the ledger has not named any holders yet"))?;
+    let recorded =
+        state.holders().ok_or_else(|| usage_error!("cli.no_holders", "the ledger has not named any holders yet"))?;
     let untested = state.untested_holders();
     let holders = recorded.holders.iter().zip(1..).map(|(holder, number)| HolderView {
         number,

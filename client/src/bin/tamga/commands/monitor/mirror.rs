@@ -49,7 +49,7 @@ pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
         name.into()
     });
     if work.starts_with(&arguments.folder) {
-        return Err(usage_error!("--work lies in the mirror: it would be published"));
+        return Err(usage_error!("cli.work_inside_mirror", "--work lies in the mirror: it would be published"));
     }
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
     let mut site = MirrorSite::new(disk, &work, arguments.address.as_deref());
@@ -125,7 +125,7 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
     let bodies = describe_bodies(content.confidential, language);
     let mut text = format!("{verified}  {result}\n  {line}\n  {fetched}\n  {bodies}");
     if let Some(why) = &content.memory_unused {
-        text += &format!("\n  {}", language.fault(why));
+        text += &format!("\n  {}", language.translate_error(why));
     }
     text
 }
@@ -141,6 +141,6 @@ fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
         FailureKind::Unchecked => ("unchecked", language.say("could not update")),
     };
     let fault = MirrorFailureOutput { error: error.to_string(), audit };
-    output.print("mirror", outcome, &fault, || format!("{words}: {}", language.fault(&error.to_string())));
+    output.print("mirror", outcome, &fault, || format!("{words}: {}", language.translate_error(&error)));
     Failure::Reported(error.weight())
 }

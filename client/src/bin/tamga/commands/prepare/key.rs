@@ -132,7 +132,7 @@ impl RequestedGrant {
         let from_ms = from.map_or(0, |time| time.on_day_of(now_ms));
         let until_ms = until.map_or(INTEGER_MAX, |time| time.on_day_of(now_ms));
         if from_ms >= until_ms {
-            return Err(usage_error!("the key would end before it begins: check --from and --until"));
+            return Err(usage_error!("cli.key_period", "the key would end before it begins: check --from and --until"));
         }
         Ok(Self { class, scope, from_ms, until_ms })
     }
@@ -154,7 +154,7 @@ impl RequestedGrant {
 
 /// Returns an error that explains which scopes are valid for this class of holder.
 fn wrong_scope_error(class: ClassName) -> Failure {
-    localized_error(|language| {
+    localized_error("cli.invalid_key_scope", |language| {
         let (options, why) = match class {
             ClassName::Registry => ("", language.say("a registry is the whole election's")),
             ClassName::Device | ClassName::Scanner => {

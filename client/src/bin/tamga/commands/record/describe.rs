@@ -216,7 +216,11 @@ impl<'a> RecordSummary<'a> {
         let record = draft.record();
         let description = describe_record(record, language)?;
         let signers: Vec<String> = record.signers.iter().map(ToString::to_string).collect();
-        let decision = if family.has_translated_json() { None } else { Some(describe_record(record, Language::En)?) };
+        let decision = if family.has_translated_json() {
+            None
+        } else {
+            Some(tamga_words::source_english(|english| describe_record(record, english))?)
+        };
         Ok(Self {
             record: draft.id().to_string(),
             election: record.election.to_string(),
@@ -250,7 +254,8 @@ impl<'a> RecordSummary<'a> {
 /// Describes a record for its signers. Fails for a record that this program cannot describe, so that nobody signs it
 /// blindly.
 pub(super) fn describe_record(record: &Record, language: Language) -> Result<String, Failure> {
-    let unknown = |_| usage_error!("this program does not know what the record says: do not sign it");
+    let unknown =
+        |_| usage_error!("cli.unknown_record", "this program does not know what the record says: do not sign it");
     let description = if record.kind == Kind::KeyRevocation as u16 {
         describe_revocation(&KeyRevocation::from_any_version(&record.body).map_err(unknown)?, language)
     } else if record.kind == Kind::LegalAct as u16 {

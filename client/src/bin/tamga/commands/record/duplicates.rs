@@ -54,6 +54,7 @@ fn ensure_new_case(opened: &VerifiedSource<'_>, record: &Record, id: &RecordId, 
     copies.retain(|other| filing(&other.record) == Some(wanted));
     match copies.first() {
         Some(AcceptedRecord { leaf, id: first, .. }) if copies.iter().all(|copy| copy.id != *id) => Err(usage_error!(
+            "cli.duplicate_case",
             "this case is already filed at leaf {leaf} (record {id}). To file it again on purpose, add --allow-duplicate",
             leaf,
             id = first

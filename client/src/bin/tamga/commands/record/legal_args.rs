@@ -87,7 +87,8 @@ pub(crate) struct ActCommonArgs {
 }
 
 /// An act's number that the ledger would reject without naming the field.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("act_number")]
 #[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
 struct ActNumberError;
 

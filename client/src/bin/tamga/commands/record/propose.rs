@@ -60,7 +60,10 @@ pub(super) fn propose(
     if !signers.is_empty() {
         output.print_early(&content.text(&format!("→ {}", out.display()), language));
         if content.outlook.as_ref().is_some_and(DraftOutlook::is_refused) {
-            return Err(usage_error!("nothing was submitted: the ledger would refuse the record now"));
+            return Err(usage_error!(
+                "cli.record_would_be_rejected",
+                "nothing was submitted: the ledger would refuse the record now"
+            ));
         }
         let submission = sign_with_keys(draft, signers)?;
         confirm_if_irreversible(family, &submission, yes, language)?;

@@ -221,7 +221,9 @@ fn sign_locally(set: &DraftSet, keys: &[Key]) -> Result<Vec<Vec<Share>>, Failure
 fn read_signatures(paths: &[PathBuf], disk: &Arc<dyn Disk>) -> Result<Vec<Vec<Share>>, Failure> {
     let parse = |path: &PathBuf| {
         let parsed = serde_json::from_slice(&read_file(disk, path, SET_BYTES_MAX as u64)?);
-        parsed.map_err(|error| usage_error!("{path} is not a share: {error}", path = path.display(), error))
+        parsed.map_err(|error| {
+            usage_error!("cli.invalid_signature_file", "{path} is not a share: {error}", path = path.display(), error)
+        })
     };
     paths.iter().map(parse).collect()
 }
@@ -231,7 +233,11 @@ fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSe
     let missing: Vec<String> =
         set.signers().iter().filter(|id| !signed.contains(id)).map(ToString::to_string).collect();
     if !missing.is_empty() {
-        return Err(usage_error!("these keys have not signed yet: {keys}", keys = missing.join(", ")));
+        return Err(usage_error!(
+            "cli.keys_not_signed",
+            "these keys have not signed yet: {keys}",
+            keys = missing.join(", ")
+        ));
     }
     set.merge(signatures).map_err(library_error)
 }

@@ -55,7 +55,7 @@ pub(super) fn ensure_all_signed(draft: &Draft, shares: &[Share]) -> CliResult {
         return Ok(());
     }
     let keys = missing.join(", ");
-    Err(usage_error!("these keys have not signed yet: {keys}", keys))
+    Err(usage_error!("cli.keys_not_signed", "these keys have not signed yet: {keys}", keys))
 }
 
 /// Signs a draft locally with all required keys.

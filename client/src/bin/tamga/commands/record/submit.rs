@@ -163,7 +163,10 @@ fn not_signed_error(bytes: &[u8], error: impl Display) -> Failure {
     if Draft::from_bytes(bytes).is_err() {
         return library_error(error);
     }
-    usage_error!("this is a draft, and not signed: first sign and merge, or the signers' keys with --key")
+    usage_error!(
+        "cli.draft_unsigned",
+        "this is a draft, and not signed: first sign and merge, or the signers' keys with --key"
+    )
 }
 
 /// Formats the node's verdict.

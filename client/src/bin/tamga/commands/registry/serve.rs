@@ -43,6 +43,7 @@ struct ServiceInfo {
 pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if let Some(address) = arguments.admin.filter(|address| !address.ip().is_loopback()) {
         return Err(usage_error!(
+            "cli.admin_not_loopback",
             "--admin {address}: the admin port has no authentication, so it must be on loopback",
             address
         ));
@@ -63,6 +64,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     let registry = load_registry(arguments, &opened, is_real, disk, output)?;
     if (is_real || cards.is_empty()) && !registry.has_registry_key(&signer.key_id()) {
         return Err(usage_error!(
+            "cli.registry_key_unregistered",
             "{path} is not registered as a registry key in the ledger, or has been revoked",
             path = arguments.key.display()
         ));
@@ -96,6 +98,7 @@ fn unlock_keys(
     check_mode(&arguments.key).map_err(library_error)?;
     if file.is_clear() && is_real {
         return Err(usage_error!(
+            "cli.registry_key_unencrypted",
             "{path} is not encrypted. A real election needs an encrypted key, or one in a device",
             path
         ));
@@ -148,6 +151,7 @@ fn load_registry(
     match difference? {
         None => Ok(registry),
         Some(difference) => Err(usage_error!(
+            "cli.roll_mismatch",
             "{path} differs from the roll at {source}. Voters missing from the file: {missing}. Voters whom the ledger \
              does not list at their station: {surplus}. Use the file that was submitted, or submit its changes first",
             path,

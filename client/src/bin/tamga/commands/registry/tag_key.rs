@@ -40,7 +40,7 @@ pub(super) fn create_tag_key(arguments: &RegistryTagKeyArgs, disk: &dyn Disk, ou
 }
 
 fn not_a_key(path: &Path) -> Failure {
-    usage_error!("{path}: a key file has 64 hexadecimal digits", path = path.display())
+    usage_error!("cli.invalid_tag_key", "{path}: a key file has 64 hexadecimal digits", path = path.display())
 }
 
 fn read_key_text(disk: &dyn Disk, path: &Path) -> Result<Zeroizing<String>, Failure> {
@@ -69,6 +69,7 @@ fn read_key_half(
     let source = Passphrases::choose(passphrase_file, None);
     if !source.are_somewhere() {
         return Err(usage_error!(
+            "cli.passphrase_missing",
             "{path} is encrypted: give its passphrase with {option}",
             path = path.display(),
             option
@@ -90,12 +91,13 @@ pub(super) fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output)
     let commission = read(&keys.commission_key, &keys.commission_passphrase_file, "--commission-passphrase-file")?;
     if *registry == *commission {
         return Err(usage_error!(
+            "cli.tag_keys_equal",
             "the registry's key and the commission's key are the same: then one holder could try numbers out"
         ));
     }
     // A file created by shell redirection (`>`) is usually readable by every user of the machine.
     for error in [&keys.registry_key, &keys.commission_key].into_iter().filter_map(|path| check_mode(path).err()) {
-        output.print_notice(&format!("tamga: {}", output.language().fault(&error.to_string())));
+        output.print_notice(&format!("tamga: {}", output.language().translate_error(&error)));
     }
     Ok(TagKeys::new(keys.pinned.genesis, RegistryKey::new(*registry), CommissionKey::new(*commission)))
 }
@@ -105,6 +107,7 @@ pub(super) fn require_encrypted(disk: &dyn Disk, keys: &TagKeyArgs) -> CliResult
     for path in [&keys.registry_key, &keys.commission_key] {
         if !is_encrypted(&read_key_text(disk, path)?) {
             return Err(usage_error!(
+                "cli.tag_key_unencrypted",
                 "{path} is not encrypted, which a real election requires. Encrypt it with tamga registry tag-key --from",
                 path = path.display()
             ));
@@ -134,6 +137,7 @@ pub(super) fn check_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) ->
     }
     if read_text(disk, &path, KEY_FILE_BYTES_MAX)?.trim() != keys.fingerprint().to_string() {
         return Err(usage_error!(
+            "cli.other_tag_keys",
             "{path} was imported with other tag keys. Check that the two key files are the right ones and not swapped",
             path = roll.display()
         ));

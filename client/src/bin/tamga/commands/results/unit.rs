@@ -41,7 +41,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let unit = UnitId { station: arguments.station, unit: arguments.unit };
     let report = scan_entries(&opened, output, |entries| unit_report(&state, unit, entries))?;
-    let mut report = report.ok_or_else(|| usage_error!("there is no unit {unit}", unit))?;
+    let mut report = report.ok_or_else(|| usage_error!("cli.unknown_unit", "there is no unit {unit}", unit))?;
     let site = source.name();
     if site.starts_with("http://") || site.starts_with("https://") {
         report.protocols.iter_mut().for_each(|version| version.qr = paper_address(site, &version.code));

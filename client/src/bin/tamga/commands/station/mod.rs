@@ -49,9 +49,10 @@ impl StationDeviceArgs {
     fn open(&self, disk: &Arc<dyn Disk>) -> Result<SigningKey, Failure> {
         match load_record_key(disk, &self.key, &self.passphrase)? {
             Key::Memory(key) => Ok(*key),
-            Key::Device(_) => {
-                Err(usage_error!("the device's key has to be in a file: the station's list is encrypted to it"))
-            }
+            Key::Device(_) => Err(usage_error!(
+                "cli.device_key_not_a_file",
+                "the device's key has to be in a file: the station's list is encrypted to it"
+            )),
         }
     }
 
@@ -106,7 +107,8 @@ fn connect_registry(
     let mut instances: Vec<Arc<dyn Attestor>> = Vec::new();
     for registry in &arguments.registry {
         let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
-        let (address, pin) = known.ok_or_else(|| usage_error!("{registry} is not HOST:PORT#KEY", registry))?;
+        let (address, pin) = known
+            .ok_or_else(|| usage_error!("cli.invalid_registry_address", "{registry} is not HOST:PORT#KEY", registry))?;
         let connection = RegistryClient::new(address, pin, &identity).map_err(library_error)?;
         let election = arguments.place.pinned.genesis;
         instances.push(Arc::new(connection.with_signing_key(election, key.clone(), Arc::new(SystemClock))));

@@ -84,6 +84,7 @@ pub(super) fn prepare_startup(
     if let Some(path) = arguments.pack.as_deref().filter(|_| snapshot.as_ref().is_some_and(|read| read.rejects_signer))
     {
         return Err(usage_error!(
+            "cli.voter_list_signer",
             "{path} is signed by a key that is not a valid registry key in the ledger. Ask the registry for a new pack",
             path = path.display()
         ));
@@ -99,8 +100,9 @@ pub(super) fn prepare_startup(
             verified_pack,
         })
     };
-    let mut saved =
-        previous.or_else(first).ok_or_else(|| usage_error!("the election's definition is not in the ledger yet"))?;
+    let mut saved = previous.or_else(first).ok_or_else(|| {
+        usage_error!("cli.definition_not_published", "the election's definition is not in the ledger yet")
+    })?;
     saved.verified_pack = new_pack.map(|pack| pack.digest).or(verified_pack);
     if let Some(read) = &snapshot {
         saved.update_history(&read.history);
@@ -146,6 +148,7 @@ fn load_pack(
         let path = path.display();
         if arguments.require_signed_pack || has_used_signed {
             return Err(usage_error!(
+                "cli.voter_list_unsigned",
                 "{path} is not signed, and this station accepts only signed packs. Ask the registry for a signed one",
                 path
             ));
@@ -179,7 +182,8 @@ fn read_ledger(
     })
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("ledger_timeout")]
 #[error("the ledger did not answer in time")]
 struct LedgerTimeout;
 

@@ -128,7 +128,7 @@ fn format_audit(
         0 => format!("{fit}: {}", report.checkpoints_confirmed),
         all => format!("{fit}: {}; {looked_at}: {all}", report.checkpoints_confirmed),
     });
-    lines.extend(content.memory_unused.as_ref().map(|why| language.fault(why)));
+    lines.extend(content.memory_unused.as_ref().map(|why| language.translate_error(why)));
     lines.extend(finding_lines(report, listed, language));
     lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
     if report.verdicts_not_rederived > 0 {

@@ -146,7 +146,7 @@ pub(super) fn verify_bundle(
         write_file(disk, path, court_page(bundle, &verified).as_bytes())?;
     }
     let Some(last) = verified.checkpoints.last() else {
-        return Err(usage_error!("the bundle has no checkpoint"));
+        return Err(usage_error!("cli.bundle_without_checkpoint", "the bundle has no checkpoint"));
     };
     let entry = |item: &tamga_ledger::court::VerifiedItem| BundleEntryView {
         leaf: item.leaf.get(),

@@ -152,7 +152,7 @@ fn format_checkpoint(content: &CheckpointOutput, opened: &VerifiedSource<'_>, la
     let checkpoint = &content.checkpoint;
     let title = &opened.trust.election().title;
     let mut lines = vec![
-        format!("{}  {}", headline(true, language), language.of(&title.ky, &title.ru, &title.en)),
+        format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en)),
         checkpoint.describe(language),
         format!("{} {}", language.say("confirmed to"), iso_utc(content.sequenced_ms)),
         format!("origin   {}", checkpoint.origin),

@@ -71,7 +71,7 @@ pub(super) fn verify_evidence(
     output.print_verified(command, &content, || {
         let title = &trust.election().title;
         let language = output.language();
-        let name = language.of(&title.ky, &title.ru, &title.en);
+        let name = language.select(&title.ky, &title.ru, &title.en);
         format!("{}  {name}\n\n{}", headline(true, language), describe_evidence(&verified, language))
     });
     Ok(())

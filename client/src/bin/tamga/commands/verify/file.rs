@@ -125,7 +125,8 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, ou
         Err(error) => return Err(error.into()),
     };
     let election = trust.election();
-    let title = |language: Language| language.of(&election.title.ky, &election.title.ru, &election.title.en).to_owned();
+    let title =
+        |language: Language| language.select(&election.title.ky, &election.title.ru, &election.title.en).to_owned();
     let content = GenesisEntryOutput {
         election: *trust.election_id(),
         rehearsal: election.real == 0,
@@ -172,7 +173,7 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
         write_file(disk, path, text_page(title, content.checkpoint.rehearsal, description).as_bytes())?;
     }
     output.print_verified("verify", &content, || {
-        let name = language.of(&title.ky, &title.ru, &title.en);
+        let name = language.select(&title.ky, &title.ru, &title.en);
         format!("{}  {name}\n  {}", headline(true, language), content.checkpoint.describe(language))
     });
     Ok(())
@@ -251,7 +252,7 @@ fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &T
     let entry = verified.entry();
     let title = &trust.election().title;
     let mut lines = vec![
-        format!("{}  {}", headline(true, language), language.of(&title.ky, &title.ru, &title.en)),
+        format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en)),
         format!("{} {} ({})", language.say("record"), content.record, kind_name(content.kind, language)),
     ];
     if let Some(record) = record_of(entry) {

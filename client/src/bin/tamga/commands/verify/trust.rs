@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: &TrustCommand, disk: &Arc<dyn Disk>, output: &Outpu
 }
 
 fn unknown_pin(name: &str) -> Failure {
-    usage_error!("no election is pinned as “{name}”", name)
+    usage_error!("cli.unknown_pin", "no election is pinned as “{name}”", name)
 }
 
 fn format_pins(pins: &Pins, language: Language) -> String {
@@ -65,10 +65,9 @@ fn split_digest(args: &[String]) -> Result<(ElectionId, &[String]), Failure> {
     let digits = |word: &&String| word.chars().all(|letter| letter.is_ascii_hexdigit() || letter.is_whitespace());
     let count = args.iter().take_while(digits).count();
     let (digest, rest) = args.split_at(count);
-    let genesis = digest
-        .concat()
-        .parse::<ElectionId>()
-        .map_err(|error| usage_error!("the digest is needed, as the gazette prints it: {error}", error))?;
+    let genesis = digest.concat().parse::<ElectionId>().map_err(|error| {
+        usage_error!("cli.invalid_digest", "the digest is needed, as the gazette prints it: {error}", error)
+    })?;
     Ok((genesis, rest))
 }
 
@@ -88,6 +87,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     let plain = |letter: char| letter.is_alphanumeric() || "-_.".contains(letter);
     if !name.starts_with(char::is_alphanumeric) || !name.chars().all(plain) || name.chars().count() > NAME_CHARS_MAX {
         return Err(usage_error!(
+            "cli.invalid_pin_name",
             "“{name}” cannot be a name: letters, digits, - _ . only, at most {most}",
             name,
             most = NAME_CHARS_MAX
@@ -98,6 +98,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     if let Some(before) = before.as_ref().filter(|before| before.genesis != genesis && !arguments.replace) {
         let old = format_digest(&before.genesis);
         return Err(usage_error!(
+            "cli.pin_exists",
             "{name} is pinned to another election: {old}. Add --replace to replace it",
             name,
             old

@@ -109,7 +109,8 @@ impl FallbackSource {
     }
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("no_server_answers")]
 #[error("none of the pinned addresses answers")]
 struct NoServerAnswers;
 

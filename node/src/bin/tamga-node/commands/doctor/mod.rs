@@ -86,8 +86,8 @@ impl DoctorReport {
                 CheckOutcome::ToDo => language.say("TO DO"),
                 CheckOutcome::Unseen => "?    ",
             };
-            text.push_str(&format!("{mark}  {check:<12} {}\n", language.fault(found)));
-            if let Some(todo) = todo.as_ref().map(|todo| language.fault(todo)) {
+            text.push_str(&format!("{mark}  {check:<12} {}\n", language.translate_error(found)));
+            if let Some(todo) = todo.as_ref().map(|todo| language.translate_error(todo)) {
                 text.push_str(&format!("       {:<12} → {todo}\n", ""));
             }
         }

@@ -87,7 +87,11 @@ impl CeremonyFolder {
         let card = self.cards.iter().find(|(_, card)| card.record_key == *key);
         let (_, card) = card.ok_or_else(|| {
             let path = self.path.display();
-            usage_error!("no card in {path} has this key: take your own organisation's record.key", path)
+            usage_error!(
+                "cli.key_on_no_card",
+                "no card in {path} has this key: take your own organisation's record.key",
+                path
+            )
         })?;
         Ok(self.path.join(format!("{}{SIGNATURE_SUFFIX}", card.name)))
     }
@@ -135,7 +139,7 @@ pub(super) fn resolve_files(
     let files = folder.as_ref().map_or_else(|| given.clone(), |folder| folder.complete_files(given));
     let lacks = |what: &dyn Fn(Language) -> &'static str| {
         let path = given.draft.display();
-        Err(localized_error(|language| format!("{path}: {}", what(language))))
+        Err(localized_error("cli.ceremony_files_missing", |language| format!("{path}: {}", what(language))))
     };
     if files.cards.is_empty() {
         return lacks(&|language| {

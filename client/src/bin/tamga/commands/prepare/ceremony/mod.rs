@@ -10,7 +10,7 @@ mod folder;
 pub(super) mod plan;
 mod status;
 
-use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
+use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::load_record_key;
 use crate::support::output::{Output, headline};
@@ -110,7 +110,8 @@ fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let inputs = CeremonyInputs::read(disk, &files, output)?;
     let plan = inputs.plan(disk, arguments.plan.as_deref())?;
     let language = output.language();
-    let ceremony_error = |error: CeremonyError| library_error(error.in_words(language));
+    let ceremony_error =
+        |error: CeremonyError| localized_error(tamga_words::error_code(&error), |language| error.in_words(language));
     let rules = arguments.rules.unwrap_or_else(|| default_rules(&inputs.parts));
     let draft = assemble_under(rules, plan, &inputs.cards, &inputs.parts, &OsEntropy).map_err(ceremony_error)?;
     // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
@@ -182,7 +183,10 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
         )));
     }
     if arguments.out.is_some() && arguments.keys.len() > 1 {
-        return Err(usage_error!("--out has one signature: name one --key, or leave --out away"));
+        return Err(usage_error!(
+            "cli.one_signature_only",
+            "--out has one signature: name one --key, or leave --out away"
+        ));
     }
     let mut out = PathBuf::new();
     for path in &arguments.keys {
@@ -217,7 +221,11 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
 
 /// Returns the error for a missing `--out`, which is required when there is no ceremony folder.
 fn missing_out_error(example: &str) -> Failure {
-    usage_error!("where is it to be written? Name --out {example}, or the folder in place of the draft", example)
+    usage_error!(
+        "cli.output_missing",
+        "where is it to be written? Name --out {example}, or the folder in place of the draft",
+        example
+    )
 }
 
 #[derive(Serialize)]
@@ -255,7 +263,11 @@ fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let missing = folder.as_ref().filter(|_| arguments.shares.is_empty()).map(|folder| folder.unsigned(&draft));
     if let Some(missing) = missing.filter(|missing| !missing.is_empty()) {
         let names = missing.join(", ");
-        return Err(usage_error!("these organisations have not signed this draft yet: {names}", names));
+        return Err(usage_error!(
+            "cli.organisations_not_signed",
+            "these organisations have not signed this draft yet: {names}",
+            names
+        ));
     }
     let founded = GenesisOutput::new(&draft.election_id());
     write_genesis(draft, &shares, &out, disk)?;

@@ -80,7 +80,11 @@ impl CeremonyInputs {
         let election = read_plan(NAME, definition, &**disk, output)?;
         if !parts.is_empty() && part_digests(&parts) != part_digests(election.parts()) {
             let path = definition.display();
-            return Err(usage_error!("the files of --part are not the parts of {path}: name one of both", path));
+            return Err(usage_error!(
+                "cli.parts_mismatch",
+                "the files of --part are not the parts of {path}: name one of both",
+                path
+            ));
         }
         let plan = election.file().genesis_plan(Vec::new());
         let parts = election.parts().to_vec();
@@ -109,7 +113,9 @@ impl CeremonyInputs {
             && let Some(contradiction) = file.stated(decree.as_ref()).contradiction(stated)
         {
             let path = path.display();
-            return Err(localized_error(|language| format!("{path}: {}", contradiction.in_words(language))));
+            return Err(localized_error("cli.plan_contradicts_definition", |language| {
+                format!("{path}: {}", contradiction.in_words(language))
+            }));
         }
         match &self.plan {
             Some(plan) => Ok(GenesisPlan {
@@ -120,6 +126,7 @@ impl CeremonyInputs {
             None => file.complete_plan(decree).map_err(|missing| {
                 let path = path.display();
                 usage_error!(
+                    "cli.plan_incomplete",
                     "{path}: {missing} is missing; name the definition (--election), and no plan is needed",
                     path,
                     missing
@@ -133,7 +140,7 @@ fn read_definition_part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionP
     let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
     DefinitionPart::from_bytes(&bytes).map_err(|_| {
         let path = path.display();
-        usage_error!("{path} is no definition part", path)
+        usage_error!("cli.not_a_definition_part", "{path} is no definition part", path)
     })
 }
 
@@ -189,7 +196,11 @@ impl DecreeFile {
         let text = read_file(disk, &path, DECREE_BYTES_MAX)?;
         if text.trim_ascii().is_empty() {
             let path = path.display();
-            return Err(usage_error!("{path} is empty: everybody would sign the digest of nothing", path));
+            return Err(usage_error!(
+                "cli.empty_decree",
+                "{path} is empty: everybody would sign the digest of nothing",
+                path
+            ));
         }
         Ok(Decree {
             number: self.number.clone(),

@@ -110,7 +110,7 @@ impl CeremonyStatus {
         };
         let plan = read_plan(NAME, election, &**disk, output)?;
         let title = &plan.file().title;
-        self.add_line("✓", label, language.of(&title.ky, &title.ru, &title.en));
+        self.add_line("✓", label, language.select(&title.ky, &title.ru, &title.en));
         for (file, card) in &folder.cards {
             card.check().map_err(|error| invalid_file(file, error))?;
             let nodes: Vec<String> = card.nodes.iter().map(|node| node.id.to_string()).collect();

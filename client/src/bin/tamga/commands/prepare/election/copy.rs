@@ -30,12 +30,21 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
     let out = &arguments.out;
     let Some(shipped) = shipped_election(code) else {
         let known = shipped_elections().iter().map(|election| election.code).collect::<Vec<_>>().join(", ");
-        return Err(usage_error!("“{code}” does not come with the program; these do: {known}", code, known));
+        return Err(usage_error!(
+            "cli.unknown_election_code",
+            "“{code}” does not come with the program; these do: {known}",
+            code,
+            known
+        ));
     };
     // Ignore hidden files such as `.DS_Store`: the folder looks empty to the person who created it.
     if disk.list(out).is_ok_and(|names| names.iter().any(|name| !name.starts_with('.'))) {
         let out = out.display();
-        return Err(usage_error!("{out} is not empty: nothing was changed; name a new folder", out));
+        return Err(usage_error!(
+            "cli.output_not_empty",
+            "{out} is not empty: nothing was changed; name a new folder",
+            out
+        ));
     }
     let files = match arguments.day {
         None => Some(shipped.files.iter().map(|(name, bytes)| (*name, bytes.to_vec())).collect()),
@@ -57,7 +66,8 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
             on_another_day(&shipped, &AnotherDay { day, hours })
         }
     };
-    let files: Vec<(&str, Vec<u8>)> = files.ok_or_else(|| usage_error!("a time of day is written like 08:00"))?;
+    let files: Vec<(&str, Vec<u8>)> =
+        files.ok_or_else(|| usage_error!("cli.invalid_time_of_day", "a time of day is written like 08:00"))?;
     disk.create_dir_all(out).map_err(library_error)?;
     for (name, bytes) in &files {
         write_file(disk, &out.join(name), bytes)?;

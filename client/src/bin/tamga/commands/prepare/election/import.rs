@@ -47,7 +47,10 @@ struct ElectionImportOutput {
 
 pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     if arguments.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
-        return Err(usage_error!("--sheet is of one table: take candidates and stations one after the other"));
+        return Err(usage_error!(
+            "cli.sheet_for_two_tables",
+            "--sheet is of one table: take candidates and stations one after the other"
+        ));
     }
     let format = Format { sheet: arguments.sheet.clone(), ..Format::default() };
     let given = &arguments.definition;
@@ -186,7 +189,7 @@ impl ElectionImportOutput {
             let _ = writeln!(text, "{}: {}", language.say("written"), self.files.join(", "));
         }
         if !self.problems.is_empty() {
-            let problems = language.fault(&self.problems.to_string());
+            let problems = language.translate_error(&self.problems.to_string());
             let total = self.problems.total;
             text += language.say("The definition is not sound yet:\n");
             text += &say!(language, "{problems}\nFaults: {total}", problems, total);

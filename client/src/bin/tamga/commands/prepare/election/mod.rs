@@ -107,6 +107,7 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
             if parts.iter().map(|part| part_digest(&part.to_bytes())).ne(due.iter().copied()) {
                 let definition = definition.display();
                 return Err(usage_error!(
+                    "cli.definition_mismatch",
                     "{definition}: this election was not founded on this definition; take the one that all have signed",
                     definition
                 ));
@@ -120,14 +121,15 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
                     let file = path.display();
                     if due.contains(&digest) {
                         return Err(usage_error!(
+                            "cli.parts_out_of_order",
                             "{file} stands at the wrong place: name the parts in their order",
                             file
                         ));
                     }
                     let title = &opened.trust.election().title;
                     let found = SettingsFile::title(&**disk, path);
-                    return Err(localized_error(|language| {
-                        let own = language.of(&title.ky, &title.ru, &title.en);
+                    return Err(localized_error("cli.part_of_other_definition", |language| {
+                        let own = language.select(&title.ky, &title.ru, &title.en);
                         let found = found.as_deref().unwrap_or("?");
                         say!(
                             language,
@@ -143,7 +145,11 @@ fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, outpu
         }
     }
     if parts.len() != due.len() {
-        return Err(usage_error!("the genesis record lists {due} parts: name all of them", due = due.len()));
+        return Err(usage_error!(
+            "cli.definition_parts_missing",
+            "the genesis record lists {due} parts: name all of them",
+            due = due.len()
+        ));
     }
     let draft = |builder: &RecordBuilder, commission: PublicKey| {
         parts.iter().map(|part| builder.draft(Scope::Election, &[commission], part)).collect()

@@ -44,8 +44,12 @@ pub(super) fn verify_second_round(
     output: &Output,
 ) -> CliResult {
     let plan = read_plan(NAME, &arguments.definition, &**disk, output)?;
-    let size =
-        plan.follows().ok_or_else(|| usage_error!("this definition is not a second round: it has no [follows]"))?.size;
+    let size = plan
+        .follows()
+        .ok_or_else(|| {
+            usage_error!("cli.not_a_second_round", "this definition is not a second round: it has no [follows]")
+        })?
+        .size;
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let language = output.language();
@@ -55,7 +59,11 @@ pub(super) fn verify_second_round(
         return Err(report_failed_audit(NAME, checkpoint, audit.report, language, output));
     }
     if audit.state.size().get() < size {
-        return Err(usage_error!("this source has not reached size {size} of the first round: try another node", size));
+        return Err(usage_error!(
+            "cli.first_round_behind",
+            "this source has not reached size {size} of the first round: try another node",
+            size
+        ));
     }
     let carried = plan.definition().carried_keys().map_or(&[][..], |carried| &carried.keys);
     let is_revoked = |id: &KeyId| audit.state.key(id).is_some_and(|key| key.revoked.is_some_and(|leaf| leaf >= size));
@@ -69,7 +77,7 @@ pub(super) fn verify_second_round(
     if !found.is_empty() {
         return Err(output.report_refutation(NAME, &content, || {
             let lines: Vec<String> =
-                content.discrepancies.iter().take(SHOWN_MAX).map(|one| language.fault(one)).collect();
+                content.discrepancies.iter().take(SHOWN_MAX).map(|one| language.translate_error(one)).collect();
             say!(
                 language,
                 "{lines}\nDO NOT SIGN. Discrepancies: {total}",
@@ -114,8 +122,9 @@ fn with_uncopied(
         VerifiedSource::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, second_state) = require_audit(NAME, &second, output.language(), output)?;
     let carried = second_state.definition().carried_keys();
-    let carried =
-        carried.ok_or_else(|| usage_error!("this election carries no keys over: name the second round first"))?;
+    let carried = carried.ok_or_else(|| {
+        usage_error!("cli.no_carried_keys", "this election carries no keys over: name the second round first")
+    })?;
     let first_source = open_source(&arguments.first_round, disk)?;
     let first = VerifiedSource::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));
     let (_, first_state) = require_audit(NAME, &first, output.language(), output)?;

@@ -24,7 +24,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let main = arguments.out.join(MAIN_FILE);
     if main.exists() {
         let main = main.display();
-        return Err(usage_error!("{main} is there already: name another folder", main));
+        return Err(usage_error!("cli.election_file_exists", "{main} is there already: name another folder", main));
     }
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
@@ -32,7 +32,10 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let election = opened.trust.election();
     let act = arguments.decree.as_ref().map(|path| read_file(disk, path, DECREE_BYTES_MAX)).transpose()?;
     if act.is_none() && election.real == 1 {
-        return Err(usage_error!("the second round of a real election needs the act that appoints it: --decree"));
+        return Err(usage_error!(
+            "cli.decree_missing",
+            "the second round of a real election needs the act that appoints it: --decree"
+        ));
     }
     let number = arguments.decree_number.clone().unwrap_or_else(|| "the result of the first round".to_owned());
     let today = iso_utc(state.time_ms()).chars().take(10).collect();
@@ -41,8 +44,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let file = extension.map_or(DECREE_FILE.to_owned(), |extension| format!("{DECREE_FILE}.{extension}"));
     let appointed = SecondRoundDecree { day: arguments.day, number, date, file };
     let language = output.language();
-    let result =
-        second_round(&state, election, appointed, act).map_err(|error| library_error(error.in_words(language)))?;
+    let result = second_round(&state, election, appointed, act).map_err(library_error)?;
     disk.create_dir_all(&arguments.out).map_err(library_error)?;
     for file in &result.files {
         write_file(disk, &arguments.out.join(&file.name), &file.bytes)?;

@@ -141,7 +141,7 @@ impl<'a> DefinitionSummary<'a> {
             let _ = write!(text, "\n{line}");
         }
         for notice in &self.notices {
-            let _ = write!(text, "\n{}: {}", language.say("notice"), language.fault(&notice.to_string()));
+            let _ = write!(text, "\n{}: {}", language.say("notice"), language.translate_error(&notice));
         }
         text
     }
@@ -273,7 +273,7 @@ impl<'a> DefinitionDetails<'a> {
         }
         for one in self.constituency_list {
             let Title { ky, ru, en } = &one.title;
-            let title = join_translations([language.of(ky, ru, en), ky, ru, en]);
+            let title = join_translations([language.select(ky, ru, en), ky, ru, en]);
             let _ = writeln!(text, "\n{title} ({}: {})", language.say("seats"), one.seats);
             for candidate in &one.candidates {
                 let sex = if candidate.sex == 1 { language.say("w") } else { language.say("m") };
@@ -303,7 +303,7 @@ impl<'a> DefinitionDetails<'a> {
 fn list_territories(definition: &Definition, language: Language) -> String {
     let line = |territory: &Territory, indent: &str| {
         let Title { ky, ru, en } = &territory.title;
-        let title = join_translations([language.of(ky, ru, en), ky, ru, en]);
+        let title = join_translations([language.select(ky, ru, en), ky, ru, en]);
         let stations = definition.stations_in(territory.number).len();
         format!(
             "{indent}{:>3}  {}\n",
@@ -321,7 +321,7 @@ fn list_territories(definition: &Definition, language: Language) -> String {
 
 fn candidate_name(candidate: &Candidate, language: Language) -> String {
     let Candidate { name_ky: ky, name_ru: ru, .. } = candidate;
-    join_translations([language.of(ky, ru, ru), ky, ru, ru])
+    join_translations([language.select(ky, ru, ru), ky, ru, ru])
 }
 
 /// Joins a name's distinct translations, the reader's language first, so that a mistranslation is noticed before

@@ -44,6 +44,7 @@ pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Outp
     if !create_seed_if_missing(path, disk)? {
         let path = path.display();
         return Err(usage_error!(
+            "cli.seed_exists",
             "{path} is there already: what was committed under a seed can be opened with this seed only",
             path
         ));
@@ -70,7 +71,7 @@ pub(super) fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, F
     let decoded = hex::decode_to_slice(text.trim_ascii(), bytes.as_mut_slice());
     decoded.map_err(|_| {
         let path = path.display();
-        usage_error!("{path}: a seed has 64 hexadecimal digits", path)
+        usage_error!("cli.invalid_seed", "{path}: a seed has 64 hexadecimal digits", path)
     })?;
     Ok(UnitSeed::new(*bytes))
 }
@@ -82,7 +83,12 @@ fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> 
     if part.election != *opened.trust.election_id() {
         let path = path.display();
         let election = part.election;
-        return Err(usage_error!("{path}: it is of another election, {election}", path, election));
+        return Err(usage_error!(
+            "cli.other_election",
+            "{path}: it is of another election, {election}",
+            path,
+            election
+        ));
     }
     Ok(part)
 }
@@ -99,6 +105,7 @@ pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliRe
     if let Some(existing) = existing.filter(|existing| identity(existing) != identity(part)) {
         let path = path.display();
         return Err(usage_error!(
+            "cli.part_would_be_lost",
             "{path}: another count would be lost, {part}: name another file with --part",
             path,
             part = format_args!("{:?}", existing)
@@ -124,7 +131,7 @@ pub(super) fn draft_batch(
     language: Language,
 ) -> Result<Draft, Failure> {
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("a batch is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.batch_needs_unit", "a batch is a unit's: give --station and --unit"));
     };
     let text = Zeroizing::new(read_file(disk, files.counts, COUNTS_BYTES_MAX as u64)?);
     let counts = read_counts(&text, known).map_err(|faults| {
@@ -136,7 +143,13 @@ pub(super) fn draft_batch(
     }
     if let Some(later) = counts.keys().next_back().filter(|later| last && **later > number) {
         let path = files.counts.display();
-        return Err(usage_error!("{path}: batch {later} is behind the last one, {number}", path, later, number));
+        return Err(usage_error!(
+            "cli.batch_after_last",
+            "{path}: batch {later} is behind the last one, {number}",
+            path,
+            later,
+            number
+        ));
     }
     // If there is no part file yet, start with batch 1.
     let earlier = match disk.read(files.part, PART_BYTES_MAX as u64) {
@@ -187,6 +200,7 @@ fn claim_seed_for_unit(
             let seed = seed.display();
             let note = note.display();
             Err(usage_error!(
+                "cli.seed_of_other_unit",
                 "{seed} belongs to another unit, as {note} says. With one seed for both, the ledger would show how single \
                  papers were filled in: make another one (tamga record seed). If that unit was named by mistake, delete \
                  {note}",
@@ -213,7 +227,7 @@ pub(super) fn open_own_count(
     output: &Output,
 ) -> Result<TotalOpening, Failure> {
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("an opening is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.opening_needs_unit", "an opening is a unit's: give --station and --unit"));
     };
     let part = read_part(path, opened, disk)?;
     let path = path.display().to_string();
@@ -237,7 +251,7 @@ pub(super) fn open_total(
 ) -> Result<TotalOpening, Failure> {
     require_parts(opened)?;
     let Scope::Constituency(number) = scope else {
-        return Err(usage_error!("a total has a --constituency"));
+        return Err(usage_error!("cli.total_needs_constituency", "a total has a --constituency"));
     };
     let basis = match side {
         TotalBasisName::Machine => Basis::Machine,

@@ -49,7 +49,10 @@ pub(crate) fn draft_day_record(
 ) -> CliResult {
     // Report errors that do not depend on the ledger before reading it.
     if !arguments.roles.is_empty() && build_phase(kind).is_none() {
-        return Err(usage_error!("only a phase names members by their roles: leave --role away"));
+        return Err(usage_error!(
+            "cli.role_without_phase",
+            "only a phase names members by their roles: leave --role away"
+        ));
     }
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
@@ -119,6 +122,7 @@ impl DayDrafter<'_> {
             DayRecord::CloseUnit { reason } => {
                 if opened.trust.election().rules_version < 2 {
                     return Err(usage_error!(
+                        "cli.closure_needs_rules_2",
                         "this election has version 1 of the rules: only its own members close a unit"
                     ));
                 }
@@ -154,7 +158,8 @@ impl DayDrafter<'_> {
             DayRecord::Table { figures, sources } => self.encode(&build_summary_table(figures, sources, opened, disk)?),
             DayRecord::Custody(custody) => self.encode(&build_custody(custody, opened, disk)?),
             other => {
-                let mut body = build_phase(other).ok_or_else(|| usage_error!("this is no phase of a unit"))?;
+                let mut body = build_phase(other)
+                    .ok_or_else(|| usage_error!("cli.invalid_phase", "this is no phase of a unit"))?;
                 if matches!(other, DayRecord::Close { .. }) {
                     warn_of_early_close(scope, opened, output.language())?;
                 }
@@ -181,7 +186,9 @@ impl DayDrafter<'_> {
                 eprintln!("tamga: WARNING: {}", explain_broken_protocol(&error, form, &body, self.output.language()));
             }
             Err(error) => {
-                return Err(localized_error(|language| explain_broken_protocol(&error, form, &body, language)));
+                return Err(localized_error("cli.broken_protocol", |language| {
+                    explain_broken_protocol(&error, form, &body, language)
+                }));
             }
         }
         self.encode(&body)
@@ -197,7 +204,7 @@ impl DayDrafter<'_> {
 fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<LineValue>, Failure> {
     let exists = |code: &str| definition.forms().values().any(|form| form.lines.iter().any(|line| line.code == code));
     if let Some((code, _)) = lines.iter().find(|(code, _)| !exists(code)) {
-        return Err(usage_error!("no form of this election has a line {code}", code));
+        return Err(usage_error!("cli.line_in_no_form", "no form of this election has a line {code}", code));
     }
     Ok(lines.iter().map(|(code, value)| LineValue { code: code.clone(), value: *value }).collect())
 }
@@ -221,7 +228,7 @@ fn resolve_signers(
         return organisation_record_keys(opened, &commission_names(opened));
     }
     if arguments.by.is_empty() {
-        return Err(usage_error!("name with --by who will sign, the author first"));
+        return Err(usage_error!("cli.signers_missing", "name with --by who will sign, the author first"));
     }
     arguments.by.iter().map(|by| resolve_key(opened, by, disk)).collect()
 }
@@ -260,7 +267,12 @@ fn build_custody(
             None if point == "all" => CHECKS_ALL,
             None => {
                 let all = CHECKS.join(", ");
-                return Err(usage_error!("the checklist has no point \"{point}\", but {all}", point, all));
+                return Err(usage_error!(
+                    "cli.unknown_checklist_item",
+                    "the checklist has no point \"{point}\", but {all}",
+                    point,
+                    all
+                ));
             }
         };
     }

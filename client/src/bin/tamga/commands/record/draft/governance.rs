@@ -54,7 +54,7 @@ fn read_node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure
     let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
     let node: PublicNode = serde_json::from_str(&text).map_err(|error| {
         let path = path.display();
-        usage_error!("{path} is not a node's public.json: {error}", path, error)
+        usage_error!("cli.invalid_node_keys", "{path} is not a node's public.json: {error}", path, error)
     })?;
     Ok(NodeKeys {
         id: node.id,
@@ -76,10 +76,18 @@ fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<d
             let learners = sorted(learners);
             let unknown = voters.iter().chain(&learners).find(|id| trust.registry().member(**id).is_none());
             if let Some(unknown) = unknown {
-                return Err(usage_error!("there is no node {unknown}, or it has been removed", unknown));
+                return Err(usage_error!(
+                    "cli.unknown_node",
+                    "there is no node {unknown}, or it has been removed",
+                    unknown
+                ));
             }
             if let Some(twice) = learners.iter().find(|id| voters.contains(id)) {
-                return Err(usage_error!("node {twice} is to be a voter and a learner", twice));
+                return Err(usage_error!(
+                    "cli.voter_and_learner",
+                    "node {twice} is to be a voter and a learner",
+                    twice
+                ));
             }
             let head = opened.checkpoint.checkpoint().head();
             Decision::ClusterEpoch {
@@ -109,6 +117,7 @@ fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<d
             let rules = trust.election().rules_version;
             if rules < 2 {
                 return Err(usage_error!(
+                    "cli.release_needs_rules_2",
                     "this election was founded under version 1 of the rules, which has no releases"
                 ));
             }
@@ -126,7 +135,7 @@ fn build_decision(what: &DecisionKind, opened: &VerifiedSource<'_>, disk: &Arc<d
             Decision::PolicyEpoch { number, policy: text }
         }
         DecisionKind::Revoke { .. } => {
-            return Err(usage_error!("a revocation is no decision about nodes"));
+            return Err(usage_error!("cli.revocation_not_governance", "a revocation is no decision about nodes"));
         }
     })
 }
@@ -167,7 +176,10 @@ pub(crate) fn draft_decision(
     let revokes = matches!(decision, DecisionKind::Revoke { .. });
     let alone = revokes && arguments.by.len() == 1 && arguments.by.first().map(String::as_str) == commission;
     if !alone && !trust.policy().satisfied_by_organisations(arguments.by.iter().map(String::as_str)) {
-        return Err(usage_error!("these organisations do not satisfy the trust policy's quorum: name more with --by"));
+        return Err(usage_error!(
+            "cli.no_quorum",
+            "these organisations do not satisfy the trust policy's quorum: name more with --by"
+        ));
     }
     let builder = record_builder(&opened);
     let draft = match decision {
@@ -176,11 +188,16 @@ pub(crate) fn draft_decision(
     };
     let draft = draft.map_err(library_error)?;
     if let Err(refusal) = preview_decision(trust, draft.record()) {
-        let mut why = output.language().say(refusal.text()).to_owned();
+        let mut why = output.language().localize(refusal.text()).to_owned();
         if let Some(field) = invalid_decision_field(trust, draft.record()) {
             why = format!("{why} {}", say!(output.language(), "Check this field: {field}.", field));
         }
-        return Err(usage_error!("the ledger will refuse this decision ({refusal}): {why}", refusal, why));
+        return Err(usage_error!(
+            "cli.decision_would_be_rejected",
+            "the ledger will refuse this decision ({refusal}): {why}",
+            refusal,
+            why
+        ));
     }
     write_draft(family, &opened, (draft, &arguments.numbering), &arguments.out, disk, output)
 }

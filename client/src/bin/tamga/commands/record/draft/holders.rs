@@ -21,7 +21,11 @@ fn read_holder_request(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn 
     let bytes = read_file(disk, path, SMALL_FILE_BYTES_MAX)?;
     let entry = codec::decode::<HolderEntry>(&bytes, bytes.len()).ok();
     let entry = entry.filter(|entry| entry.possesses_keys(opened.trust.election_id())).ok_or_else(|| {
-        usage_error!("{path} is not a holder's request for this election, or it is damaged", path = path.display())
+        usage_error!(
+            "cli.invalid_holder_request",
+            "{path} is not a holder's request for this election, or it is damaged",
+            path = path.display()
+        )
     })?;
     opened
         .trust
@@ -47,6 +51,7 @@ pub(crate) fn draft_holders(
     if !(2..=THRESHOLD_MAX).contains(&threshold) || !(usize::from(threshold) + 1..=HOLDERS_MAX).contains(&holders.len())
     {
         return Err(usage_error!(
+            "cli.invalid_threshold",
             "the threshold must be from 2 to {most}, with more holders than that and at most {holders} of them",
             most = THRESHOLD_MAX,
             holders = HOLDERS_MAX
@@ -57,6 +62,7 @@ pub(crate) fn draft_holders(
         let organisation = &holder.organisation;
         if holders[..index].iter().any(|earlier| earlier.organisation == *organisation) {
             return Err(usage_error!(
+                "cli.holders_share_organisation",
                 "two holders belong to {organisation}: each needs a different organisation",
                 organisation
             ));
@@ -66,7 +72,10 @@ pub(crate) fn draft_holders(
         }
     }
     if !opened.trust.policy().satisfied_by_organisations(names.iter().map(String::as_str)) {
-        return Err(usage_error!("a quorum of organisations must name the holders: add more signers with --by"));
+        return Err(usage_error!(
+            "cli.holders_need_quorum",
+            "a quorum of organisations must name the holders: add more signers with --by"
+        ));
     }
     let draft = record_builder(&opened)
         .draft_holders(&organisation_record_keys(&opened, &names)?, threshold, &holders)

@@ -69,6 +69,7 @@ pub(crate) fn draft_act(
     let is_commission = *by == commission || (needs_two && commission.iter().all(|name| by.contains(name)));
     if !is_commission && !opened.trust.policy().satisfied_by_organisations(by.iter().map(String::as_str)) {
         return Err(usage_error!(
+            "cli.act_signers",
             "an act is recorded by the commission alone, or by organisations that satisfy the trust policy's quorum: \
              name more with --by"
         ));

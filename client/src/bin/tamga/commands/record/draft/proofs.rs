@@ -23,7 +23,7 @@ use tamga_platform::disk::Disk;
 /// Reads the holders: the last Holders record before the Roll seal. Its entry is verified, because whoever chose these
 /// keys could read the shares.
 fn read_share_recipients(opened: &VerifiedSource<'_>, output: &Output) -> Result<ShareRecipients, Failure> {
-    let unnamed = || usage_error!("the ledger has not named any holders yet");
+    let unnamed = || usage_error!("cli.no_holders", "the ledger has not named any holders yet");
     let roll_seal = read_accepted_records(opened, Kind::Seal, output)?.first().map_or(u64::MAX, |seal| seal.leaf);
     let mut leaves = read_accepted_records(opened, Kind::Holders, output)?.into_iter().map(|holders| holders.leaf);
     let leaf = leaves.rfind(|leaf| *leaf < roll_seal).ok_or_else(unnamed)?;
@@ -67,14 +67,14 @@ pub(super) fn redraft_proofs(
 ) -> Result<Vec<Draft>, Failure> {
     require_rules_4(opened)?;
     let Scope::Unit(unit) = scope else {
-        return Err(usage_error!("a protocol is a unit's: give --station and --unit"));
+        return Err(usage_error!("cli.protocol_needs_unit", "a protocol is a unit's: give --station and --unit"));
     };
     let counts = collect_hidden_counts(&arguments.remote, None).map_err(draft_error)?;
     let seed = read_seed(&arguments.seed, disk)?;
     let hidden = hide_cells(&seed, opened.trust.election_id(), unit, &require_definition(opened)?, &counts, None);
     let (_, openings) = hidden.map_err(library_error)?;
     if openings.is_empty() {
-        return Err(usage_error!("a cell without ballots needs no proof"));
+        return Err(usage_error!("cli.empty_cell", "a cell without ballots needs no proof"));
     }
     draft_proofs(unit, &openings, signers, opened, output)
 }

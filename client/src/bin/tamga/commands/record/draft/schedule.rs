@@ -12,7 +12,10 @@ use tamga_words::{Language, say};
 /// Resolves the end of extended voting, which must be after the station's closing time by at most a week.
 pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
-        return Err(usage_error!("name the station: --station, and --unit if it is about one unit"));
+        return Err(usage_error!(
+            "cli.extension_needs_station",
+            "name the station: --station, and --unit if it is about one unit"
+        ));
     };
     extension_end_ms(&require_definition(opened)?, number, until).map_err(draft_error)
 }

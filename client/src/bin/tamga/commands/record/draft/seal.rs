@@ -50,6 +50,7 @@ pub(super) fn draft_seal(
     // Check this before spending minutes on an audit.
     if stage == Stage::Voting && key.is_none() {
         return Err(usage_error!(
+            "cli.commission_key_missing",
             "a node tells the root over admitted voters to the commission's key only: give its record.key with \
              --reserve-with"
         ));
@@ -59,7 +60,7 @@ pub(super) fn draft_seal(
     }
     let (_, state) = require_audit("day", opened, Language::En, output)?;
     if let Some(leaf) = state.seal(stage) {
-        return Err(localized_error(|language| {
+        return Err(localized_error("cli.seal_exists", |language| {
             say!(language, "the {seal} is there already, leaf {leaf}", seal = stage_word(stage, language), leaf)
         }));
     }
@@ -68,7 +69,7 @@ pub(super) fn draft_seal(
     check_seal_allowed(&state, stage, keys, &commission_keys, now_ms).map_err(draft_error)?;
     let (refusing, lost): (Vec<Lack>, Vec<Lack>) = lacking(stage, &state, now_ms).into_iter().partition(Lack::refuses);
     if !refusing.is_empty() {
-        return Err(localized_error(|language| {
+        return Err(localized_error("cli.seal_prerequisites_missing", |language| {
             let seal = stage_word(stage, language);
             let lacking = format_prerequisites(&refusing, language);
             say!(language, "the {seal} cannot be made yet:{lacking}", seal, lacking)
@@ -141,11 +142,14 @@ fn fetch_admitted_root(
 ) -> Result<Digest, Failure> {
     let language = output.language();
     let answer = preview_or_warn(opened, draft.record(), 1, key.map(Key::signer), language)?.ok_or_else(|| {
-        usage_error!("only a node knows the root over admitted voters: give a node's address in place of the copy")
+        usage_error!(
+            "cli.seal_needs_node",
+            "only a node knows the root over admitted voters: give a node's address in place of the copy"
+        )
     })?;
     answer.admitted_root.ok_or_else(|| {
         let why = answer.refusal.as_ref();
-        localized_error(|language| {
+        localized_error("cli.admitted_root_withheld", |language| {
             let text = why.map_or("", |refusal| describe_objection(refusal, language));
             say!(language, "the node does not tell the root over admitted voters. {text}", text)
         })

@@ -23,13 +23,20 @@ pub(super) fn draft_territory_table(
     require_rules_4(opened)?;
     let (_, state) = require_audit("day", opened, output.language(), output)?;
     let definition = state.definition();
-    definition.territory(territory).ok_or_else(|| usage_error!("there is no territory {territory}", territory))?;
+    definition
+        .territory(territory)
+        .ok_or_else(|| usage_error!("cli.unknown_territory_name", "there is no territory {territory}", territory))?;
     let constituency = match (scope, definition.constituencies()) {
         (Scope::Constituency(number), _) => {
             definition.constituency(number).ok_or_else(|| unknown_constituency(number))?
         }
         (Scope::Election, [only]) => only,
-        _ => return Err(usage_error!("name the table's constituency with --constituency")),
+        _ => {
+            return Err(usage_error!(
+                "cli.table_needs_constituency",
+                "name the table's constituency with --constituency"
+            ));
+        }
     };
     let legal = state.legal();
     let table =

@@ -34,7 +34,11 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
     let (recorded, sealed) = rolls_and_seal(&opened, |done, all| advance(&bar, done, all))?;
     bar.finish_and_clear();
     if let Some(other) = roll.stations().keys().find(|station| !recorded.contains_key(station)) {
-        return Err(usage_error!("the ledger has no roll of station {other}: see tamga roll submit", other));
+        return Err(usage_error!(
+            "cli.no_roll_for_station",
+            "the ledger has no roll of station {other}: see tamga roll submit",
+            other
+        ));
     }
     let changes = diff_rolls(&roll, &recorded, arguments.add_only);
     let preview = AmendmentPreview::new(&changes);
@@ -137,6 +141,7 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, languag
         }
     }
     Err(usage_error!(
+        "cli.too_many_removals",
         "{struck} voters would be struck off; nothing was sent. The table has to be whole: who is not in it is struck \
          off. If that is meant, give --strikes {struck}; if it has only voters to be added, give --add-only",
         struck

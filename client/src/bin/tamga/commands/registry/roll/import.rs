@@ -28,7 +28,9 @@ fn read_definition(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, F
             ElectionPlan::read(&folder, &name)
         }
     };
-    read.map_err(|problems| usage_error!("the definition cannot be used\n{problems}", problems))
+    read.map_err(|problems| {
+        usage_error!("cli.invalid_definition", "the definition cannot be used\n{problems}", problems)
+    })
 }
 
 /// An imported roll and the parts of the table it came from, so that the user can spot a wrong column before
@@ -121,6 +123,7 @@ struct RollErrorView {
 fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
     if !election.is_some_and(|election| election.rehearsal) {
         return Err(usage_error!(
+            "cli.not_a_rehearsal",
             "these are no rehearsal's files: the registry and the commission make their keys themselves, each its own"
         ));
     }
@@ -174,7 +177,10 @@ pub(super) fn import_roll(arguments: &RollImportArgs, disk: &dyn Disk, output: &
 }
 
 fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Failure {
-    let view = |error: &RollFault| RollErrorView { line: error.line, what: error.what.in_words(Language::En) };
+    let view = |error: &RollFault| RollErrorView {
+        line: error.line,
+        what: tamga_words::source_english(|english| error.what.in_words(english)),
+    };
     let content = RollErrors { total, faults: faults.iter().map(view).collect() };
     let language = output.language();
     output.print(NAME, "faults", &content, || {

@@ -109,6 +109,7 @@ fn read_roll_for_election(path: &Path, asked: &ElectionId, disk: &dyn Disk) -> R
     }
     let path = path.display();
     Err(usage_error!(
+        "cli.roll_of_other_election",
         "{path} was imported for another election, {found}, and not for {asked}: import the table again with \
          --genesis {asked}",
         path,
@@ -126,7 +127,11 @@ fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output
     let definition = require_definition(&opened)?;
     let allowed = stations_with_ballot(&definition);
     if let Some(other) = roll.stations().keys().find(|station| !allowed.contains(station)) {
-        return Err(usage_error!("station {other} of this roll has no roll in the election's definition", other));
+        return Err(usage_error!(
+            "cli.station_without_roll",
+            "station {other} of this roll has no roll in the election's definition",
+            other
+        ));
     }
     let ordinary = definition.stations().values().filter(|one| one.constituency != 0).map(|one| one.number);
     let own: BTreeSet<u32> = ordinary.chain(roll.stations().keys().copied()).collect();

@@ -59,7 +59,8 @@ fn read_form_text(disk: &dyn Disk, form: &str) -> Result<(String, String), Failu
 
 fn read_form(disk: &dyn Disk, form: &str) -> Result<FormFile, Failure> {
     let (name, text) = read_form_text(disk, form)?;
-    FormFile::parse(&name, &text).map_err(|problems| usage_error!("the form cannot be used\n{problems}", problems))
+    FormFile::parse(&name, &text)
+        .map_err(|problems| usage_error!("cli.invalid_form", "the form cannot be used\n{problems}", problems))
 }
 
 pub(super) fn print_form(form: Option<&str>, disk: &dyn Disk) -> CliResult {
@@ -180,7 +181,9 @@ impl FindingsFile {
     }
 
     fn finish(self, path: Option<&Path>, disk: &Arc<dyn Disk>) -> CliResult {
-        let unwritten = |error: &dyn std::fmt::Display| usage_error!("findings cannot be written: {error}", error);
+        let unwritten = |error: &dyn std::fmt::Display| {
+            usage_error!("cli.findings_not_written", "findings cannot be written: {error}", error)
+        };
         match (self, path) {
             (Self::Plain(out), _) => {
                 let file = (*out).into_inner().map_err(|error| unwritten(&error.error()))?;
@@ -271,14 +274,16 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
     let form = read_form(&**disk, &arguments.form)?;
     let mapping_name = arguments.mapping.display().to_string();
     let mapping = Mapping::parse(&mapping_name, &read_text(&**disk, &arguments.mapping, FILE_BYTES_MAX)?, &form.form);
-    let mapping = mapping.map_err(|problems| usage_error!("the mapping cannot be used\n{problems}", problems))?;
+    let mapping = mapping
+        .map_err(|problems| usage_error!("cli.invalid_mapping", "the mapping cannot be used\n{problems}", problems))?;
     let mapping = mapping.with_sheet(arguments.input.sheet.as_deref());
     let unread = |error: io::Error| read_error(&arguments.file, error);
     let table = FileReader::open(&**disk, &arguments.file).map_err(unread)?;
     let bytes = table.len_bytes().map_err(unread)?;
     let path = arguments.out.as_deref();
     let out = FindingsFile::create(path, &**disk, output.language());
-    let out = out.map_err(|error| usage_error!("findings cannot be written: {error}", error))?;
+    let out =
+        out.map_err(|error| usage_error!("cli.findings_not_written", "findings cannot be written: {error}", error))?;
     let broken = form.form.relations.iter().map(|_| Vec::new()).collect();
     let mut findings = FindingCollector {
         form: &form,
@@ -296,7 +301,9 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
     let report = check(table, &form, &mapping, |finding| findings.take(finding), |done, _| advance(&bar, done, bytes));
     bar.finish_and_clear();
     let report = report.map_err(|error| match error {
-        CheckError::Columns(problems) => usage_error!("the mapping does not fit the table\n{problems}", problems),
+        CheckError::Columns(problems) => {
+            usage_error!("cli.mapping_mismatch", "the mapping does not fit the table\n{problems}", problems)
+        }
         other => library_error(other),
     })?;
     std::mem::replace(&mut findings.out, FindingsFile::Nowhere).finish(path, disk)?;

@@ -249,7 +249,7 @@ fn figure_label(
     match figure {
         ProtocolFigure::Line(code) => {
             let title = form.lines.iter().find(|line| line.code == *code).map(|line| &line.title);
-            let title = title.map_or("", |title| language.of(&title.ky, &title.ru, &title.en));
+            let title = title.map_or("", |title| language.select(&title.ky, &title.ru, &title.en));
             format!("{code}. {title}")
         }
         ProtocolFigure::Position(position) => {
@@ -258,7 +258,7 @@ fn figure_label(
             let candidates = home.map_or(&[][..], |home| &home.candidates);
             let place = (*position as usize).saturating_sub(1);
             match candidates.get(place) {
-                Some(one) => language.of(&one.name_ky, &one.name_ru, &one.name_ru).to_owned(),
+                Some(one) => language.select(&one.name_ky, &one.name_ru, &one.name_ru).to_owned(),
                 None if place == candidates.len() => language.say("against all").to_owned(),
                 None => language.say("invalid").to_owned(),
             }
@@ -285,7 +285,7 @@ impl ComparisonOutput {
         }
         if !self.illegible.is_empty() {
             let row = language.say("row");
-            let one = |(line, fault): &(u64, RowFault)| format!("{row} {line}: {}", language.fault(&fault.to_string()));
+            let one = |(line, fault): &(u64, RowFault)| format!("{row} {line}: {}", language.translate_error(&fault));
             let figures = abbreviate_list(&self.illegible.iter().map(one).collect::<Vec<_>>());
             let what = say!(language, "figures that cannot be read, and were NOT compared: {figures}", figures);
             let _ = writeln!(text, "{what}");

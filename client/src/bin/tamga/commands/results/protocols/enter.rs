@@ -69,7 +69,10 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     let signers = signers_or_commission(&opened, &arguments.by, disk)?;
     require_second_signer(&opened, &signers)?;
     if arguments.secrets.is_none() && !has_rules_4(&opened) {
-        return Err(usage_error!("give --secrets: the totals cannot be opened without the files in that folder"));
+        return Err(usage_error!(
+            "cli.secrets_missing",
+            "give --secrets: the totals cannot be opened without the files in that folder"
+        ));
     }
     let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;
@@ -82,6 +85,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     if rows > DRAFTS_MAX {
         let most = DRAFTS_MAX;
         return Err(usage_error!(
+            "cli.too_many_protocols",
             "the table has {rows} protocols, and at most {most} are drafted at once: divide it",
             rows,
             most
@@ -102,6 +106,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     if drafts.len() > DRAFTS_MAX {
         return Err(usage_error!(
+            "cli.too_many_records",
             "with their proofs, these protocols need {count} records, and at most {most} are drafted at once: divide the table",
             count = drafts.len(),
             most = DRAFTS_MAX

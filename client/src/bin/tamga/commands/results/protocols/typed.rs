@@ -66,6 +66,7 @@ pub(super) fn read_protocol_table(
         let table = table.display();
         let columns = typed.unused.join(", ");
         return Err(usage_error!(
+            "cli.table_without_figures",
             "{table}: no row has a figure; columns that were not read: {columns}",
             table,
             columns

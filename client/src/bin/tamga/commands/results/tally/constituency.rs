@@ -15,7 +15,7 @@ use tamga_words::{Language, results as words, say};
 
 /// Returns a constituency's heading. An election for one office has no constituency to mention.
 pub(super) fn constituency_heading(constituency: &Constituency, definition: &Definition, language: Language) -> String {
-    let title = language.of(&constituency.title.ky, &constituency.title.ru, &constituency.title.en);
+    let title = language.select(&constituency.title.ky, &constituency.title.ru, &constituency.title.en);
     match is_single_office(definition) {
         true => title.to_owned(),
         false => format!("{} {} {title}", language.say("Constituency"), constituency.number),
@@ -24,7 +24,7 @@ pub(super) fn constituency_heading(constituency: &Constituency, definition: &Def
 
 /// Returns the label of each ballot position: the candidates, "against all" and "invalid".
 pub(super) fn position_labels(constituency: &Constituency, language: Language) -> Vec<&str> {
-    let names = constituency.candidates.iter().map(|one| language.of(&one.name_ky, &one.name_ru, &one.name_ru));
+    let names = constituency.candidates.iter().map(|one| language.select(&one.name_ky, &one.name_ru, &one.name_ru));
     names.chain([language.say("against all"), language.say("invalid")]).collect()
 }
 

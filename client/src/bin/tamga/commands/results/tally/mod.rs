@@ -83,7 +83,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         Some(size) => audited.earlier.ok_or_else(|| {
             let covered = opened.size().get();
             let asked = size.get();
-            usage_error!("the checkpoint covers {covered} entries, not {asked}", covered, asked)
+            usage_error!("cli.size_not_covered", "the checkpoint covers {covered} entries, not {asked}", covered, asked)
         })?,
     };
     // Entries may follow the Archive seal, but they do not change the results.
@@ -92,7 +92,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
     let mut certain = CertainView::new(&state);
     if let Some(number) = arguments.territory {
         if state.definition().territory(number).is_none() {
-            return Err(usage_error!("there is no territory {number}", number));
+            return Err(usage_error!("cli.unknown_territory", "there is no territory {number}", number));
         }
         keep_territory(&mut results, &mut certain, state.definition(), number);
     }

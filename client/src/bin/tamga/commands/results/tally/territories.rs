@@ -74,5 +74,5 @@ fn format_counts(shown: &TerritoryCounts, definition: &Definition, language: Lan
 }
 
 fn territory_title(territory: &Territory, language: Language) -> &str {
-    language.of(&territory.title.ky, &territory.title.ru, &territory.title.en)
+    language.select(&territory.title.ky, &territory.title.ru, &territory.title.en)
 }

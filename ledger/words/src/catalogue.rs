@@ -1,0 +1,164 @@
+//! The tables that `build.rs` generates from the PO files, and the choice of a plural form.
+
+use crate::Language;
+use std::cell::Cell;
+use std::fmt::Display;
+
+/// A message and its translations.
+pub(crate) struct Entry {
+    pub(crate) context: &'static str,
+    /// The text in the source code.
+    pub(crate) english: &'static str,
+    /// The placeholder whose value selects the plural form, or empty if there is none.
+    count: &'static str,
+    /// The plural forms for each language, in the order of [`Language::ALL`]. A missing translation has none.
+    forms: [&'static [&'static str]; 3],
+}
+
+/// All messages, sorted by context and English text.
+pub(crate) static ENTRIES: &[Entry] = include!(concat!(env!("OUT_DIR"), "/entries.rs"));
+
+/// The error codes in sorted order, each with its index in [`ENTRIES`].
+pub(crate) static CODES: &[(&str, usize)] = include!(concat!(env!("OUT_DIR"), "/codes.rs"));
+
+thread_local! {
+    static USES_SOURCE_ENGLISH: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Builds a message in the English of the source code, without the rewordings of `po/en.po`. Use this for the JSON
+/// fields that programs compare.
+pub fn source_english<T>(build: impl FnOnce(Language) -> T) -> T {
+    /// Restores the previous setting, even if `build` panics.
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            USES_SOURCE_ENGLISH.set(self.0);
+        }
+    }
+    let _restore = Restore(USES_SOURCE_ENGLISH.replace(true));
+    build(Language::En)
+}
+
+pub(crate) fn keeps_source(language: Language) -> bool {
+    language == Language::En && USES_SOURCE_ENGLISH.get()
+}
+
+impl Entry {
+    pub(crate) const fn find(context: &str, english: &str) -> Option<&'static Self> {
+        let mut from = 0;
+        let mut to = ENTRIES.len();
+        while from < to {
+            let middle = usize::midpoint(from, to);
+            let entry = &ENTRIES[middle];
+            match compare(entry.context, context, compare(entry.english, english, 0)) {
+                0 => return Some(entry),
+                1 => to = middle,
+                _ => from = middle + 1,
+            }
+        }
+        None
+    }
+
+    pub(crate) fn find_by_code(code: &str) -> Option<&'static Self> {
+        let found = CODES.binary_search_by_key(&code, |(code, _)| code).ok()?;
+        Some(&ENTRIES[CODES[found].1])
+    }
+
+    /// Returns the translation in its general plural form, or `None` if it is missing.
+    pub(crate) const fn text(&self, language: Language) -> Option<&'static str> {
+        match (self.forms[language as usize].last(), language) {
+            (Some(text), _) => Some(text),
+            (None, Language::En) => Some(self.english),
+            (None, _) => None,
+        }
+    }
+
+    /// Fills in the plural form that `values` call for. A missing translation falls back to English.
+    pub(crate) fn format(&self, language: Language, values: &[(&str, &dyn Display)]) -> String {
+        let language = if self.text(language).is_some() { language } else { Language::En };
+        if keeps_source(language) {
+            return crate::fill(self.english, values);
+        }
+        let forms = self.forms[language as usize];
+        let count = values.iter().find(|(name, _)| *name == self.count).and_then(|(_, value)| parse_count(value));
+        let form = count.and_then(|count| forms.get(plural_form(language, count))).or(forms.last());
+        crate::fill(form.unwrap_or(&self.english), values)
+    }
+}
+
+/// Reads back a formatted count, which may have spaces between its thousands.
+fn parse_count(value: &dyn Display) -> Option<u64> {
+    value.to_string().replace(char::is_whitespace, "").parse().ok()
+}
+
+/// Returns the index of the plural form for `count`, as in the `Plural-Forms` header of the language's PO file.
+const fn plural_form(language: Language, count: u64) -> usize {
+    match language {
+        // Kyrgyz nouns do not change after a number.
+        Language::Ky => 0,
+        Language::En => (count != 1) as usize,
+        Language::Ru => match (count % 10, count % 100) {
+            (_, 11..=14) => 2,
+            (1, _) => 0,
+            (2..=4, _) => 1,
+            _ => 2,
+        },
+    }
+}
+
+/// Compares two strings bytewise, returning -1 if `left` sorts first, 1 if it sorts last, and `equal` if they are the
+/// same. `Ord` is not available in const functions.
+const fn compare(left: &str, right: &str, equal: i8) -> i8 {
+    let left = left.as_bytes();
+    let right = right.as_bytes();
+    let mut at = 0;
+    while at < left.len() && at < right.len() {
+        if left[at] != right[at] {
+            return if left[at] < right[at] { -1 } else { 1 };
+        }
+        at += 1;
+    }
+    if left.len() == right.len() {
+        equal
+    } else if left.len() < right.len() {
+        -1
+    } else {
+        1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VOTES: Entry = Entry {
+        context: "",
+        english: "{n} votes",
+        count: "n",
+        forms: [&[], &["{n} голос", "{n} голоса", "{n} голосов"], &["{n} vote", "{n} votes"]],
+    };
+
+    #[test]
+    fn the_count_selects_the_plural_form() {
+        for expected in
+            ["0 голосов", "1 голос", "4 голоса", "11 голосов", "22 голоса", "112 голосов", "2\u{a0}121 голос"]
+        {
+            let (count, _) = expected.rsplit_once(' ').unwrap();
+            assert_eq!(VOTES.format(Language::Ru, &[("n", &count)]), expected);
+        }
+        assert_eq!(VOTES.format(Language::En, &[("n", &1)]), "1 vote");
+        assert_eq!(VOTES.format(Language::En, &[("n", &21)]), "21 votes");
+        assert_eq!(VOTES.format(Language::Ru, &[("n", &"?")]), "? голосов");
+    }
+
+    #[test]
+    fn a_missing_translation_falls_back_to_english_with_its_plurals() {
+        assert_eq!(VOTES.format(Language::Ky, &[("n", &1)]), "1 vote");
+    }
+
+    #[test]
+    fn source_english_is_not_reworded() {
+        assert_eq!(source_english(|english| VOTES.format(english, &[("n", &1)])), "1 votes");
+        assert_eq!(VOTES.format(Language::En, &[("n", &1)]), "1 vote");
+    }
+}
