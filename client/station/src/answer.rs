@@ -117,19 +117,17 @@ impl DeskAnswer {
             Self::Ballot { constituency, .. } | Self::StillDue { constituency, .. } => {
                 say!(language, "Ballot of constituency {constituency}", constituency)
             }
-            Self::HadBallot { .. } | Self::Elsewhere => language.say("No ballot: was admitted already").to_owned(),
-            Self::SeePaperList { .. } => language.say("Look for the signature in the paper list").to_owned(),
-            Self::OtherStation { station, .. } => say!(language, "Belongs to station {station}", station),
-            Self::NotListed => language.say("On no list of voters").to_owned(),
+            Self::HadBallot { .. } | Self::Elsewhere => language.say("No ballot: already admitted").to_owned(),
+            Self::SeePaperList { .. } => language.say("Check the paper list for the voter's signature").to_owned(),
+            Self::OtherStation { station, .. } => say!(language, "Registered at station {station}", station),
+            Self::NotListed => language.say("Not on any voter roll").to_owned(),
             Self::NotANumber => language.say("A personal number has 14 digits").to_owned(),
-            Self::NotOpen => language.say("This unit is not open").to_owned(),
-            Self::Closed => language.say("This unit is closed").to_owned(),
-            Self::NoLine | Self::NoAnswer => language.say("No line: no ballot yet").to_owned(),
-            Self::NoPack | Self::OnlyOwn | Self::OfflineLimit(_) => {
-                language.say("Not possible without a line").to_owned()
-            }
+            Self::NotOpen => language.say("The polls are not open").to_owned(),
+            Self::Closed => language.say("The polls are closed").to_owned(),
+            Self::NoLine | Self::NoAnswer => language.say("No connection: no ballot yet").to_owned(),
+            Self::NoPack | Self::OnlyOwn | Self::OfflineLimit(_) => language.say("Not possible offline").to_owned(),
             Self::Refused(_) | Self::NotTaken(_) => language.say("No ballot: not admitted").to_owned(),
-            Self::Disk(_) => language.say("This device cannot write: stop").to_owned(),
+            Self::Disk(_) => language.say("Stop: this device cannot save data").to_owned(),
         }
     }
 
@@ -143,7 +141,7 @@ impl DeskAnswer {
         };
         let reason = match self {
             Self::Ballot { remote: true, .. } if desk.serves_everybody() || has_one_ballot => {
-                language.say("Admitted. On the list of another station.").to_owned()
+                language.say("Admitted. On another station's roll.").to_owned()
             }
             _ => self.reason(language),
         };
@@ -154,39 +152,54 @@ impl DeskAnswer {
     #[must_use]
     pub fn reason(&self, language: Language) -> String {
         match self {
-            Self::Ballot { remote: false, .. } => language.say("Admitted. On the list of this station.").to_owned(),
-            Self::Ballot { remote: true, .. } => language.say("Admitted. A voter of another constituency.").to_owned(),
+            Self::Ballot { remote: false, .. } => language.say("Admitted. On this station's roll.").to_owned(),
+            Self::Ballot { remote: true, .. } => {
+                language.say("Admitted. Registered in another constituency.").to_owned()
+            }
             Self::StillDue { at_ms, .. } => {
-                say!(language, "Was here at {time}. The ballot is still due.", time = format_time_of_day(*at_ms))
+                say!(
+                    language,
+                    "The voter was here at {time} and has not received a ballot yet.",
+                    time = format_time_of_day(*at_ms)
+                )
             }
             Self::HadBallot { at_ms } => {
-                say!(language, "Was here at {time} and got the ballot.", time = format_time_of_day(*at_ms))
+                say!(language, "The voter was here at {time} and received a ballot.", time = format_time_of_day(*at_ms))
             }
-            Self::Elsewhere => language.say("Was admitted at another desk or station.").to_owned(),
+            Self::Elsewhere => language.say("Already admitted at another desk or station.").to_owned(),
             Self::SeePaperList { constituency } => {
                 say!(
                     language,
-                    "Admitted here, on the machine that failed. If the list has no signature, the voter signs and gets the ballot of constituency {constituency}.",
+                    "Admitted here, on the computer that failed. If the voter has not signed the paper list, they \
+                     sign it and receive the ballot for constituency {constituency}.",
                     constituency
                 )
             }
-            Self::OtherStation { title, .. } => say!(language, "The voter votes there: {title}", title),
-            Self::NotListed => {
-                language.say("Compare the number with the document. Then ask the commission about the list.").to_owned()
-            }
+            Self::OtherStation { title, .. } => say!(language, "Send the voter to that station: {title}", title),
+            Self::NotListed => language
+                .say(
+                    "Check the number against the voter's document. If it is correct, ask the commission about the \
+                     roll.",
+                )
+                .to_owned(),
             Self::NotANumber => language.say("Type it again, or scan the document.").to_owned(),
-            Self::NotOpen => language.say("Members open it on the page “The day”.").to_owned(),
+            Self::NotOpen => language.say("Commission members open the polls on the “Election day” page.").to_owned(),
             Self::Closed => language.say("Voting here has ended.").to_owned(),
             Self::NoLine => language
-                .say("Try again. If it lasts, members declare work without a line on the page “The day”.")
+                .say(
+                    "Try again. If the connection stays down, commission members can switch to offline work on the \
+                     “Election day” page.",
+                )
                 .to_owned(),
-            Self::NoAnswer => language.say("The question is kept. Type the same number again in a minute.").to_owned(),
-            Self::NoPack => language.say("This device has no list of the station's voters.").to_owned(),
-            Self::OnlyOwn => {
-                language.say("Not on the list of this station. Ask the voter to wait for the line.").to_owned()
+            Self::NoAnswer => {
+                language.say("The request has been saved. Type the same number again in a minute.").to_owned()
             }
+            Self::NoPack => language.say("This device has no offline voter list for the station.").to_owned(),
+            Self::OnlyOwn => language
+                .say("Not on this station's roll. Ask the voter to wait until the connection is restored.")
+                .to_owned(),
             Self::OfflineLimit(limit) => {
-                say!(language, "{limit} voters were identified without a line: more are not allowed.", limit)
+                say!(language, "The limit on voters identified offline ({limit}) has been reached.", limit)
             }
             Self::Refused(refusal) => language.localize(refusal.text()).to_owned(),
             Self::NotTaken(text) | Self::Disk(text) => language.translate_error(text),

@@ -171,7 +171,7 @@ impl Remark<'_> {
             Some(Comparator::AtMost) => {
                 say!(language, "{left}; {right}. The first must not be more than the second.", left, right)
             }
-            _ => say!(language, "{left}; {right}. Both have to be equal.", left, right),
+            _ => say!(language, "{left}; {right}. The two must be equal.", left, right),
         }
     }
 }
@@ -179,7 +179,7 @@ impl Remark<'_> {
 fn describe_term(term: &Term, language: Language) -> String {
     let operand = match Operand::parse(&term.line) {
         Some(Operand::Valid) => language.say("all votes").to_owned(),
-        Some(Operand::Invalid) => language.say("invalid papers").to_owned(),
+        Some(Operand::Invalid) => language.say("invalid ballots").to_owned(),
         Some(Operand::Candidates) => language.say("votes for candidates").to_owned(),
         Some(Operand::AgainstAll) => language.say("votes against all").to_owned(),
         Some(Operand::Line(_)) | None => say!(language, "line {code}", code = term.line),

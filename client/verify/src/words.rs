@@ -38,7 +38,7 @@ pub fn record_in_words(record: &Record, language: Language) -> Result<Option<Str
         Some(Kind::Key) => keys(&KeyRegistration::from_bytes(body)?, language),
         Some(Kind::RollChunk) => {
             let chunk = RollChunk::from_bytes(body)?;
-            let what = language.say("part of the voters' roll");
+            let what = language.say("part of the voter roll");
             format!("{what} {}/{}, {}", chunk.number + 1, chunk.chunks, chunk.total)
         }
         Some(Kind::RollAmendment) => amendment(&RollAmendment::from_bytes(body)?, language),
@@ -58,7 +58,7 @@ pub fn record_in_words(record: &Record, language: Language) -> Result<Option<Str
 }
 
 fn amendment(body: &RollAmendment, language: Language) -> String {
-    let what = language.say("amendment of the voters' roll");
+    let what = language.say("amendment of the voter roll");
     let removed = language.say("struck");
     let added = language.say("added");
     let (gone, come) = body.roll_leaves().map_or((0, 0), |(removed, added)| (removed.len(), added.len()));
@@ -72,11 +72,11 @@ pub const fn phase_word(phase: Phase, language: Language) -> &'static str {
     match phase {
         Phase::Open => language.say("opening, zero report"),
         Phase::Suspend => language.say("voting is suspended"),
-        Phase::Resume => language.say("voting goes on"),
+        Phase::Resume => language.say("voting has resumed"),
         Phase::OfflineStart => language.say("the connection is lost"),
-        Phase::OfflineEnd => language.say("the connection is back"),
+        Phase::OfflineEnd => language.say("the connection is restored"),
         Phase::Balance => language.say("running balance"),
-        Phase::Close => language.say("close, final report"),
+        Phase::Close => language.say("closing, final report"),
         Phase::BoxOut => language.say("the mobile box goes out"),
         Phase::BoxIn => language.say("the mobile box is back"),
         Phase::Replace => language.say("equipment is replaced"),
@@ -89,11 +89,11 @@ pub const fn item_word(item: EquipmentKind, language: Language) -> &'static str 
     match item {
         EquipmentKind::Device => language.say("identification device"),
         EquipmentKind::Printer => language.say("printer"),
-        EquipmentKind::Scanner => language.say("reading box"),
+        EquipmentKind::Scanner => language.say("ballot scanner"),
         EquipmentKind::Modem => language.say("modem"),
         EquipmentKind::Box => language.say("stationary box"),
         EquipmentKind::MobileBox => language.say("mobile box"),
-        EquipmentKind::KeyCarrier => language.say("carrier of keys"),
+        EquipmentKind::KeyCarrier => language.say("key storage device"),
         EquipmentKind::Other => language.say("other equipment"),
     }
 }
@@ -102,15 +102,15 @@ pub const fn item_word(item: EquipmentKind, language: Language) -> &'static str 
 #[must_use]
 pub const fn custody_word(event: CustodyEvent, language: Language) -> &'static str {
     match event {
-        CustodyEvent::Enter => language.say("entered the inventory"),
+        CustodyEvent::Enter => language.say("added to the inventory"),
         CustodyEvent::Seal => language.say("sealed"),
         CustodyEvent::Unseal => language.say("unsealed"),
         CustodyEvent::Store => language.say("stored"),
-        CustodyEvent::Move => language.say("on its way"),
+        CustodyEvent::Move => language.say("in transit"),
         CustodyEvent::HandOver => language.say("handed over"),
         CustodyEvent::Check => language.say("readiness checked"),
         CustodyEvent::Deploy => language.say("deployed"),
-        CustodyEvent::TakeBack => language.say("taken back"),
+        CustodyEvent::TakeBack => language.say("returned"),
         CustodyEvent::Lose => language.say("lost"),
         CustodyEvent::Find => language.say("found"),
         CustodyEvent::Retire => language.say("retired"),
@@ -143,14 +143,14 @@ pub(crate) fn is_figure(line: &str, language: Language) -> bool {
 
 fn counters(of: &Counters, language: Language) -> String {
     let rows = [
-        (language.say("identified, own ballot"), of.identified_local),
-        (language.say("identified, another ballot"), of.identified_remote),
+        (language.say("identified, home constituency"), of.identified_local),
+        (language.say("identified, other constituency"), of.identified_remote),
         (language.say("slips"), of.slips),
         (language.say("signatures"), of.signatures),
-        (language.say("printed, own ballot"), of.printed_own),
-        (language.say("printed, another ballot"), of.printed_other),
+        (language.say("printed, home constituency"), of.printed_own),
+        (language.say("printed, other constituency"), of.printed_other),
         (language.say("spoiled"), of.spoiled),
-        (language.say("taken by the scanner"), of.scanned),
+        (language.say("accepted by the scanner"), of.scanned),
     ];
     rows.iter().map(|(what, figure)| format!("\n  {what}: {figure}")).collect()
 }
@@ -198,7 +198,7 @@ fn closure(body: &UnitClosure, language: Language) -> String {
 fn void(body: &IdentificationVoid, language: Language) -> String {
     let ballot = match body.ballot {
         1 => language.say("no ballot was printed"),
-        _ => language.say("a ballot was printed and kept back"),
+        _ => language.say("a ballot was printed but not issued"),
     };
     format!("{ballot}\n  {} {}", language.say("identification"), body.target)
 }
@@ -206,33 +206,33 @@ fn void(body: &IdentificationVoid, language: Language) -> String {
 /// Lists the number of ballots in each non-empty cell. The votes in a cell are committed to but not shown.
 fn describe_hidden_cells(cells: &[Cell], language: Language) -> String {
     let hidden = language.say("hidden, constituency");
-    let papers = language.say("papers");
+    let papers = language.say("ballots");
     let with = cells.iter().filter(|cell| cell.papers > 0);
     with.map(|cell| format!("\n  {hidden} {}: {papers} {}", cell.constituency, cell.papers)).collect()
 }
 
 fn batch(body: &BallotBatch, language: Language) -> String {
-    let what = language.say("batch of the reading box");
+    let what = language.say("scanner batch");
     let last = match body.last {
         0 => "",
         _ => language.say(", the last one"),
     };
     let papers: u64 = body.cells.iter().map(|cell| u64::from(cell.papers)).sum();
-    let sum = language.say("papers in all");
+    let sum = language.say("total ballots");
     format!("{what} {}{last}\n  {sum}: {papers}{}", body.number, describe_hidden_cells(&body.cells, language))
 }
 
 fn opening(body: &TotalOpening, scope: Scope, language: Language) -> String {
     let basis = match Basis::from_number(body.basis) {
-        Some(Basis::Machine) => language.say("the reading boxes"),
-        Some(Basis::Hand) => language.say("the count by hand"),
+        Some(Basis::Machine) => language.say("the ballot scanners"),
+        Some(Basis::Hand) => language.say("the hand count"),
         None => "?",
     };
     let what = match scope {
-        Scope::Unit(_) => language.say("the own constituency's count is opened"),
-        _ => language.say("the nation's sum of papers that are not shown by themselves is opened"),
+        Scope::Unit(_) => language.say("the count for the home constituency is opened"),
+        _ => language.say("the nationwide total of ballots that are not shown separately is opened"),
     };
-    let papers = language.say("papers");
+    let papers = language.say("ballots");
     let place = place_in_words(Scope::Constituency(body.constituency), language);
     // Saturate, because signers also read unvalidated drafts, whose counts can be arbitrarily large.
     let sum = body.counts.iter().fold(0, |sum: u64, count| sum.saturating_add(*count));
@@ -242,8 +242,8 @@ fn opening(body: &TotalOpening, scope: Scope, language: Language) -> String {
 fn protocol(body: &Protocol, record: &Record, language: Language) -> String {
     let basis = match ProtocolBasis::from_number(body.basis) {
         Some(ProtocolBasis::Machine) => language.say("machine protocol"),
-        Some(ProtocolBasis::Hand) => language.say("protocol by hand"),
-        Some(ProtocolBasis::Recount) => language.say("protocol of a recount"),
+        Some(ProtocolBasis::Hand) => language.say("hand protocol"),
+        Some(ProtocolBasis::Recount) => language.say("recount protocol"),
         Some(ProtocolBasis::Transcribed) => language.say("protocol typed in from paper"),
         None => "?",
     };
@@ -262,7 +262,7 @@ fn protocol(body: &Protocol, record: &Record, language: Language) -> String {
 
 fn countersign(body: &Countersign, language: Language) -> String {
     let finding = match CountersignFinding::from_number(body.finding) {
-        Some(CountersignFinding::Assent) => language.say("assents to the protocol"),
+        Some(CountersignFinding::Assent) => language.say("agrees with the protocol"),
         Some(CountersignFinding::Copy) => language.say("the copy says"),
         Some(CountersignFinding::CopyRefused) => language.say("a copy was refused"),
         Some(CountersignFinding::NotPosted) => language.say("the protocol was not posted"),
@@ -311,7 +311,7 @@ pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -
         Some(HolderClass::Organisation) => language.say("organisation"),
         Some(HolderClass::Registry) => language.say("registry"),
         Some(HolderClass::Device) => language.say("device"),
-        Some(HolderClass::Scanner) => language.say("reading box"),
+        Some(HolderClass::Scanner) => language.say("ballot scanner"),
         Some(HolderClass::Member) => language.say("member"),
         Some(HolderClass::Node) => language.say("node"),
         Some(HolderClass::Observer) => language.say("observer"),
@@ -326,10 +326,10 @@ pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -
 #[must_use]
 pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
     match stage {
-        Stage::Roll => language.say("seal of the voters' roll"),
-        Stage::Voting => language.say("seal of the voting"),
-        Stage::Results => language.say("seal of the results"),
-        Stage::Archive => language.say("seal of the archive"),
+        Stage::Roll => language.say("Roll seal"),
+        Stage::Voting => language.say("Voting seal"),
+        Stage::Results => language.say("Results seal"),
+        Stage::Archive => language.say("Archive seal"),
     }
 }
 
@@ -337,10 +337,10 @@ pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
 #[must_use]
 pub const fn sealed_in_words(stage: Stage, language: Language) -> &'static str {
     match stage {
-        Stage::Roll => language.say("after it no voter is struck off or moved"),
-        Stage::Voting => language.say("after it nobody votes anywhere, and everybody sees who has voted"),
-        Stage::Results => language.say("after it no protocol, no total and no table is taken"),
-        Stage::Archive => language.say("after it no act and no complaint is taken"),
+        Stage::Roll => language.say("after this, no voter can be removed or moved"),
+        Stage::Voting => language.say("after this, nobody can vote anywhere, and everybody can see who has voted"),
+        Stage::Results => language.say("after this, no protocols, totals or tables are accepted"),
+        Stage::Archive => language.say("after this, no legal acts or complaints are accepted"),
     }
 }
 
@@ -351,7 +351,7 @@ fn seal(body: &VotingSeal, language: Language) -> String {
     let mut text =
         format!("{}: {}\n  {entries}: {}", stage_word(stage, language), sealed_in_words(stage, language), seal.size);
     if let Some(root) = seal.admitted_root.0 {
-        let what = language.say("root over admitted voters");
+        let what = language.say("root hash of admitted voters");
         text += &format!("\n  {what}: {root}");
     }
     if let Some(tally) = seal.tally.0 {
@@ -379,9 +379,9 @@ fn keys(body: &KeyRegistration, language: Language) -> String {
 #[must_use]
 pub const fn rotation_word(reason: Option<RotationReason>, language: Language) -> &'static str {
     match reason {
-        Some(RotationReason::Routine) => language.say("in good order"),
-        Some(RotationReason::Lost) => language.say("a key or its memory is lost"),
-        Some(RotationReason::Compromised) => language.say("a key may be in other hands"),
-        None => language.say("for no reason that is known here"),
+        Some(RotationReason::Routine) => language.say("planned replacement"),
+        Some(RotationReason::Lost) => language.say("a key or its last-signed state is lost"),
+        Some(RotationReason::Compromised) => language.say("a key may be compromised"),
+        None => language.say("for an unknown reason"),
     }
 }

@@ -167,14 +167,14 @@ fn describe_usage_error(error: &Error, language: Language) -> String {
     let argument = given(ContextKind::InvalidArg);
     let value = given(ContextKind::InvalidValue);
     let text = match error.kind() {
-        ErrorKind::UnknownArgument => say!(language, "there is no argument “{argument}” here", argument),
+        ErrorKind::UnknownArgument => say!(language, "unexpected argument “{argument}”", argument),
         ErrorKind::InvalidSubcommand => {
             let command = given(ContextKind::InvalidSubcommand);
-            say!(language, "there is no command “{command}” here", command)
+            say!(language, "unknown command “{command}”", command)
         }
         ErrorKind::MissingSubcommand => {
             let commands = given(ContextKind::ValidSubcommand);
-            say!(language, "a command is missing: one of {commands}", commands)
+            say!(language, "a command is required: one of {commands}", commands)
         }
         ErrorKind::MissingRequiredArgument => say!(language, "missing: {argument}", argument),
         ErrorKind::ArgumentConflict => {
@@ -184,11 +184,11 @@ fn describe_usage_error(error: &Error, language: Language) -> String {
         ErrorKind::InvalidValue if value.is_empty() => say!(language, "{argument} needs a value", argument),
         ErrorKind::InvalidValue => {
             let values = given(ContextKind::ValidValue);
-            say!(language, "{argument}: “{value}” is none of {values}", argument, value, values)
+            say!(language, "{argument}: “{value}” is not one of {values}", argument, value, values)
         }
         ErrorKind::ValueValidation => {
             let what = error.source().map(|source| language.translate_error(&source.to_string())).unwrap_or_default();
-            say!(language, "{argument}: “{value}” cannot be used: {what}", argument, value, what)
+            say!(language, "{argument}: invalid value “{value}”: {what}", argument, value, what)
         }
         _ => error.to_string(),
     };

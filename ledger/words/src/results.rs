@@ -9,7 +9,7 @@ use crate::Language;
 #[must_use]
 pub fn outcome(slug: &str, language: Language) -> &str {
     match slug {
-        "voting" => language.say("Nobody can be named before the voting is sealed"),
+        "voting" => language.say("No winner can be named until voting is sealed"),
         "undecided" => language.say("Not decided: uncounted ballots could change the outcome"),
         "tied" => language.say("Tied: to be decided by lot"),
         "elected" => language.say_as("outcome", "Elected"),
@@ -72,7 +72,7 @@ pub fn base(slug: &str, language: Language) -> &str {
     match slug {
         "valid-ballots" => language.say("valid votes, including those against all"),
         "all-ballots" => language.say("all ballots, including invalid ones"),
-        "protocol-line" => language.say("voters who took part, as the protocols state"),
+        "protocol-line" => language.say("voters who took part, according to the protocols"),
         "roll" => language.say("voters on the roll"),
         other => other,
     }

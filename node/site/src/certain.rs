@@ -42,7 +42,7 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &Cert
     let is_everybody = result.contenders.len() == race.constituency.candidates.len();
     let names = race.names(scene, result.contenders.iter().copied());
     if result.outcome == Outcome::Tied {
-        lines.push(say!(scene, "In the lot: {names}", names));
+        lines.push(say!(scene, "Drawing lots: {names}", names));
     } else if !result.contenders.is_empty() && !is_everybody {
         lines.push(say!(scene, "Still in contention: {names}", names));
     }
@@ -122,7 +122,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
         @if result.is_decided() { p { (scene.say("Uncounted ballots cannot change this outcome:")) } }
         (causes(scene, result, usize::MAX))
         p.aside {
-            (scene.say("For a unit without a usable protocol, the figure is the most ballots that it can have."))
+            (scene.say("For a unit without a usable protocol, the figure is the largest number of ballots it could have."))
         }
     }
 }

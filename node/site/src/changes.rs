@@ -76,7 +76,7 @@ fn past_result_links(scene: &Scene, moments: &[crate::CheckpointInfo]) -> Markup
     html! {
         @if !moments.is_empty() && scene.at.is_none() {
             details {
-                summary { (scene.say("Results as they were")) }
+                summary { (scene.say("Earlier results")) }
                 ul.plain {
                     @for moment in moments.iter().rev() {
                         li {
@@ -97,15 +97,15 @@ fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Markup {
     let after = &scene.view().results;
     let lang = scene.lang;
     let rows = [
-        (scene.say("Protocols of the hand count"), before.hand_protocols.n, after.hand_protocols.n),
-        (scene.say("Protocols of the machine count"), before.machine_protocols.n, after.machine_protocols.n),
+        (scene.say("Hand count protocols"), before.hand_protocols.n, after.hand_protocols.n),
+        (scene.say("Machine count protocols"), before.machine_protocols.n, after.machine_protocols.n),
     ];
     html! {
         ul.plain {
             @for (what, before, after) in rows {
                 @let was = lang.number(before.into());
                 @let is = lang.number(after.into());
-                li { (what) ": " @if before == after { (is) } @else { (say!(scene, "was {was} → is {is}", was, is)) } }
+                li { (what) ": " @if before == after { (is) } @else { (say!(scene, "was {was} → now {is}", was, is)) } }
             }
         }
     }
@@ -143,19 +143,19 @@ fn reasons(
         @if was != is {
             @let was = scene.lang.number(was.into());
             @let is = scene.lang.number(is.into());
-            p.why { (scene.say("Protocols of the hand count")) ": " (say!(scene, "was {was} → is {is}", was, is)) }
+            p.why { (scene.say("Hand count protocols")) ": " (say!(scene, "was {was} → now {is}", was, is)) }
         }
         @if disputed.0 != disputed.1 {
             @let was = scene.lang.number(disputed.0);
             @let is = scene.lang.number(disputed.1);
             p.why {
                 @if scene.has_rules_4() { (scene.say("Ballots that may be wrongly counted")) }
-                @else { (scene.say("Disputed ballots, given at annulled stations elsewhere")) }
+                @else { (scene.say("Disputed ballots cast at annulled stations elsewhere")) }
                 ": "
-                (say!(scene, "was {was} → is {is}", was, is))
+                (say!(scene, "was {was} → now {is}", was, is))
             }
         }
-        @if remote { p.why { (scene.say("The sum of remote votes has come in")) } }
+        @if remote { p.why { (scene.say("The total of remote votes has arrived")) } }
     }
 }
 
@@ -186,7 +186,7 @@ fn changed_race(
                     li {
                         span.who {
                             @if let Some(candidate) = now.candidate(one.position) { (lang.candidate(candidate)) }
-                            @if !was_first(one.position) { " " small { (scene.say("not among them before")) } }
+                            @if !was_first(one.position) { " " small { (scene.say("new to this list")) } }
                         }
                         " "
                         span.n {
@@ -200,7 +200,7 @@ fn changed_race(
             @for one in gone {
                 @if let Some(candidate) = now.candidate(one.position) {
                     @let name = lang.candidate(candidate);
-                    p.why { (say!(scene, "No longer among them: {name}", name)) }
+                    p.why { (say!(scene, "No longer on this list: {name}", name)) }
                 }
             }
             (reasons(scene, changes, before, after))

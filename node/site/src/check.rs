@@ -54,21 +54,27 @@ pub(super) fn how(scene: Scene) -> Response {
         .map(|key| format!("{key}\n"))
         .collect();
     let main = html! {
-        p { (scene.say("You need not believe this page, nor this server. Every record stands in a ledger that is published under the joint signatures of several organisations. Nobody can change it unnoticed.")) }
+        p { (scene.say("You do not have to trust this page or this server. Every record is in a ledger that several \
+             organisations jointly sign and publish. Nobody can change it unnoticed.")) }
         ol {
-            li { (scene.say("Compare the election id (below) with what the commission or observers have published on paper. Everything else follows from it.")) br; code { (id) } }
-            li { (scene.say("In the browser: open your receipt or a court's bundle on the page “Verify”, or press the button beside any record. The script computes the proof and checks the organisations' signatures itself.")) " " a href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }
-            li { (scene.say("If you do not trust this page's server: save the verification page and open it on another computer without a network. The script is short enough to be read.")) " " a href=(scene.link("verify.html")) { (scene.t(words::VERIFY_SAVE)) } }
+            li { (scene.say("Compare the election id below with the one that the commission or observers have published on \
+                 paper. All other checks rely on it.")) br; code { (id) } }
+            li { (scene.say("In the browser: open your receipt or a court bundle on the “Verify” page, or press the button next \
+                 to any record. The script checks the proof and the organisations' signatures itself.")) " " a href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }
+            li { (scene.say("If you do not trust this server, save the verification page and open it offline on another \
+                 computer. The script is short enough to read.")) " " a href=(scene.link("verify.html")) { (scene.t(words::VERIFY_SAVE)) } }
             li {
-                (scene.say("With a program: tamga downloads the whole ledger and computes every signature and every decision of the ledger again."))
+                (scene.say("With a program: tamga downloads the whole ledger and rechecks every signature and every verdict."))
                 pre tabindex="0" { "tamga audit " (own_address(&scene)) " --genesis " (id) }
             }
             li {
-                (scene.say("With other open programs (C2SP tlog-tiles): they ask for one key of the log. Here are the keys, one of each server; any of them will do."))
+                (scene.say("With other open-source programs (C2SP tlog-tiles): they need one log key. Each server's key is \
+                     listed here, and any of them will do."))
                 pre tabindex="0" { (log_keys) }
             }
         }
-        p.note { (scene.say("What is not proven: that a mark on paper was read correctly, that a person voted freely, that nothing was put into a box besides. For that there are the paper, recounts and observers.")) }
+        p.note { (scene.say("These checks do not prove that a ballot was read correctly, that people voted freely, or that no extra \
+             ballots were put in a box. Paper ballots, recounts and observers guard against those risks.")) }
         // A mirror has no information about nodes.
         @if !scene.site.core.nodes().is_empty() { (nodes(&scene)) }
     };
@@ -80,8 +86,8 @@ fn nodes(scene: &Scene) -> Markup {
     let nodes = scene.site.core.nodes();
     html! {
         section aria-labelledby="nodes" {
-            h2 #nodes { (scene.say("Servers of the organisations")) }
-            p.aside { (scene.say("This is what this server says; nobody has signed it.")) }
+            h2 #nodes { (scene.say("The organisations' servers")) }
+            p.aside { (scene.say("This information comes from this server and is not signed.")) }
             div.wide tabindex="0" role="region" aria-labelledby="nodes" {
                 table {
                     thead {
@@ -107,7 +113,7 @@ fn nodes(scene: &Scene) -> Markup {
                                     @match (node.own, node.heard_ms) {
                                         (true, _) => (scene.say("this server")),
                                         (false, Some(ms)) => { (lang.number(ms / 1_000)) " " (scene.say("s ago")) },
-                                        (false, None) => (scene.say("not heard")),
+                                        (false, None) => (scene.say("no contact")),
                                     }
                                 }
                             }
@@ -124,7 +130,7 @@ pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
         (embed_script_messages(scene.lang))
         (forms(scene.lang, ""))
-        @if !scene.view().voting_sealed { p.aside { (scene.t(words::OWN)) ": " (scene.say("The Voting seal is not there yet.")) } }
+        @if !scene.view().voting_sealed { p.aside { (scene.t(words::OWN)) ": " (scene.say("Voting has not been sealed yet.")) } }
         p { a href=(scene.link("verify.html")) download="tamga-verify.html" { (scene.t(words::VERIFY_SAVE)) } }
         p {
             (scene.say("Read the script")) ": "
@@ -144,35 +150,39 @@ fn forms(lang: Lang, node: &str) -> Markup {
         p.note.preliminary.without-script { (t(words::VERIFY_NOSCRIPT)) }
         form #verify-form .script-only data-kept hidden {
             p {
-                label for="election" { (say("Election id (from the publication on paper)")) }
+                label for="election" { (say("Election id (as published on paper)")) }
                 input #election type="text" autocomplete="off" spellcheck="false" aria-describedby="election-hint";
-                small #election-hint { (say("If left empty, the one that the server states is used; then the check cannot notice if the server lies about it.")) }
+                small #election-hint { (say("If you leave this empty, the id supplied by the server is used, and the check cannot tell \
+                     whether that id is false.")) }
             }
             p {
                 label for="node" { (t(words::VERIFY_NODE)) }
                 input #node type="url" value=(node) autocomplete="off" spellcheck="false";
             }
             fieldset {
-                legend { (say("Receipt or court's bundle (file or text)")) }
+                legend { (say("Receipt or court bundle (file or text)")) }
                 p { label for="receipt-file" { (say("Open a file")) } input #receipt-file type="file"; }
                 p { label for="receipt" { (say("or paste its text here (base64 or JSON)")) } textarea #receipt rows="4" spellcheck="false" {} }
-                p { label for="genesis-file" { (say("File of the genesis record (to check a receipt without a network; a bundle has it)")) } input #genesis-file type="file"; }
+                p { label for="genesis-file" { (say("Genesis record file (needed to check a receipt offline; a bundle already includes it)")) } input #genesis-file type="file"; }
                 p { button #verify-receipt type="submit" { (t(words::VERIFY)) } }
             }
             fieldset {
                 legend { (t(words::RECORD)) }
-                p { label for="leaf" { (say("Number of the record")) } input #leaf type="number" min="0" inputmode="numeric"; }
+                p { label for="leaf" { (say("Entry number")) } input #leaf type="number" min="0" inputmode="numeric"; }
                 p { button #verify-leaf type="button" { (t(words::VERIFY)) } }
             }
             fieldset {
                 legend { (t(words::OWN)) }
-                p { (say("After the Voting seal you can find your own identification, or the proof that there is none, with the code that the registry gives you. The code is not sent to the server: the browser downloads one of the ready buckets as a whole.")) }
+                p { (say("Once voting is sealed, you can use the code that the registry gives you to find your own \
+                     identification, or proof that there is none. The code is not sent to the server: your browser \
+                     downloads a whole section of the list and searches it.")) }
                 p { label for="tag" { (say("Code from the registry (64 characters)")) } input #tag type="text" autocomplete="off" spellcheck="false"; }
                 p { button #verify-tag type="button" { (t(words::FIND)) } }
             }
             fieldset {
                 legend { (say("Compare servers")) }
-                p { (say("Write the addresses of servers, one a line. The browser asks each for the state of its ledger and checks that one continues the other.")) }
+                p { (say("Enter server addresses, one per line. The browser asks each server for the state of its ledger \
+                     and checks that the ledgers are consistent.")) }
                 p { label for="nodes-list" { (t(words::VERIFY_NODE)) } textarea #nodes-list rows="3" spellcheck="false" {} }
                 p { button #compare type="button" { (say("Compare")) } }
             }
@@ -225,23 +235,26 @@ pub(super) fn offline_page(scene: Scene) -> Response {
 pub(super) fn api(scene: Scene) -> Response {
     let first = scene.definition.constituencies().first().map_or(1, |one| one.number);
     let commands = [
-        (scene.say("Results of all constituencies, with how much is counted"), "curl", "/api/v1/results".to_owned()),
+        (scene.say("Results and counting progress for all constituencies"), "curl", "/api/v1/results".to_owned()),
         (
-            scene.say("One constituency: candidates, votes, who gets a seat"),
+            scene.say("One constituency: candidates, votes and winners"),
             "curl",
             format!("/api/v1/constituencies/{first}"),
         ),
-        (scene.say("The same as a table"), "curl -O", scene.link("tables/candidates.csv")),
-        (scene.say("What is new, as it comes"), "curl -N", "/api/v1/events".to_owned()),
+        (scene.say("The same data as a table"), "curl -O", scene.link("tables/candidates.csv")),
+        (scene.say("Live updates"), "curl -N", "/api/v1/events".to_owned()),
     ];
     let own = own_address(&scene);
     let host = |address: &str| if address.starts_with("/api/") && scene.site.is_mirror { NODE } else { &own };
     let document = serde_json::from_str(OPENAPI).unwrap_or_default();
     let main = html! {
-        p { (scene.say("Paste one of these commands into a terminal, or its address into a browser. No key and no registration is needed.")) }
+        p { (scene.say("Paste one of these commands into a terminal, or its address into a browser. You do not need a key or an \
+             account.")) }
         @if scene.site.is_mirror {
             p.note {
-                (scene.say("This is a copy of the site as files, with the whole ledger. Answers marked “only at nodes” and pages of single pieces of equipment need a server: ask any of the ledger's nodes, with its address in place of https://NODE."))
+                (scene.say("This is a static copy of the site, with the whole ledger. Addresses marked “nodes only” and \
+                     pages for individual pieces of equipment need a server: use any of the ledger's nodes, replacing \
+                     https://NODE with its address."))
             }
         }
         @for (what, command, address) in commands {
@@ -270,7 +283,7 @@ fn api_reference(scene: &Scene, document: &Value) -> Markup {
     paths.sort_by_key(|(path, _)| (!path.starts_with("/api/v1/"), path.as_str()));
     let id = |path: &str| path.replace(['/', '{', '}', '*'], "-");
     let only_nodes = |path: &str| {
-        html! { @if !files::has_answer(&scene.site, path) { " " small { (scene.say("only at nodes")) } } }
+        html! { @if !files::has_answer(&scene.site, path) { " " small { (scene.say("nodes only")) } } }
     };
     html! {
         p lang="en" { (with_code(&text(&document["info"]["description"]))) }

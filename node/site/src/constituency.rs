@@ -143,8 +143,8 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
             }
             details {
                 summary {
-                    @if scene.is_single_office() { (scene.say("Machine count beside hand count, with margins")) }
-                    @else { (scene.say("Machine beside hand, and by how many votes a seat was won or missed")) }
+                    @if scene.is_single_office() { (scene.say("Machine and hand counts compared, with margins")) }
+                    @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
                 }
                 div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) {
                     (counts(scene, race))
@@ -171,8 +171,8 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
             ))
         } @else {
             (scene.say(
-                "Shares are of the valid papers that are in so far (against all included; votes for candidates struck \
-                 out are not)."
+                "Shares are of the valid ballots counted so far, including “against all” and excluding votes for \
+                 candidates who were struck off."
             ))
         }
         " " (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %.")) " "
@@ -181,8 +181,8 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
         }
         @else {
             (scene.say(
-                "For the elected: how many votes less would cost the seat. For the others: how many more would bring \
-                 one."
+                "For a winner, it is how many fewer votes would have cost the seat. For the others, it is how many \
+                 more votes would have won one."
             ))
         }
     }
@@ -202,17 +202,17 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
                 @for unit in units {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
-                        ": " (scene.say("the vote here is annulled, its votes are not counted")) ". "
+                        ": " (scene.say("the vote here was annulled, so its ballots are not counted")) ". "
                         (decisions::annulment_citations(scene, *unit))
                     }
                 }
                 @if !most.is_empty() {
-                    p { strong { (scene.say("What this changed:")) } }
+                    p { strong { (scene.say("Effect on the results:")) } }
                     ul {
                         @for (candidate, votes, taken) in most.into_iter().take(SHOWN_MAX) {
                             @let was = lang.number(votes + taken);
                             @let is = lang.number(votes);
-                            li { (lang.candidate(candidate)) ": " (say!(scene, "was {was} → is {is}", was, is)) }
+                            li { (lang.candidate(candidate)) ": " (say!(scene, "was {was} → now {is}", was, is)) }
                         }
                     }
                 }
@@ -229,7 +229,7 @@ pub(super) fn count_caption(scene: &Scene, by_hand: bool) -> &'static str {
 
 /// Returns the note shown next to the votes of a candidate who was struck off.
 pub(super) const fn struck_out(scene: &Scene) -> &'static str {
-    scene.say("struck out: votes do not count")
+    scene.say("struck off: votes do not count")
 }
 
 fn counts(scene: &Scene, race: &Race<'_>) -> Markup {

@@ -19,7 +19,8 @@ pub(super) fn page(scene: Scene) -> Response {
     let decisions = &scene.view().decisions;
     let title = scene.t(words::ACTS);
     let main = html! {
-        p { (scene.say("Seals, decisions of the organisations and legal acts in order of time. Nothing is erased: a new decision is written after the old one.")) }
+        p { (scene.say("Stage seals, decisions of the organisations and legal acts, in chronological order. Nothing is erased: \
+             a new decision is added after the old one.")) }
         section aria-labelledby="legal" {
             h2 #legal { (scene.t(words::ACTS_LEGAL)) }
             (acts(&scene, decisions.acts.iter().rev().take(PAGE)))
@@ -33,7 +34,7 @@ pub(super) fn page(scene: Scene) -> Response {
         }
         section aria-labelledby="tables" {
             h2 #tables { (scene.t(words::ACTS_TABLES)) }
-            p.aside { (scene.say("Every figure of a table is compared with the sum, now, of the protocols that it names.")) }
+            p.aside { (scene.say("Every figure in a table is compared with the current sum of the protocols that the table lists.")) }
             (summaries(&scene, decisions.tables.iter()))
             p.aside { a href="/api/v1/tables" { (scene.t(words::AS_JSON)) } }
         }
@@ -124,7 +125,7 @@ pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
     let number = &act.number;
     let date = scene.lang.date(&act.date);
     html! {
-        a href=(scene.link(&format!("records/{}", act.leaf))) { (say!(scene, "Decision № {number} of {date}", number, date)) }
+        a href=(scene.link(&format!("records/{}", act.leaf))) { (say!(scene, "Decision No. {number} of {date}", number, date)) }
         " (" (scene.t(issuer_word(act.issuer))) @if act.issuer_number > 0 { " " (act.issuer_number) } ")"
     }
 }
@@ -269,7 +270,7 @@ fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
         p {
             @if names_subject { (about(scene, of)) ", " } @else { (scene.t(words::RECORD)) " " }
             (record(scene, table.leaf)) ": "
-            @if table.holds { (scene.say("Every figure agrees")) "." }
+            @if table.holds { (scene.say("All figures match")) "." }
             @else { strong.flag { (scene.t(words::HOLDS_NOT)) "." } }
         }
         @if differing().next().is_some() {
@@ -321,16 +322,16 @@ fn unequal_row(scene: &Scene, what: &str, stated: u64, due: u64) -> Markup {
 
 pub(super) fn effect(scene: &Scene, effect: &str) -> &'static str {
     match effect {
-        "annul" => scene.say("The vote is void"),
-        "cancel" => scene.say("An act is cancelled"),
-        "suspend" => scene.say("An act is suspended"),
-        "strike" => scene.say("A candidate is struck out"),
-        "withdraw" => scene.say("A candidate withdraws"),
-        "recount" => scene.say("A recount is ordered"),
-        "lot" => scene.say("A lot was drawn"),
-        "extend" => scene.say("Voting goes on for longer"),
+        "annul" => scene.say("Vote annulled"),
+        "cancel" => scene.say("Act cancelled"),
+        "suspend" => scene.say("Act suspended"),
+        "strike" => scene.say("Candidate struck off"),
+        "withdraw" => scene.say("Candidate withdrew"),
+        "recount" => scene.say("Recount ordered"),
+        "lot" => scene.say("Lots drawn"),
+        "extend" => scene.say("Voting extended"),
         "elect" => scene.say("Declared elected"),
-        "succeed" => scene.say("A seat goes to another"),
+        "succeed" => scene.say("Seat reassigned"),
         "raise-capacity" => scene.say("Limit on ballots raised"),
         _ => scene.t(words::KIND_OTHER),
     }

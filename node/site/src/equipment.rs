@@ -30,7 +30,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         @match piece {
             Some(piece) => (card(&scene, piece)),
-            None => p.flag { (scene.say("This number is not in the inventory; a station named it.")) },
+            None => p.flag { (scene.say("A station reported this number, but it is not in the inventory.")) },
         }
         h2 { (scene.t(words::RECORDS)) }
         (lists::table(&scene, &lines, &title))
@@ -49,7 +49,8 @@ pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<
         @if !here.is_empty() || !units.is_empty() {
             section aria-labelledby="equipment" {
                 h2 #equipment { (scene.t(words::EQUIPMENT)) }
-                p.aside { (scene.say("The inventory as recorded in the ledger: at least two people sign each event. It is compared with the numbers that the station named when it opened.")) }
+                p.aside { (scene.say("This is the inventory as recorded in the ledger; at least two people sign each event. It is \
+                     compared with the serial numbers that the station reported when it opened.")) }
                 @for unit in units { (readiness(scene, unit)) }
                 @if !here.is_empty() {
                     div.wide tabindex="0" role="region" aria-labelledby="equipment" { (table(scene, &here)) }
@@ -74,7 +75,7 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
     html! {
         p.sentence {
             @if has_parts(scene, unit.unit.station) { (scene.t(words::PART)) " " (unit.unit.unit) ": " }
-            (scene.say("pieces in use")) " " (scene.lang.number(found.deployed.into())) ", "
+            (scene.say("items in use")) " " (scene.lang.number(found.deployed.into())) ", "
             (scene.say("ready")) " " (scene.lang.number(found.ready.into())) "."
         }
         ul {
@@ -82,7 +83,7 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
             (named(words::NOT_NAMED, &found.unused))
             (named(words::NAMED_ELSEWHERE, &found.elsewhere))
             @if found.unknown > 0 {
-                li.flag { (scene.say("Numbers named by the station that are not in the inventory:")) " " (scene.lang.number(found.unknown.into())) }
+                li.flag { (scene.say("Numbers reported by the station that are not in the inventory:")) " " (scene.lang.number(found.unknown.into())) }
             }
         }
     }

@@ -30,7 +30,7 @@ pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
                     aria-describedby="q-hint";
                 button type="submit" { (scene.t(words::FIND)) }
             }
-            small #q-hint { (scene.say("Number or place of the station, a name, or the code on a protocol")) }
+            small #q-hint { (scene.say("Station number or location, a name, or a protocol code")) }
         }
     }
 }
@@ -111,11 +111,11 @@ fn no_results_message(lang: Lang, is_single_office: bool) -> &'static str {
     if is_single_office {
         return lang
             .language()
-            .say("Nothing was found. Try the station's number alone, part of its name, or a candidate's family name.");
+            .say("Nothing was found. Try just the station's number, part of its name, or a candidate's surname.");
     }
     lang.language().say(
-        "Nothing was found. Try the station's number alone, a part of its name, or a candidate's family name. \
-         Stations are listed below their constituencies, too.",
+        "Nothing was found. Try just the station's number, part of its name, or a candidate's surname. Stations are \
+         also listed under their constituencies.",
     )
 }
 
@@ -221,7 +221,7 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
     let lang = scene.lang;
     let constituency = |one: &Constituency| scene.constituency_link(one.number);
     let more = |all: usize| {
-        html! { @if all > SHOWN_MAX { p.aside { (scene.say("More were found; add a word to the question.")) } } }
+        html! { @if all > SHOWN_MAX { p.aside { (scene.say("There are more results. Add a word to narrow the search.")) } } }
     };
     html! {
         @if !found.territories.is_empty() {

@@ -81,10 +81,11 @@ impl<'a> PageContent<'a> {
             h1 { (self.title) }
             @if scene.at.is_some() {
                 p.note.preliminary {
-                    (scene.say("This is how it was at")) " " (lang.time(scene.published.sequenced_ms)) ". "
-                    a href=(format!("/{}/{}", lang.code(), self.path)) { (scene.say("How it is now")) }
+                    (scene.say("This page shows the results as of")) " " (lang.time(scene.published.sequenced_ms)) ". "
+                    a href=(format!("/{}/{}", lang.code(), self.path)) { (scene.say("See current results")) }
                     @if scene.site.is_mirror {
-                        ". " (scene.say("This copy has polling stations only as they are now; as they were then, the ledger's nodes show them."))
+                        ". " (scene.say("This copy shows only current data for polling stations. For earlier data, use one of \
+                             the ledger's nodes."))
                     }
                 }
             }
@@ -119,12 +120,12 @@ fn share(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
         if scene.at.is_some() || !files::has_past(&scene.site, path) { None } else { scene.site.moments.all().pop() };
     html! {
         details.share-text {
-            summary { (scene.say("Pass on or cite")) }
+            summary { (scene.say("Share this page")) }
             p { (title) ". " (about) " " (election) ", " (time) ". " (own) (scene.link(path)) }
             @if let Some(kept) = kept {
                 @let mark = if path.contains('?') { '&' } else { '?' };
                 p {
-                    (scene.say("The figures of this address do not change any more:")) " "
+                    (scene.say("Permanent link, whose figures will not change:")) " "
                     a href=(format!("{}{mark}at={}", scene.link(path), kept.size)) { (lang.clock_text(kept.sequenced_ms)) }
                 }
             }
@@ -144,7 +145,7 @@ fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, t
         p { (lang.phrase(text)) }
         @if status == StatusCode::NOT_FOUND {
             ul.plain {
-                li { a href=(format!("/{}/", lang.code())) { (lang.language().say("First page")) } }
+                li { a href=(format!("/{}/", lang.code())) { (lang.language().say("Home")) } }
                 @for (section, word) in SECTIONS {
                     li { a href=(format!("/{}/{section}", lang.code())) { (lang.phrase(word)) } }
                 }
@@ -245,7 +246,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
             body data-events="/api/v1/events" {
                 a.skip href="#main" { (say("Skip to content")) }
                 @if election.real != 1 { p.rehearsal role="note" { (say("Rehearsal. This is not a real election.")) } }
-                @if roll_due { p.rehearsal role="note" { (say("The voters' roll has not been sealed yet. No polling station opens before it is.")) } }
+                @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
                 header {
                     nav.languages aria-label=(say("Language")) {
                         @for other in Lang::ALL {
@@ -270,7 +271,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                     " " span #news data-protocol=(lang.phrase(words::PROTOCOL)) data-station=(lang.phrase(words::STATION))
                         data-machine=(lang.phrase(words::MACHINE)) data-hand=(lang.phrase(words::HAND))
                         data-recount=(lang.phrase(words::RECOUNT)) data-transcribed=(lang.phrase(words::TRANSCRIBED))
-                        data-lost=(say("No connection: the figures are those of the time shown.")) {}
+                        data-lost=(say("No connection: the figures are as of the time shown.")) {}
                 }
                 // The same updates for screen readers, at most once a minute.
                 p.unseen #spoken role="status" data-text=(say("New protocols: {0}")) {}
@@ -283,7 +284,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                             }
                         }
                     }
-                    p { (say("Times are those of Bishkek (UTC+6).")) }
+                    p { (say("All times are Bishkek time (UTC+6).")) }
                     p { (say("Election id")) ": " code { (site.core.trust().election_id()) } }
                 }
             }
@@ -321,8 +322,10 @@ fn checkpoint(scene: &Scene) -> Markup {
             data-size=[scene.at.is_none().then_some(published.checkpoint.size)] {
             h2 #checkpoint-title { (scene.say("Who vouches for these figures")) }
             @match scene.view().figures_of {
-                None => p { (scene.say("All figures on this page are computed from the same published entries. These organisations have checked and signed exactly this state:")) },
-                Some(size) => p { strong { (scene.say("The figures on this page could not be computed for this state of the ledger. They are those of an earlier one, entries:")) " " (lang.number(size.get())) } },
+                None => p { (scene.say("All figures on this page are computed from the same published entries. These organisations have \
+                     checked and signed exactly those entries:")) },
+                Some(size) => p { strong { (scene.say("The figures on this page could not be computed for this state of the ledger, so they come from \
+                     an earlier one. Entries covered:")) " " (lang.number(size.get())) } },
             }
             dl {
                 dt { (scene.column(words::ENTRIES)) }
@@ -335,7 +338,7 @@ fn checkpoint(scene: &Scene) -> Markup {
                 dd { code { (published.checkpoint.roots.sha256) } }
             }
             p {
-                a href="/checkpoint" { (scene.say("The signed text")) } " · "
+                a href="/checkpoint" { (scene.say("Signed text")) } " · "
                 a href=(scene.link("verify")) { (scene.t(words::VERIFY)) }
             }
         }

@@ -59,7 +59,8 @@ pub(super) fn irregularities(scene: Scene) -> Response {
     };
     let same = only.map(|code| format!("what={code}&")).unwrap_or_default();
     let main = html! {
-        p { (scene.say("Every record that does not fit a rule is here: nothing is hidden. A flag is no proof of a violation but a reason to look.")) }
+        p { (scene.say("Every record that does not meet a rule is listed here; nothing is hidden. A flag is a reason to \
+             investigate, not proof of a violation.")) }
         @match only {
             Some(code) => p { a href=(scene.link("irregularities")) { "← " (title) } ": " strong { (remark(scene.lang, code)) } },
             None => (kinds(&scene)),
@@ -163,7 +164,7 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
 pub(super) fn lag_notice(scene: &Scene, covered: u64) -> Markup {
     html! {
         @if covered < scene.published.checkpoint.size.get() {
-            p.aside { (scene.say("The list covers so far this many entries:")) " " (scene.lang.number(covered)) }
+            p.aside { (scene.say("Entries covered by this list so far:")) " " (scene.lang.number(covered)) }
         }
     }
 }

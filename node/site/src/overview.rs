@@ -91,7 +91,7 @@ fn heading(scene: &Scene) -> String {
     let hand = results.hand_protocols;
     let has_begun = has_begun(scene);
     if scene.is_counted() {
-        scene.say("All votes are counted").to_owned()
+        scene.say("All votes have been counted").to_owned()
     } else if hand.n > 0 {
         describe_coverage(scene, hand)
     } else if results.machine_protocols.n > 0 {
@@ -99,7 +99,7 @@ fn heading(scene: &Scene) -> String {
     } else if has_begun && is_over(scene) {
         scene.say("Voting has ended").to_owned()
     } else if has_begun {
-        scene.say("Voting goes on").to_owned()
+        scene.say("Polls are open").to_owned()
     } else {
         scene.say("Voting has not begun").to_owned()
     }
@@ -152,8 +152,8 @@ pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
     // Only show the machine count while the hand count is incomplete.
     let has_machine = !hand.is_complete() && (results.machine_protocols.of > 0 || !scene.has_rules_4());
     let rows = [
-        Some((scene.say("Protocols of the hand count"), hand)),
-        has_machine.then_some((scene.say("Protocols of the machine count"), results.machine_protocols)),
+        Some((scene.say("Hand count protocols"), hand)),
+        has_machine.then_some((scene.say("Machine count protocols"), results.machine_protocols)),
         (!scene.is_single_office()).then_some((scene.say("Seats decided"), Coverage { n: decided, of: seats })),
     ];
     html! {
@@ -170,13 +170,13 @@ pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
         @if !results.annulled.is_empty() {
             @let stations = lang.number(stations(&results.annulled));
             p.flag {
-                a href=(scene.link("acts")) { (say!(scene, "Stations whose vote is annulled: {stations}", stations)) }
+                a href=(scene.link("acts")) { (say!(scene, "Stations where the vote was annulled: {stations}", stations)) }
             }
         }
         @if !results.blocked.is_empty() {
             p.flag {
                 @if scene.has_rules_4() { (scene.say("Blocked protocols, which are not counted")) }
-                @else { (scene.say("Protocols kept out of the sums: control relations do not hold")) }
+                @else { (scene.say("Protocols left out of the totals because their control relations do not hold")) }
                 ": "
                 @for unit in results.blocked.iter().take(BLOCKED_MAX) {
                     a href=(scene.link(&format!("stations/{}", unit.station))) { (unit.station) "/" (unit.unit) } " "
@@ -193,7 +193,7 @@ pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
 fn country(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let state = |race: &Race<'_>| match race.outlook {
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
-        Outlook::Elected | Outlook::SecondRound => ("part", scene.say("decided in part")),
+        Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),
         Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
         Outlook::Ahead => ("open", scene.say("being counted")),
         Outlook::Nothing => ("none", scene.say("nothing counted yet")),
@@ -233,7 +233,7 @@ fn newest(scene: &Scene) -> Markup {
     html! {
         @if !lines.is_empty() {
             section aria-labelledby="newest" {
-                h2 #newest { (scene.say("Newest protocols")) }
+                h2 #newest { (scene.say("Latest protocols")) }
                 ul.plain {
                     @for line in &lines {
                         li {
@@ -270,7 +270,7 @@ fn turnout(scene: &Scene) -> Markup {
             }
             p {
                 @if scene.is_single_office() { (scene.say("Voted away from their own polling station:")) }
-                @else { (scene.say("Of them outside their own constituency:")) }
+                @else { (scene.say("Of these, outside their own constituency:")) }
                 " " (lang.number(remote)) ". "
                 (scene.say("Polling stations opened:")) " " (lang.coverage(opened_stations(scene))) "."
             }
@@ -279,7 +279,7 @@ fn turnout(scene: &Scene) -> Markup {
                 @let many = lang.number(late);
                 p.flag {
                     a href=(scene.link("irregularities")) {
-                        (say!(scene, "Voters recorded outside the hours of their station: {many}", many))
+                        (say!(scene, "Voters recorded outside their station's opening hours: {many}", many))
                     }
                 }
             }
@@ -298,7 +298,7 @@ pub(super) fn describe_turnout_base(scene: &Scene) -> &'static str {
     match scene.definition.choices().turnout_base {
         Base::ValidBallots => scene.say("Turnout counts the valid ballots in the protocols so far."),
         Base::AllBallots => scene.say("Turnout counts the ballots in the protocols so far."),
-        Base::Line(_) => scene.say("Turnout counts the voters who took part, as the protocols so far state."),
+        Base::Line(_) => scene.say("Turnout counts the voters who took part, according to the protocols so far."),
         _ => scene.say("Turnout counts identified voters."),
     }
 }
@@ -314,7 +314,7 @@ pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup 
             p.note {
                 (say!(
                     scene,
-                    "Turnout by the protocols: {share} ({voters} of {roll}).",
+                    "Turnout according to the protocols: {share} ({voters} of {roll}).",
                     share = scene.lang.share(voters, roll),
                     voters = scene.lang.number(voters),
                     roll = scene.lang.number(roll)
@@ -359,14 +359,14 @@ pub(super) fn preliminary(scene: &Scene) -> Markup {
     html! {
         @if scene.is_counted() {
             p.note {
-                (scene.say("The hand count is complete. The legal result is declared by the election commission."))
+                (scene.say("The hand count is complete. The election commission declares the official result."))
             }
         }
         @else if scene.supplement.is_decided() {
             p.note {
                 (scene.say(
-                    "Some ballots are uncounted, but they cannot change the outcome. The election commission declares \
-                     the legal result."
+                    "Some ballots are uncounted, but they cannot change the outcome. The election commission \
+                     declares the official result."
                 ))
             }
         }
@@ -377,13 +377,14 @@ pub(super) fn preliminary(scene: &Scene) -> Markup {
         }
         @else if results.hand_protocols.n > 0 && results.hand_protocols.is_complete() && lacks_remote {
             p.note.preliminary {
-                (scene.say("Preliminary: all stations are counted; in some constituencies the sum of remote votes is missing."))
+                (scene.say("Preliminary: all stations have been counted, but some constituencies are still missing their \
+                     total of remote votes."))
             }
         }
-        @else { p.note.preliminary { (scene.say("Preliminary: the hand count is not complete. Machine counts are not the legal result.")) } }
+        @else { p.note.preliminary { (scene.say("Preliminary: the hand count is not complete. Machine counts are not the official result.")) } }
         @if !recounts.is_empty() {
             @let places = scene.lang.number(stations(&recounts));
-            p.note.preliminary { (say!(scene, "Stations where papers are being counted again: {places}", places)) }
+            p.note.preliminary { (say!(scene, "Stations where ballots are being recounted: {places}", places)) }
         }
     }
 }

@@ -143,7 +143,8 @@ pub(super) fn page(scene: Scene) -> Response {
                 data-differ=(mismatch_message(&scene, "{others}", "{all}")) {}
         }
         p {
-            (scene.say("Compare these figures with the paper. To be sure of each, type what stands on the paper; empty fields are not compared."))
+            (scene.say("Compare these figures with the paper protocol. To check them automatically, type in the figures \
+                 from the paper. Empty fields are skipped."))
         }
         form method="get" action=(scene.link(&format!("p/{code}"))) {
             (scene.same_moment())
@@ -200,7 +201,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol) -> Markup {
             Some(_) if void.is_some() => p.note { (scene.say("This protocol is in the ledger.")) },
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
-                (scene.say("This protocol is in the ledger, and was replaced by a newer one.")) " "
+                (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) " "
                 @if let Some(newer) = in_force {
                     a href=(scene.link(&format!("p/{}", newer.code))) { (newer.code) } " · "
                     a href=(scene.link(&format!("records/{}", newer.leaf))) { (scene.say("what has changed")) }
@@ -211,11 +212,11 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol) -> Markup {
 }
 
 fn match_message(scene: &Scene, all: &str) -> String {
-    say!(scene, "The same: {all} of {all} figures agree with the ledger.", all)
+    say!(scene, "Match: {all} of {all} figures agree with the ledger.", all)
 }
 
 fn mismatch_message(scene: &Scene, others: &str, all: &str) -> String {
-    say!(scene, "Different: {others} of {all} figures do not agree with the ledger.", others, all)
+    say!(scene, "Mismatch: the paper and the ledger differ in {others} of {all} figures.", others, all)
 }
 
 fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
@@ -232,8 +233,9 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
                 p { strong { "✗ " (mismatch_message(scene, &others, &all)) } }
                 p {
                     (scene.say(
-                        "Look at the paper again. If it does say so, photograph the whole protocol with its stamp and signatures, \
-                         and report it: to the commission as a complaint, or to observers, who can record the copy in the ledger."
+                        "Check the paper again. If the figures really differ, photograph the whole protocol, \
+                         including its stamp and signatures. Then file a complaint with the commission, or tell \
+                         observers, who can record the copy in the ledger."
                     ))
                 }
             }
@@ -253,8 +255,9 @@ fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
     let main = html! {
         p.note {
             (scene.say(
-                "No published protocol has this code. Look at the letters and digits again. A protocol is here a few minutes \
-                 after it was signed; if it is not here after an hour, ask the polling station and tell observers."
+                "No published protocol has this code. Check the letters and digits. A protocol appears here a few \
+                 minutes after it is signed. If it is still missing after an hour, ask the polling station and tell \
+                 observers."
             ))
         }
         (find::field(scene, asked))
@@ -267,10 +270,10 @@ fn complaint(scene: &Scene, code: &str, station: u32) -> String {
     let station = find::station(scene, station);
     say!(
         scene,
-        "COMPLAINT. To the election commission.\nThe protocol {code} of the polling station {station} has other figures on \
-         paper than in the published ledger; they are listed above. I ask the commission to compare both, to answer me, and \
-         to correct what is wrong. A photograph of the paper is enclosed.\nName, address, telephone: ____________________\n\
-         Date, signature: ____________________",
+        "COMPLAINT. To the election commission.\nThe figures on paper protocol {code} of polling station {station} \
+         differ from those in the published ledger. The differences are listed above. I ask the commission to compare \
+         the two, correct any errors and reply to me. A photograph of the protocol is enclosed.\nName, address, \
+         telephone: ____________________\nDate, signature: ____________________",
         code,
         station
     )
@@ -304,7 +307,7 @@ pub(super) fn copy(scene: Scene) -> Response {
         None if votes.clone().any(|row| row.typed.is_some()) => {
             text += &format!(
                 "\n{}\n",
-                scene.say("Votes are recorded when all of them are typed, down to the invalid ones.")
+                scene.say("Votes are recorded only if you enter all of them, including invalid ballots.")
             );
         }
         None => {}
@@ -313,8 +316,8 @@ pub(super) fn copy(scene: Scene) -> Response {
         "\n{}\n\ntamga record draft countersign copy {} --genesis {} --station {} --unit {} --by observer \
          --target {}{arguments} --photo copy.jpg --out copy.cbor\n",
         scene.say(
-            "An observer with a key records this copy in the ledger so. copy.jpg is the photograph; observer is the name of the \
-             key, whose file observer.request lies beside it:"
+            "An observer with a key can record this copy in the ledger as follows. copy.jpg is the photograph, and \
+             observer is the name of the key, with the file observer.request in the same folder:"
         ),
         check::own_address(&scene),
         scene.site.core.trust().election_id(),

@@ -267,15 +267,15 @@ pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
         return describe_outcome(scene, result);
     }
     match race.outlook {
-        Outlook::Nothing => language.say("No votes are counted yet"),
-        Outlook::Ahead if race.by_hand => language.say("Ahead so far, counted by hand"),
-        Outlook::Ahead => language.say("Ahead so far, counted by machine (preliminary)"),
+        Outlook::Nothing => language.say("No votes have been counted yet"),
+        Outlook::Ahead if race.by_hand => language.say("Leading in the hand count"),
+        Outlook::Ahead => language.say("Leading in the machine count (preliminary)"),
         Outlook::Elected if scene.is_single_office() => language.say("Winner"),
         Outlook::Elected if race.certain.is_some() => language.say_as("outcome", "Elected"),
-        Outlook::Elected => language.say("Get a seat"),
-        Outlook::SecondRound if race.first.len() == 1 => language.say("Goes on to the second round"),
-        Outlook::SecondRound => language.say("Go on to a second round"),
-        Outlook::Annulled => language.say("The vote here is void"),
+        Outlook::Elected => language.say("Elected candidates"),
+        Outlook::SecondRound if race.first.len() == 1 => language.say("Advances to the second round"),
+        Outlook::SecondRound => language.say("Advance to the second round"),
+        Outlook::Annulled => language.say("The vote here was annulled"),
     }
 }
 
@@ -321,7 +321,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
                         span.who {
                             @if let Some(candidate) = race.candidate(one.position) { (lang.candidate(candidate)) }
                             @if race.by_rule.contains(&one.position) {
-                                " " small { (scene.say("by the rule on men and women")) }
+                                " " small { (scene.say("under the gender quota")) }
                             }
                         }
                         " " span.n { (lang.number(one.votes)) }
@@ -339,14 +339,14 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let standing = &race.row.standing;
     let mut statements = Vec::new();
     if let Some(declared) = standing.declared.as_ref().filter(|declared| !declared.as_computed) {
-        let what = scene.say("declared elected by the act at leaf");
+        let what = scene.say("declared elected by the act in entry");
         statements.push(format!("{what} {}: {}", declared.leaf, names(&declared.positions)));
     }
     if elected != standing.seated {
         statements.push(format!("{}: {}", scene.say("seats are held by"), names(&standing.seated)));
     }
     if !standing.vacant.is_empty() {
-        statements.push(format!("{}: {}", scene.say("given back, no successor yet"), names(&standing.vacant)));
+        statements.push(format!("{}: {}", scene.say("seat vacated, no successor yet"), names(&standing.vacant)));
     }
     statements
 }
@@ -362,28 +362,34 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let stations = |units: &[UnitId]| lang.number(overview::stations(units));
     if !row.standing.annulled_units.is_empty() {
         let places = stations(&row.standing.annulled_units);
-        statements.push(say!(scene, "Votes of annulled stations are not counted: {places}", places));
+        statements.push(say!(scene, "Votes from annulled stations are not counted: {places}", places));
     }
     let recounts = row.recounts();
     if !recounts.is_empty() {
         let places = stations(&recounts);
-        statements.push(say!(scene, "Stations where papers are being counted again: {places}", places));
+        statements.push(say!(scene, "Stations where ballots are being recounted: {places}", places));
     }
     match &row.seats {
         _ if race.certain.is_some() => {}
         Seats::Uncertain { papers } if scene.is_single_office() => {
             let papers = lang.number(*papers);
-            statements.push(say!(scene, "Not decided: {papers} disputed ballots could change the outcome", papers));
+            statements.push(say!(scene, "Not decided: disputed ballots ({papers}) could change the outcome", papers));
         }
         Seats::Uncertain { papers } => {
             let papers = lang.number(*papers);
             statements.push(match race.outlook {
-                Outlook::Ahead => say!(scene, "The seats wait: {papers} disputed ballots can decide them", papers),
-                _ => say!(scene, "The other seats wait: {papers} disputed ballots can decide them", papers),
+                Outlook::Ahead => {
+                    say!(scene, "Seats not decided: disputed ballots ({papers}) could change who wins them", papers)
+                }
+                _ => say!(
+                    scene,
+                    "Remaining seats not decided: disputed ballots ({papers}) could change who wins them",
+                    papers
+                ),
             });
         }
         Seats::NeedsLot { .. } if recounts.is_empty() => {
-            statements.push(scene.say("A tie: a lot has to decide").to_owned())
+            statements.push(scene.say("Tied: to be decided by lot").to_owned())
         }
         _ => {}
     }
@@ -407,10 +413,13 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     if coverage.is_complete() && !row.hand.remote_opened && race.certain.is_none() {
         statements.push(if lists::is_sealed(scene, Stage::Results) {
             scene
-                .say("The results were sealed without the sum of remote votes: sums of few ballots stay secret, so that nobody learns who voted how")
+                .say(
+                    "The results were sealed without the total of remote votes: a total of very few ballots stays \
+                     secret, so that nobody can tell how anyone voted",
+                )
                 .to_owned()
         } else {
-            scene.say("Waiting for the sum of remote votes").to_owned()
+            scene.say("Waiting for the total of remote votes").to_owned()
         });
     }
     statements
@@ -437,8 +446,8 @@ pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
                 @if race.outlook == Outlook::Elected {
                     (say!(
                         scene,
-                        "By law at most {most} of the {seats} seats of a constituency go to candidates of one sex. So a seat \
-                         goes to {by_rule}, although these have more votes: {over}.",
+                        "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. A \
+                         seat therefore goes to {by_rule}, ahead of candidates with more votes: {over}.",
                         most,
                         seats,
                         by_rule,
@@ -447,8 +456,9 @@ pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
                 } @else {
                     (say!(
                         scene,
-                        "By law at most {most} of the {seats} seats of a constituency go to candidates of one sex. If the votes \
-                         stay as they are, a seat goes to {by_rule}, although these have more: {over}.",
+                        "By law, at most {most} of a constituency's {seats} seats can go to candidates of one sex. \
+                         On the current count, a seat would go to {by_rule}, ahead of candidates with more votes: \
+                         {over}.",
                         most,
                         seats,
                         by_rule,

@@ -93,11 +93,11 @@ impl RankingTable<'_> {
                 @if race.is_first(position) {
                     @match race.outlook {
                         Outlook::Elected => { " " small.sure { "✓ " (race::elected_label(scene)) } },
-                        Outlook::SecondRound => { " " small.sure { (scene.say("goes on to the second round")) } },
+                        Outlook::SecondRound => { " " small.sure { (scene.say("advances to the second round")) } },
                         _ => {},
                     }
                 }
-                @if race.by_rule.contains(&position) { " " small { (scene.say("by the rule on men and women")) } }
+                @if race.by_rule.contains(&position) { " " small { (scene.say("under the gender quota")) } }
                 @if race.outlook == Outlook::Elected && race.passed_over.contains(&position) {
                     " " small { (passed_over(scene, candidate.sex)) }
                 }
@@ -111,8 +111,8 @@ impl RankingTable<'_> {
 
 const fn passed_over(scene: &Scene, sex: u8) -> &'static str {
     if sex == 0 {
-        scene.say("more votes, but the seats that men can have here are taken")
+        scene.say("more votes, but all seats open to men are filled")
     } else {
-        scene.say("more votes, but the seats that women can have here are taken")
+        scene.say("more votes, but all seats open to women are filled")
     }
 }

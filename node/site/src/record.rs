@@ -38,7 +38,7 @@ pub(super) fn page(scene: Scene) -> Response {
         @if let (Some((place, before)), Some(record)) = (&earlier, &record) { (difference(&scene, *place, before, record)) }
         (verification(&scene, leaf))
         @if let Some(record) = &record { (content(&scene, record)) }
-        @else { p { (scene.say("Only a trace of the record is kept, because its content must not be public.")) } }
+        @else { p { (scene.say("Only a stub of this record is kept, because its content must not be public.")) } }
     };
     let path = format!("records/{leaf}");
     let json = format!("/api/v1/entries/{leaf}");
@@ -183,7 +183,7 @@ fn verification(scene: &Scene, leaf: LeafIndex) -> Markup {
             p.script-only hidden { button #verify-record type="button" { (scene.t(words::VERIFY_RECORD)) } }
             div #verify-result data-kept role="status" aria-live="polite" {}
             p {
-                (scene.say("Without scripts: run the command")) ": "
+                (scene.say("Without JavaScript, run this command")) ": "
                 code { "tamga prove " (check::own_address(scene)) " --leaf " (leaf) " --genesis " (scene.site.core.trust().election_id()) " --out proof" }
             }
             p {

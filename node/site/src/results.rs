@@ -77,7 +77,7 @@ fn lot(scene: &Scene, constituency: &Constituency, tied: &[u32]) -> Markup {
         found.map_or_else(|| "?".into(), |candidate| scene.lang.candidate(candidate))
     };
     html! {
-        p.flag { (scene.say("A tie: a lot has to decide")) ": " @for position in tied { (name(position)) "; " } }
+        p.flag { (scene.say("Tied: to be decided by lot")) ": " @for position in tied { (name(position)) "; " } }
     }
 }
 

@@ -79,7 +79,7 @@ impl ShareColumn {
     /// Returns a sentence that defines the base and gives its value.
     pub(super) fn describe_base(&self, scene: &Scene) -> String {
         let base = sentences::base(self.kind.slug(), scene.lang.language());
-        say!(scene, "Base of the shares: {base} ({value}).", base, value = scene.lang.number(self.base))
+        say!(scene, "Shares are based on {base} ({value}).", base, value = scene.lang.number(self.base))
     }
 
     /// Returns a sentence that explains the 50 % line.

@@ -109,7 +109,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
                             }
                             td data-of=(scene.say("Counted")) {
                                 (describe_counts(scene, unit))
-                                @if is_excluded(unit) { br; small.flag { (scene.say("the count by hand is in no sum")) } }
+                                @if is_excluded(unit) { br; small.flag { (scene.say("the hand count is not included in the totals")) } }
                             }
                         }
                     }
@@ -277,7 +277,7 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 (countersignatures(scene, unit))
             }
             h3 id=(format!("balance-{number}")) { (scene.t(words::BALANCE)) }
-            p.aside { (scene.say("These are counted independently of each other and have to agree.")) }
+            p.aside { (scene.say("These figures are counted independently and must agree.")) }
             (discrepancies(scene, unit))
             div.wide tabindex="0" role="region" aria-labelledby=(format!("balance-{number}")) { (balance(scene, unit)) }
         }
@@ -323,7 +323,7 @@ fn difference_note(scene: &Scene, unit: &UnitView) -> Markup {
     });
     html! {
         @if differ && annulment_reason(scene, unit).is_none() {
-            p.why.strong { (scene.say("The machine and people have counted differently here. The count by hand decides.")) }
+            p.why.strong { (scene.say("The machine count and the hand count differ here. The hand count prevails.")) }
         }
     }
 }
@@ -408,12 +408,12 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
 /// Describes why a protocol replaces another.
 pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
     match explanation {
-        1 => scene.say("an error of arithmetic"),
-        2 => scene.say("a figure in a wrong line"),
-        3 => scene.say("counted again"),
+        1 => scene.say("an arithmetic error"),
+        2 => scene.say("a figure on the wrong line"),
+        3 => scene.say("recounted"),
         4 => scene.say("decided by a commission or a court"),
-        5 => scene.say("the paper could not be read"),
-        6 => scene.say("the key to a sum was lost, counted anew from the papers"),
+        5 => scene.say("the paper was illegible"),
+        6 => scene.say("the key to a total was lost, so the ballots were recounted"),
         7 => scene.lang.language().say_as("site", "another reason"),
         _ => scene.say("none given"),
     }
@@ -448,14 +448,14 @@ fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     let record = |leaf: u64| html! { a href=(scene.link(&format!("records/{leaf}"))) { (leaf) } };
     html! {
         @if !unit.discrepancies.is_empty() {
-            p.flag[unexplained] { (scene.say("What does not add up")) }
+            p.flag[unexplained] { (scene.say("Discrepancies")) }
             ul {
                 @for one in &unit.discrepancies {
                     @let explained = unit.explained.get(&one.term);
                     li.flag[explained.is_none()] {
                         (scene.t(words::term(one.term))) ": " (lang.number(one.reported)) " / " (lang.number(one.due))
                         @for (place, leaf) in explained.into_iter().flatten().enumerate() {
-                            @if place == 0 { "; " (scene.say("explained by a voter whom another station had identified as well, record")) " " } @else { ", " }
+                            @if place == 0 { "; " (scene.say("explained by a voter who was also identified at another station, record")) " " } @else { ", " }
                             (record(*leaf))
                         }
                     }
@@ -463,7 +463,7 @@ fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
             }
         }
         @if !unit.collisions.is_empty() {
-            p { (scene.say("Voters who were identified twice (station, record → station without a connection, record)")) }
+            p { (scene.say("Voters identified twice (station, record → offline station, record)")) }
             ul {
                 @for one in &unit.collisions {
                     li {
@@ -517,7 +517,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 @if let Some(constituency) = constituency {
                     tr { th.group scope="rowgroup" colspan="4" {
                         @if scene.is_single_office() { (scene.t(words::VOTES)) } @else {
-                            (scene.say("Votes of the own constituency"))
+                            (scene.say("Votes for this station's constituency"))
                         }
                     } }
                     @if shown(machine) || shown(hand) {
@@ -534,10 +534,11 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                     } @else if embargo::applies_to(scene, unit.unit) {
                         tr { td colspan="4" { (embargo::for_unit(scene, unit.unit)) } }
                     } @else {
-                        tr { td colspan="4" { (scene.say("Not shown: too few papers, for the secrecy of the vote. They are part of the nationwide sum.")) } }
+                        tr { td colspan="4" { (scene.say("Not shown, to protect the secrecy of the vote: there are too few ballots. They are \
+                             included in the national total.")) } }
                     }
                 }
-                tr { th.group scope="rowgroup" colspan="4" { (scene.say("Lines of the protocol")) } }
+                tr { th.group scope="rowgroup" colspan="4" { (scene.say("Protocol lines")) } }
                 @for one in lines {
                     @let title = form.and_then(|form| form.lines.iter().find(|line| line.code == one.code));
                     @let title = title.map_or("", |line| scene.lang.title(&line.title));

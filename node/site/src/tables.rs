@@ -37,8 +37,8 @@ fn is_listed(scene: &Scene, name: &str) -> bool {
 pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
     let language = scene.lang.language();
     match name {
-        "candidates" => language.say("Votes of all candidates"),
-        "stations" => language.say("Votes of all candidates, station by station"),
+        "candidates" => language.say("Votes for all candidates"),
+        "stations" => language.say("Votes for all candidates, by station"),
         "constituencies" => scene.t(words::CONSTITUENCIES),
         "territories" => language.say("Turnout by territory"),
         "territory-votes" => language.say("Votes by territory"),
@@ -61,12 +61,13 @@ pub(super) fn links(scene: &Scene, name: &str) -> Markup {
 /// `GET /{lang}/tables`.
 pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
-        p { (scene.say("Everything that the pages show, to count with. Figures in these tables are figures, names stand first.")) }
+        p { (scene.say("Download everything that these pages show, for your own analysis. Figures are stored as numbers, and \
+             names come first.")) }
         @for name in NAMES.into_iter().filter(|name| is_listed(&scene, name)) {
             h2 { (title(&scene, name)) } (links(&scene, name))
         }
         h2 { (scene.say("Charts for other sites")) }
-        p { (scene.say("These pictures may be shown on any page; they are always of the newest figures.")) }
+        p { (scene.say("You may embed these charts on any page. They always show the latest figures.")) }
         ul.plain {
             li { a href=(scene.link("chart/turnout.svg")) { (scene.t(words::TURNOUT_CHART)) } }
             @for one in scene.definition.constituencies() {
@@ -141,16 +142,16 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     let columns = [
         ("constituency", "№"),
         ("constituency_title", scene.t(words::CONSTITUENCY)),
-        ("position", scene.say("Place on the ballot")),
+        ("position", scene.say("Ballot position")),
         ("name", scene.t(words::CANDIDATE)),
         ("hand", scene.t(words::HAND)),
         ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
         ("machine", scene.t(words::MACHINE)),
         ("elected", race::elected_label(scene)),
         // Without the coverage, readers would mistake partial counts for final ones.
-        ("hand_protocols", scene.say("Protocols of the hand count")),
-        ("machine_protocols", scene.say("Protocols of the machine count")),
-        ("protocols", scene.say("Protocols in all")),
+        ("hand_protocols", scene.say("Hand count protocols")),
+        ("machine_protocols", scene.say("Machine count protocols")),
+        ("protocols", scene.say("Total protocols")),
         ("struck", constituency::struck_out(scene)),
     ];
     let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene)].concat());
@@ -194,7 +195,7 @@ fn stations(scene: &Scene) -> Table {
         ("machine", scene.t(words::MACHINE)),
         ("annulled", scene.t(words::ANNULLED)),
         // Without these two columns, sums over the table would not match the results.
-        ("blocked", scene.say("the count by hand is in no sum")),
+        ("blocked", scene.say("the hand count is not included in the totals")),
         ("struck", constituency::struck_out(scene)),
     ];
     let territories = [("region", scene.say("Region")), ("territory", scene.say("Territory"))];
@@ -248,10 +249,10 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("constituency_title", scene.t(words::CONSTITUENCY)),
         ("roll", scene.t(words::ON_ROLL)),
         ("identified", scene.t(words::IDENTIFIED)),
-        ("hand_protocols", scene.say("Protocols of the hand count")),
-        ("machine_protocols", scene.say("Protocols of the machine count")),
-        ("protocols", scene.say("Protocols in all")),
-        ("first", scene.say("Who gets the seats")),
+        ("hand_protocols", scene.say("Hand count protocols")),
+        ("machine_protocols", scene.say("Machine count protocols")),
+        ("protocols", scene.say("Total protocols")),
+        ("first", scene.say("Seat winners")),
     ];
     let mut table = new(scene, "constituencies", &[&columns[..], &outcome_columns(scene)].concat());
     for race in races {

@@ -92,10 +92,10 @@ fn notes(scene: &Scene) -> Markup {
     html! {
         p.aside {
             (scene.say(
-                "Territorial results add up only the counts that stations show. Hidden ballots are left out, because \
-                 subtracting one total from another could reveal them."
+                "Results by territory include only the counts that stations publish. Hidden ballots are left out, \
+                 because subtracting one total from another could reveal them."
             ))
-            " " (scene.say("Visitors count towards the turnout of the territory where they voted."))
+            " " (scene.say("Voters from other stations count towards the turnout of the territory where they voted."))
             " " (overview::describe_turnout_base(scene))
         }
     }
@@ -177,7 +177,7 @@ fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a
     let has_leaders = scene.definition.constituencies().len() == 1 && scene.view().results.hand_protocols.n > 0;
     let turnout = scene.t(words::SHARE_OF_ROLL);
     let voters = scene.say("Voters who took part");
-    let protocols = scene.say("Protocols of the hand count");
+    let protocols = scene.say("Hand count protocols");
     let leaders = scene.say("Most votes here");
     html! {
         table.stack {

@@ -33,7 +33,7 @@ pub(super) fn page(scene: Scene) -> Response {
             }
         }
         section aria-labelledby="releases" {
-            h2 #releases { (scene.say("Opening of the totals")) }
+            h2 #releases { (scene.say("Opening the totals")) }
             ol.races { @for total in &supplement.totals { (card(&scene, total)) } }
         }
     };
@@ -80,7 +80,7 @@ fn release(scene: &Scene, release: &ReleaseView) -> Markup {
     let stage = match release.stage {
         ReleaseStage::Proposed => scene.say("Proposed: waiting for the holders' approvals"),
         ReleaseStage::Approved => scene.say("Approved: waiting for the holders' sums"),
-        ReleaseStage::Opened => scene.say("The total is open"),
+        ReleaseStage::Opened => scene.say("The total has been opened"),
     };
     let list = |holders: &BTreeSet<u8>| holders.iter().map(u8::to_string).collect::<Vec<_>>().join(", ");
     html! {
@@ -112,7 +112,7 @@ fn remainder(scene: &Scene, total: &TotalView) -> Markup {
             }
         }
         @if result.outcome == Outcome::Voting {
-            p.why { (scene.say("No total can be opened before the voting is sealed")) }
+            p.why { (scene.say("No total can be opened until voting is sealed")) }
         } @else if causes.is_empty() && total.releases.is_empty() {
             p.why { (scene.say("The protocols counted so far have no hidden ballots")) }
         }

@@ -58,8 +58,8 @@ pub(super) fn hidden_ballots(scene: &Scene, unit: UnitId) -> Markup {
             p.flag {
                 (say!(
                     scene,
-                    "Hidden ballots for which a holder received a bad share: {ballots}. They need a new proof from \
-                     the station.",
+                    "Hidden ballots for which a holder received an invalid share: {ballots}. They need a new proof \
+                     from the station.",
                     ballots = number(cells.complained)
                 ))
             }

@@ -41,27 +41,29 @@ words! {
     STATIONS: "Polling stations";
     TERRITORIES: "Territories";
     TOTALS: "Hidden ballots and their holders";
-    IRREGULARITIES: "What is wrong";
+    IRREGULARITIES: "Irregularities";
     ACTS: "Decisions";
     VERIFY: "Verify";
     HOW: "How to check this yourself";
-    API: "For programs (API)";
-    NOT_FOUND: "There is no such page";
+    API: "For developers (API)";
+    NOT_FOUND: "Page not found";
     NOT_FOUND_TEXT: "The address is wrong, or this record has not been published yet.";
     NOTHING_YET: "Nothing has been published yet";
-    NOTHING_YET_TEXT: "The organisations have not signed anything yet. Open the page again soon.";
+    NOTHING_YET_TEXT: "The organisations have not signed anything yet. Please check again soon.";
     NOT_READ: "This server is still reading its ledger";
-    NOT_READ_TEXT: "It was started a short time ago, and does not know yet whether it has this. Open the page again in a minute, or open another server.";
+    NOT_READ_TEXT: "The server has only just started and cannot tell yet whether the ledger has what you asked for. Reload the \
+         page in a minute, or try another server.";
     NODE_TROUBLE: "This server cannot read its ledger now";
-    NODE_TROUBLE_TEXT: "Every other server holds the same ledger: open another one.";
+    NODE_TROUBLE_TEXT: "All servers hold the same ledger, so try another one.";
     MORE: "More pages";
-    UPDATED: "Figures of";
+    UPDATED: "Updated";
     CHANGES: "What has changed";
     TABLES: "Tables and charts";
     FEED: "News feed (Atom)";
-    NOT_KEPT: "This moment is not kept here";
-    NOT_KEPT_TEXT: "Pages are kept as of each full hour, and before and after each decision. Another server or a mirror may have this moment.";
-    AS_JSON: "The same data for programs (JSON)";
+    NOT_KEPT: "No snapshot for this time";
+    NOT_KEPT_TEXT: "Snapshots of the pages are saved every hour on the hour, and before and after each decision. Another server \
+         or a mirror may have this one.";
+    AS_JSON: "The same data as JSON";
 
     // The checkpoint.
     ENTRIES: "number" => "Entries";
@@ -71,17 +73,18 @@ words! {
 
     // Turnout.
     TURNOUT: "Turnout";
-    TURNOUT_CHART: "Turnout by official hour";
+    TURNOUT_CHART: "Turnout at the official reporting times";
     HOUR: "Hour";
     SO_FAR: "now";
-    IN_ALL: "in all";
+    IN_ALL: "total";
     IDENTIFIED: "Identified";
     ON_ROLL: "Voters on the roll";
     REMOTELY: "remotely";
     SHARE_OF_ROLL: "Share of the voters on the roll";
     SHARE_OF_VALID: "Share of the valid votes";
     SHARE_OF_VOTERS: "Share of all ballots (decides the majority)";
-    TURNOUT_NOTE: "Counted are voters who were identified. Constituencies are those of the station: remote voters count where they came.";
+    TURNOUT_NOTE: "Turnout counts identified voters. Remote voters count towards the constituency of the station where they \
+         voted.";
 
     // Coverage and results.
     MACHINE: "site" => "Machine";
@@ -90,7 +93,7 @@ words! {
     TRANSCRIBED: "Typed in from paper";
     COUNTED_MACHINE: "counted by machine";
     COUNTED_HAND: "counted by hand";
-    COUNTED_AGAIN: "counted again by hand";
+    COUNTED_AGAIN: "recounted by hand";
     COUNTED_PAPER: "site" => "typed in from paper";
     DIFFERENCE: "Difference";
     CONSTITUENCY: "Constituency";
@@ -100,10 +103,10 @@ words! {
     VOTES: "Votes";
     AGAINST_ALL: "Against all";
     INVALID: "Invalid";
-    ELECTED: "gets a seat";
+    ELECTED: "wins a seat";
     ANNULLED: "the vote is annulled";
-    MAJORITY: "More than half of the votes of all who took part";
-    NO_MAJORITY: "Nobody has more than half of the votes of all who took part";
+    MAJORITY: "Won more than half of the votes of those who took part";
+    NO_MAJORITY: "Nobody won more than half of the votes of those who took part";
     MARGIN: "Margin (votes)";
     YES: "yes";
     NO: "no";
@@ -111,10 +114,10 @@ words! {
     // Stations.
     STATION: "Polling station";
     PLACE: "Place";
-    PART: "part";
+    PART: "unit";
     FIND: "Find";
     STATUS: "Status";
-    HOURS: "Hours";
+    HOURS: "Opening hours";
     // Equipment in custody.
     EQUIPMENT: "Equipment";
     SERIAL: "Serial number";
@@ -122,53 +125,53 @@ words! {
     SEALED: "Sealed";
     READY: "Ready";
     NOT_READY: "Not ready:";
-    NOT_NAMED: "Here by the inventory, and not named by the station:";
-    NAMED_ELSEWHERE: "Named by the station, and by the inventory elsewhere or not in use:";
+    NOT_NAMED: "Listed here in the inventory, but not reported by the station:";
+    NAMED_ELSEWHERE: "Reported by the station, but listed in the inventory as elsewhere or not in use:";
     BALANCE: "Balance";
-    IN_LEDGER: "By the ledger";
-    BY_REPORT: "By the last report";
+    IN_LEDGER: "According to the ledger";
+    BY_REPORT: "According to the last report";
     WITHOUT_BALLOT: "Without a ballot";
     IDENTIFIED_LOCAL: "Identified, own constituency";
     IDENTIFIED_REMOTE: "Identified, other constituency";
     IDENTIFIED_HOME: "Identified, from this station's roll";
     IDENTIFIED_VISITORS: "Identified, from other stations";
     PRINTED_HOME: "Ballots printed, this station's voters";
-    PRINTED_VISITORS: "Ballots printed, visitors";
-    REFUSED_IDENTIFICATIONS: "Identifications refused";
-    CONFLICTS: "Offline collisions";
+    PRINTED_VISITORS: "Ballots printed, voters from other stations";
+    REFUSED_IDENTIFICATIONS: "Identifications rejected";
+    CONFLICTS: "Duplicate offline identifications";
     SLIPS: "Slips kept";
-    SIGNATURES: "Signatures in the list";
+    SIGNATURES: "Signatures on the list";
     PRINTED_OWN: "Ballots printed, own constituency";
     PRINTED_OTHER: "Ballots printed, other constituencies";
     SPOILED: "Spoiled and replaced";
     PAPERS: "Ballots (in batches)";
     PROTOCOL: "Protocol";
     LINE: "Line";
-    PAPER_CODE: "Code on the paper";
+    PAPER_CODE: "Code on the paper protocol";
     REASON: "Reason";
     SIGNED_BY_MEMBERS: "site" => "Signed by";
     DISSENTING: "Dissenting";
     ABSENT: "Absent";
-    ASSENTS: "Saw the same figures";
-    COPIES_SAME: "Copy agrees";
+    ASSENTS: "Confirmed the figures";
+    COPIES_SAME: "Copy matches";
     COPIES_DIFFER: "Copy differs";
     COPIES_REFUSED: "Copy refused";
     NOT_POSTED: "Not posted";
     BLOCKED_HERE: "This protocol is not counted: a hard control relation does not hold.";
     RECORDS: "Records";
     NEXT: "Next";
-    FIRST: "From the beginning";
+    FIRST: "Back to the start";
     NONE: "None.";
 
     // Records.
     RECORD: "site" => "Record";
     TIME: "site" => "Time";
     KIND: "Kind";
-    VERDICT: "site" => "Decision of the ledger";
+    VERDICT: "site" => "Verdict";
     ACCEPTED: "site" => "accepted";
     FLAGGED: "site" => "accepted with flags";
-    REFUSED: "site" => "refused";
-    SIGNERS: "Keys that signed";
+    REFUSED: "site" => "rejected";
+    SIGNERS: "Signing keys";
     RECORD_ID: "Record id";
     BEFORE: "Before";
     AFTER: "After";
@@ -177,26 +180,28 @@ words! {
 
     // Acts and cases.
     ACTS_LEGAL: "Legal acts";
-    ACTS_SEALS: "Seals and decisions of the organisations";
+    ACTS_SEALS: "Stage seals and decisions of the organisations";
     ACTS_CASES: "Complaints and incidents";
     ACTS_TABLES: "Summary tables";
-    DECIDES: "What it decides";
-    ABOUT: "site" => "About";
+    DECIDES: "Effect of the act";
+    ABOUT: "site" => "Subject";
     ABOUT_ELECTION: "site" => "the election";
     IN_FORCE: "in force";
     NOT_IN_FORCE: "not in force";
     DEADLINE: "Deadline";
-    NEWEST_STEP: "Newest step";
-    HOLDS_NOT: "Does not agree";
+    NEWEST_STEP: "Latest step";
+    HOLDS_NOT: "Mismatch";
     STATED: "In the table";
     DUE: "Sum of its sources";
 
-    HEARD: "Last heard";
+    HEARD: "Last contact";
 
     // Verification.
-    VERIFY_NOSCRIPT: "If no form appears here, the scripts of this page do not run: they are switched off, did not load, or the browser is too old. Open the page again, in a newer browser or on another device. The program tamga verifies the same without a browser.";
-    VERIFY_NODE: "Address of a server";
-    VERIFY_SAVE: "Save this verification page (works without a network)";
+    VERIFY_NOSCRIPT: "If no form appears here, this page's scripts are not running: they are disabled, they failed to load, or \
+         the browser is too old. Reload the page, or try a newer browser or another device. The tamga program runs \
+         the same checks without a browser.";
+    VERIFY_NODE: "Server address";
+    VERIFY_SAVE: "Save this verification page (works offline)";
     OWN: "My identification";
 }
 
@@ -204,25 +209,25 @@ words! {
 named! {
     kind(Kind) {
         Election: "Genesis record";
-        DefinitionPart: "Definition of the election";
+        DefinitionPart: "Election definition";
         Key: "Keys registered";
         KeyRevocation: "Keys revoked";
         RollChunk: "Voter roll";
         RollAmendment: "Roll amendment";
-        StationPhase: "Phase of a station";
+        StationPhase: "Station report";
         Identification: "Identification";
-        IdentificationVoid: "No ballot given";
+        IdentificationVoid: "No ballot issued";
         BallotBatch: "Ballot batch";
-        TotalOpening: "Sum of votes published";
+        TotalOpening: "Vote total published";
         Protocol: "Protocol";
-        Countersign: "Word on a protocol's copy";
+        Countersign: "Statement on a protocol copy";
         SummaryTable: "Summary table";
-        Custody: "Custody of equipment";
+        Custody: "Equipment custody";
         LegalAct: "Legal act";
         Case: "Complaint or incident";
         Governance: "Decision of the organisations";
-        Seal: "Seal";
-        RefusalSummary: "Summary of refusals";
+        Seal: "Stage seal";
+        RefusalSummary: "Summary of rejections";
         UnitClosure: "Station closed by the commission";
         Statement: "Statement";
         Holders: "Holders appointed";
@@ -238,11 +243,11 @@ named! {
         Suspend: "site" => "suspended";
         Resume: "resumed";
         OfflineStart: "connection lost";
-        OfflineEnd: "connection back";
+        OfflineEnd: "connection restored";
         Balance: "site" => "running balance";
         Close: "site" => "closed";
         BoxOut: "mobile box taken out";
-        BoxIn: "mobile box back";
+        BoxIn: "mobile box returned";
         Replace: "equipment replaced";
     }
     stage(Stage) {
@@ -266,138 +271,142 @@ named! {
         Granted: "granted";
         Dismissed: "dismissed";
         Withdrawn: "withdrawn";
-        Appealed: "appealed against, open again";
+        Appealed: "appealed, reopened";
     }
     item(EquipmentKind) {
         Device: "identification device";
         Printer: "printer";
-        Scanner: "reading box (АСУ)";
+        Scanner: "ballot scanner";
         Modem: "modem";
         Box: "stationary box";
         MobileBox: "mobile box";
-        KeyCarrier: "carrier of keys";
+        KeyCarrier: "key storage device";
         Other: "other equipment";
     }
     stand(CustodyStatus) {
         Held: "held";
         Stored: "site" => "stored";
-        Moving: "on its way";
+        Moving: "in transit";
         Deployed: "in use";
         Lost: "lost";
         Retired: "site" => "retired";
     }
     event(CustodyEvent) {
-        Enter: "entered the inventory";
+        Enter: "added to the inventory";
         Seal: "sealed";
         Unseal: "unsealed";
-        Store: "put into store";
-        Move: "on its way";
+        Store: "put into storage";
+        Move: "in transit";
         HandOver: "handed over";
         Check: "readiness checked";
         Deploy: "in use";
-        TakeBack: "taken back";
+        TakeBack: "returned";
         Lose: "lost";
         Find: "found";
         Retire: "site" => "retired";
     }
     term(BalanceCheck) {
-        Ballots: "Ballots given out (printed less spoiled) have to equal the voters with a ballot";
-        Slips: "Slips kept have to fit the voters identified";
-        Papers: "Ballots read by the machine may not exceed the voters with a ballot";
-        IdentifiedLocal: "Voters identified have to fit the ledger";
-        IdentifiedRemote: "Voters identified have to fit the ledger";
-        Scanned: "Ballots read by the machine have to fit the batches";
-        Fell: "Counters may not fall";
+        Ballots: "Ballots issued (printed minus spoiled) must equal the number of voters who received a ballot";
+        Slips: "Slips kept must match the number of voters identified";
+        Papers: "Ballots scanned must not exceed the number of voters who received a ballot";
+        IdentifiedLocal: "The number of voters identified must match the ledger";
+        IdentifiedRemote: "The number of voters identified must match the ledger";
+        Scanned: "Ballots scanned must match the batches";
+        Fell: "Counters must not decrease";
     }
 }
 
 script! {
     transcribed: "protocol typed in from paper";
-    recount: "protocol of a recount";
-    byHand: "protocol of the count by hand";
-    byMachine: "protocol of the count by machine";
-    stated: "The election id stands in the file itself; compare it with the one on paper: {0}";
+    recount: "recount protocol";
+    byHand: "hand count protocol";
+    byMachine: "machine count protocol";
+    stated: "The election id comes from the file itself; compare it with the one published on paper: {0}";
     proves: "Proven: {0}, {1}, recorded on {2} (Bishkek). It is in the published ledger, and nobody has changed it since.";
-    provesRefused: "Proven: {0}, {1}, recorded on {2} (Bishkek). It is in the published ledger as refused: it has no effect.";
-    assumed: "This holds only if the election id below is the one on paper.";
+    provesRefused: "Proven: {0}, {1}, recorded on {2} (Bishkek). It is in the published ledger, but was rejected and has no \
+         effect.";
+    assumed: "This holds only if the election id below matches the one published on paper.";
     recordNamed: "record of kind {0}";
     working: "Checking…";
-    verified: "Verified: no contradiction was found.";
-    refuted: "REFUTED: do not believe this data.";
+    verified: "Verified: no inconsistencies were found.";
+    refuted: "FAILED: do not trust this data.";
     unchecked: "Not checked.";
     failed: "The check could not be finished: {0}";
-    insecure: "The browser does not allow the computation: open the page over https, or from a saved file.";
+    insecure: "The browser has blocked the check: open the page over https or from a saved file.";
     oldBrowser: "This browser cannot check signatures (Ed25519): use a newer one, or another device.";
-    pinned: "The genesis record is the one with the id you gave: {0}";
-    unpinned: "The election id was stated by the server; compare it with the one on paper: {0}";
+    pinned: "The genesis record matches the id you entered: {0}";
+    unpinned: "The election id came from the server; compare it with the one published on paper: {0}";
     rehearsal: "This is a rehearsal, not a real election.";
     quorum: "This state of the ledger is signed by {0} of {1} organisations ({2}); it has {3} entries.";
-    noQuorum: "Signatures are missing or wrong: {0}";
-    included: "Record {0} is among the {1} entries: computed with SHA-256 and with BLAKE3.";
+    noQuorum: "Signatures are missing or invalid: {0}";
+    included: "Record {0} is among the ledger's {1} entries, checked with both SHA-256 and BLAKE3.";
     inclusion: "The record is not part of the published ledger ({0}).";
-    tiles: "The server's files do not fit what was signed ({0}).";
-    firstTime: "This browser sees this election for the first time; it remembers this state of the ledger.";
-    extends: "The ledger seen before ({0}) is the beginning of the present one ({1}): nothing was changed.";
+    tiles: "The server's files do not match what was signed ({0}).";
+    firstTime: "This browser has not checked this election before. It has saved this state of the ledger.";
+    extends: "The current ledger ({1}) extends the one seen earlier ({0}): nothing was changed.";
     older: "The server shows an older state: {0}; {1} was seen before.";
-    twoHistories: "TWO DIFFERENT LEDGERS were shown ({0}). Keep this and tell the observers.";
-    record: "Record {0}, id {1}, time {2}, decision of the ledger: {3}.";
+    twoHistories: "TWO DIFFERENT LEDGERS were shown ({0}). Save this evidence and tell observers.";
+    record: "Record {0}, id {1}, time {2}, verdict: {3}.";
     accepted: "site" => "accepted";
     flagged: "site" => "accepted with flags";
-    refusedRecord: "site" => "refused";
+    refusedRecord: "site" => "rejected";
     notChecked: "Not checked: the author's signature and the rules (tamga audit checks them), and what was on the paper.";
-    offline: "No server was asked: the file was not compared with the present ledger.";
-    notCovered: "There is no record {0} among {1}.";
-    genesisNeeded: "The genesis record is needed: open its file, or give the address of a server.";
-    nodeNeeded: "Give the address of a server.";
-    receiptNeeded: "Open a receipt or a court's bundle, or paste its text.";
-    leafNeeded: "Give the number of a record.";
+    offline: "No server was contacted, so the file was not compared with the current ledger.";
+    notCovered: "There is no record {0}. Entries in the ledger: {1}.";
+    genesisNeeded: "The genesis record is needed: open its file, or enter a server address.";
+    nodeNeeded: "Enter a server address.";
+    receiptNeeded: "Open a receipt or a court bundle, or paste its text.";
+    leafNeeded: "Enter an entry number.";
     badId: "An election id has 64 characters: 0–9 and a–f.";
     otherElection: "This is the genesis record of another election: {0}";
     origin: "These signatures belong to another ledger: {0}";
     genesis: "The genesis record cannot be read.";
     policy: "The trust policy cannot be read.";
     note: "The signed text cannot be read.";
-    receipt: "This is neither a receipt nor a court's bundle, or it is damaged.";
-    bytes: "The bytes are wrong: the data was damaged or changed.";
-    twoNodes: "Give the addresses of at least two servers.";
+    receipt: "This is not a receipt or a court bundle, or it is damaged.";
+    bytes: "The data has been damaged or altered.";
+    twoNodes: "Enter the addresses of at least two servers.";
     nodeShows: "{0}: its ledger has {1} entries.";
     nodeBad: "{0}: {1}";
-    nodeSilent: "{0} does not answer: {1}";
+    nodeSilent: "{0} is not responding: {1}";
     agrees: "{0} ({1} entries) shows the same ledger as {2}.";
-    behind: "{0} is {1} entries behind: what it shows is the beginning of the ledger that {2} shows.";
+    behind: "{0} shows the same ledger as {2}, but is behind. Missing entries: {1}.";
     nodesDiffer: "{0} and {1} show DIFFERENT LEDGERS.";
-    history: "The chain of the organisations' decisions is wrong ({0}).";
+    history: "The chain of the organisations' decisions is invalid ({0}).";
     sealed: "The Voting seal (record {0}) closes the list of all identifications.";
     admittedOnce: "There is an identification for this code. It is recorded once.";
     admittedAt: "Not checked: the server says that it is record {0}.";
     notAdmitted: "Proven: nobody was identified with this code.";
-    admitted: "The proof over the list is wrong.";
-    notSealed: "The Voting seal is not there yet.";
+    admitted: "The proof for the list is invalid.";
+    notSealed: "Voting has not been sealed yet.";
     badTag: "The code has 64 characters: 0–9 and a–f.";
-    tagStays: "The code stayed in this browser. If you open the record itself, the server sees which one is wanted.";
-    noLog: "The signature of the server itself is missing or wrong.";
-    latest: "This is the server's present ledger.";
-    badSignature: "A signature is wrong: {0}";
-    court: "This is no court's bundle of a version known here, or it is damaged.";
-    courtLinks: "The signed states in the bundle do not continue each other ({0}).";
-    courtBody: "The confidential part of record {0} is in the bundle without a court's order.";
-    courtPlace: "Record {0} is not about the bundle’s subject and nothing in the bundle needs it: it has no place here.";
-    courtSubject: "Record {0} is marked wrongly: it is not about what the bundle says, or the other way round.";
-    courtIncomplete: "The bundle has nothing about its subject, or not all the records that it names.";
+    tagStays: "The code did not leave this browser. If you open the record itself, the server will see which record you \
+         asked for.";
+    noLog: "The server's own signature is missing or invalid.";
+    latest: "This is the server's current ledger.";
+    badSignature: "A signature is invalid: {0}";
+    court: "This is not a court bundle in a supported version, or it is damaged.";
+    courtLinks: "The signed states in the bundle are not consistent with each other ({0}).";
+    courtBody: "The bundle includes the confidential body of record {0} without a court order.";
+    courtPlace: "Record {0} does not belong in the bundle: it is not about the bundle’s subject, and nothing in the bundle \
+         needs it.";
+    courtSubject: "The bundle wrongly marks whether record {0} is about its subject.";
+    courtIncomplete: "The bundle has no records about its subject, or lacks some of the records that it lists.";
     courtStation: "The bundle is about station {0}.";
     courtConstituency: "The bundle is about constituency {0}.";
-    courtRecords: "The bundle is about records, {0} of them.";
-    courtIncluded: "All {0} entries of the bundle are among the ledger's {1} entries: computed with SHA-256 and with BLAKE3. {2} of them are about its subject.";
-    courtChain: "The bundle has {0} signed states of the ledger, each continues the one before.";
-    courtEntry: "Record {0}: {1}, {2}, time {3}, decision of the ledger: {4}, id {5}.";
-    courtMore: "{0} more records are not listed here; they were checked like these.";
-    courtSaid: "These words in the file are signed by nobody: {0}";
-    courtBodies: "The file has the confidential parts of {0} records: they were not checked here.";
+    courtRecords: "The bundle is about selected records ({0}).";
+    courtIncluded: "All of the bundle's entries ({0}) are among the ledger's {1} entries, checked with both SHA-256 and BLAKE3. \
+         Entries about its subject: {2}.";
+    courtChain: "Signed states of the ledger in the bundle: {0}. Each extends the previous one.";
+    courtEntry: "Record {0}: {1}, {2}, time {3}, verdict: {4}, id {5}.";
+    courtMore: "More records were checked in the same way but are not listed here: {0}.";
+    courtSaid: "This text in the file is not signed: {0}";
+    courtBodies: "The file includes confidential bodies of records ({0}), which were not checked here.";
     courtNotChecked: "Not checked: the authors' signatures (tamga verify checks them), the rules (tamga audit), and whether the ledger has more records on this subject.";
     atElection: "the whole election";
     atConstituency: "constituency {0}";
     atStation: "station {0}";
-    atUnit: "station {0}, part {1}";
+    atUnit: "station {0}, unit {1}";
     atHidden: "place not shown";
     tooLarge: "The file is larger than {0} MiB.";
 }

@@ -95,12 +95,23 @@ impl Set {
         let mut text = [
             language.say("LEDGERS WITH PLANTED ERRORS"),
             "",
-            language.say("For people who check elections, and for their programs. The election is invented, and its keys are public."),
-            language.say("The folder “honest” has a ledger without errors. Each numbered folder has a copy with one error: find it. Some errors no audit can find."),
-            language.say("Check each copy by itself, for example:"),
+            language.say(
+                "For people who check elections, and for their programs. The election is fictional, and its keys are \
+                 public.",
+            ),
+            language.say(
+                "The folder “honest” has a ledger without errors. Each numbered folder has a copy with one error: \
+                 find it. Some of the errors cannot be found by any audit.",
+            ),
+            language.say("Check each copy separately, for example:"),
             &format!("    tamga audit 01 --genesis {}", self.genesis),
-            language.say("How to write a program that checks ledgers is on the page docs/AUDITORS.md of Tamga."),
-            language.say("The answers are in another file. Its SHA-256 stands in answers.sha256, so that nobody can change them afterwards."),
+            language.say(
+                "To write a program that checks ledgers, see docs/guides/test-an-auditor.md in the Tamga project.",
+            ),
+            language.say(
+                "The answers are in another file. Its SHA-256 is in answers.sha256, so that nobody can change them \
+                 afterwards.",
+            ),
             "",
         ]
         .join("\n");

@@ -198,13 +198,13 @@ impl DraftError {
             Self::Record(error) => translate(error),
             Self::WouldBeRejected { refusal, waiting_for } => describe_rejection(*refusal, waiting_for, language),
             Self::DefinitionMissing => {
-                language.say("the ledger does not have the election's whole definition").to_owned()
+                language.localize("the ledger does not have the election's whole definition").to_owned()
             }
             Self::Embargo { ends_ms } => {
                 say!(language, "counts are not shown before the embargo ends: {ends}", ends = time(ends_ms))
             }
             Self::LastBatchRecorded => language
-                .say(
+                .localize(
                     "the unit's last batch is in the ledger already: nothing was drafted, only the part was made again",
                 )
                 .to_owned(),
@@ -219,7 +219,7 @@ impl DraftError {
             Self::PartsMissing { units } => {
                 say!(language, "the parts of these units are missing: {units}", units = join(units))
             }
-            Self::NothingToSum => language.say("no unit has a cell that is to be summed").to_owned(),
+            Self::NothingToSum => language.localize("no unit has a cell that is to be summed").to_owned(),
             Self::UnknownLine { code } => say!(language, "the form has no line \"{code}\"", code = translate(code)),
             Self::RepeatedLine { code } => say!(language, "line \"{code}\" is given twice", code = translate(code)),
             Self::MissingLine { code, title } => say!(
@@ -267,7 +267,7 @@ impl DraftError {
                 voting = time(voting_ends_ms)
             ),
             Self::HoldersMissing => language
-                .say("the Roll seal needs holders: name them with tamga record draft holders (docs/HOLDERS.md)")
+                .localize("the Roll seal needs holders: name them with tamga record draft holders (docs/HOLDERS.md)")
                 .to_owned(),
             Self::HoldersUntested { organisations } => say!(
                 language,

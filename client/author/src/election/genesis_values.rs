@@ -57,13 +57,13 @@ impl GenesisField {
             Self::DecreeDate => language.say("the decree's date"),
             Self::DecreeText => language.say("the SHA-256 of the decree's text"),
             Self::Embargo => language.say("the end of the embargo"),
-            Self::OfficialHours => language.say("the hours of turnout"),
+            Self::OfficialHours => language.say("the turnout reporting times"),
             Self::CheckpointInterval => language.say("the checkpoint interval in ms"),
-            Self::CellPapersMin => language.say("the fewest papers that may be shown"),
+            Self::CellPapersMin => language.say("the minimum number of ballots for a count to be shown"),
             Self::AttestationValidity => language.say("the validity of attestations in ms"),
-            Self::MemberQuorum => language.say("the number of members who sign"),
-            Self::OfflineIdentificationsMax => language.say("the most offline identifications"),
-            Self::Retention => language.say("the months of retention"),
+            Self::MemberQuorum => language.say("the number of members who must sign"),
+            Self::OfflineIdentificationsMax => language.say("the limit on offline identifications"),
+            Self::Retention => language.say("the retention period in months"),
         }
     }
 }

@@ -82,8 +82,8 @@ fn describe_rule(definition: &Definition, choice: Choice, language: Language) ->
         Choice::MajorityBase if definition.needs_majority() => {
             say!(language, "A winner needs more than half of: {base}", base = base(&choices.majority_base))
         }
-        Choice::ShareBase => say!(language, "Shares are computed from: {base}", base = base(&choices.share_base)),
-        Choice::TurnoutBase => say!(language, "Turnout counts: {base}", base = base(&choices.turnout_base)),
+        Choice::ShareBase => say!(language, "Percentages are based on: {base}", base = base(&choices.share_base)),
+        Choice::TurnoutBase => say!(language, "Turnout is based on: {base}", base = base(&choices.turnout_base)),
         Choice::CancelledVotes => describe_cancelled_limit(choices, language),
         Choice::SecondRound if definition.needs_majority() || definition.is_second_round() => {
             describe_second_round(choices, language)
@@ -105,15 +105,17 @@ const fn describe_value(choices: &LegalChoices, choice: Choice, language: Langua
             Visitors::Everybody => language.say("Every voter may vote at any station"),
         },
         Choice::VisitorCounts => match choices.visitor_counts {
-            VisitorCounts::Hidden => language.say("A station shows counts only for its own constituency"),
-            VisitorCounts::Joined => language.say("Every station shows the counts of all its ballots, also abroad"),
+            VisitorCounts::Hidden => language.say("A station publishes counts only for its own constituency"),
+            VisitorCounts::Joined => {
+                language.say("Every station, including those abroad, publishes the counts of all its ballots")
+            }
         },
         Choice::Embargo => match choices.embargo {
-            EmbargoRule::LastStation => language.say("All counts wait until the embargo ends"),
-            EmbargoRule::OwnStation => language.say("Each station shows its counts as soon as it has closed"),
+            EmbargoRule::LastStation => language.say("No counts are published until the embargo ends"),
+            EmbargoRule::OwnStation => language.say("Each station publishes its counts as soon as it has closed"),
         },
         Choice::AgainstAll => match choices.against_all {
-            AgainstAllRule::Ignored => language.say("Votes against all cannot make the election fail"),
+            AgainstAllRule::Ignored => language.say("Votes against all candidates cannot make the election fail"),
             AgainstAllRule::FailsIfAhead => language.say("The election fails if “against all” has the most votes"),
         },
         Choice::Ties => match choices.ties {
@@ -121,9 +123,9 @@ const fn describe_value(choices: &LegalChoices, choice: Choice, language: Langua
             TieRule::EarlierRegistration => language.say("A tie goes to the candidate who was registered first"),
         },
         Choice::OneSex => match choices.one_sex {
-            OneSexRule::Votes => language.say("A constituency votes even if all its candidates have the same sex"),
+            OneSexRule::Votes => language.say("A constituency votes even if all its candidates are of the same sex"),
             OneSexRule::DoesNotVote => {
-                language.say("A constituency does not vote if all its candidates have the same sex")
+                language.say("A constituency does not vote if all its candidates are of the same sex")
             }
         },
         _ => return None,
@@ -143,7 +145,7 @@ fn describe_base(base: &Base, language: Language) -> String {
 fn describe_cancelled_limit(choices: &LegalChoices, language: Language) -> String {
     let fraction = format_fraction(choices.cancelled_limit());
     match choices.cancelled_limit().map(|limit| limit.struck_votes) {
-        None => language.say("Cancelled votes cannot make the election fail").to_owned(),
+        None => language.say("Annulled votes cannot make the election fail").to_owned(),
         Some(StruckVotes::Ignored) => {
             say!(language, "The election fails if more than {fraction} of the votes are annulled", fraction)
         }
@@ -156,7 +158,7 @@ fn describe_cancelled_limit(choices: &LegalChoices, language: Language) -> Strin
 fn describe_second_round(choices: &LegalChoices, language: Language) -> String {
     let rule = choices.second_round;
     let winner = match rule.winning_rule {
-        WinningRule::MostVotes => language.say("the most votes win"),
+        WinningRule::MostVotes => language.say("the candidate with the most votes wins"),
         WinningRule::Majority => language.say("the winner needs a majority"),
     };
     let against_all = match rule.against_all {
@@ -177,8 +179,8 @@ fn describe_deadlines(definition: &Definition, language: Language) -> String {
     let time = |ms: Option<u64>| ms.map_or_else(|| describe_duration(0, language), time_in_words);
     say!(
         language,
-        "Deadlines: result {result}; publication after it {publication}; filing a complaint {filing}; \
-         deciding it {decision}",
+        "Deadlines: result {result}; publication after the result {publication}; filing a complaint {filing}; \
+         deciding a complaint {decision}",
         result = time(definition.result_deadline_ms()),
         publication = describe_duration(deadlines.publication_ms, language),
         filing = time(definition.filing_deadline_ms()),

@@ -103,7 +103,7 @@ impl MalformedReason {
             Self::Negative(text) => say!(language, "{text} is below zero", text),
             Self::NotANumber(text) => say!(language, "{text} is not a whole number", text = format_args!("{text:?}")),
             Self::TooLarge => say!(language, "larger than {max}, the largest figure of a line", max = u32::MAX),
-            Self::NoPrecinct => language.say("the polling station is not named").to_owned(),
+            Self::NoPrecinct => language.localize("the polling station is not named").to_owned(),
             Self::DuplicatePrecinct { first } => say!(
                 language,
                 "the same polling station as in line {first}; zeros in front, case and look-alike letters do not \

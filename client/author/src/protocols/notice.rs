@@ -48,27 +48,27 @@ impl Unlikely {
     #[must_use]
     pub fn in_words(&self, language: Language) -> String {
         match self {
-            Self::Sum => language.say("sums of other rows: they are left out").to_owned(),
+            Self::Sum => language.say("totals of other rows, which were left out").to_owned(),
             Self::WrongSum => language
-                .say("rows that are called sums, and are not the sums of the rows above: they are left out")
+                .say("rows labelled as totals that do not match the rows above, which were left out")
                 .to_owned(),
             Self::Date => language
-                .say("polling stations that are called like dates: a spreadsheet makes 01.Apr of 1-4")
+                .say("polling stations whose names look like dates: a spreadsheet turns 1-4 into 01.Apr")
                 .to_owned(),
-            Self::NothingCast => language.say("voters on the list, and no paper in the boxes").to_owned(),
-            Self::Invalid => language.say("3 % of the papers are invalid, or more").to_owned(),
+            Self::NothingCast => language.say("voters on the roll, but no ballots in the boxes").to_owned(),
+            Self::Invalid => language.say("3 % or more of the ballots are invalid").to_owned(),
             Self::Apart { relation } => {
-                say!(language, "the sides of {relation} are apart by 2 % or more, or by 15 or more", relation)
+                say!(language, "the sides of {relation} differ by 2 % or more, or by 15 or more", relation)
             }
             Self::Neighbour => {
-                language.say("votes that are like those of other stations once they are moved by one column").to_owned()
+                language.say("votes that resemble those of other stations only when shifted by one column").to_owned()
             }
             Self::Subheading => language.say("subheadings and repeated headings, which were left out").to_owned(),
             Self::Unnumbered => language
                 .say("rows without a station number, checked as protocols: if they are totals, they do not match their rows")
                 .to_owned(),
             Self::Exchanged { one, other } => {
-                say!(language, "all relations hold if lines {one} and {other} change places", one, other)
+                say!(language, "all relations hold if lines {one} and {other} are swapped", one, other)
             }
         }
     }

@@ -78,8 +78,8 @@ impl RollFaultKind {
             Self::NotUtf8 => language.say("not UTF-8").to_owned(),
             Self::OneField => language.say("expected two fields: personal number, station").to_owned(),
             Self::MoreFields => language.say("more than two fields").to_owned(),
-            Self::Number => language.say("the personal number is not 14 decimal digits").to_owned(),
-            Self::Station => language.say("the station is not a number above zero").to_owned(),
+            Self::Number => language.localize("the personal number is not 14 decimal digits").to_owned(),
+            Self::Station => language.localize("the station is not a number above zero").to_owned(),
             Self::UnknownStation(station) => {
                 say!(language, "station {station} has no roll in the definition", station)
             }
@@ -102,17 +102,17 @@ impl RollFaultKind {
                 HEADER
             ),
             Self::NoColumns => {
-                language.say("the heading does not have the columns that were named, each once").to_owned()
+                language.localize("the heading does not have the columns that were named, each once").to_owned()
             }
             Self::Short => language
-                .say(
+                .localize(
                     "the personal number has fewer than 14 digits: a spreadsheet drops zeros in front. The original \
                      table is needed, with the numbers as text",
                 )
                 .to_owned(),
-            Self::Date => language.say("a spreadsheet has made a date of the station's number").to_owned(),
+            Self::Date => language.localize("a spreadsheet has made a date of the station's number").to_owned(),
             Self::Rounded => language
-                .say(
+                .localize(
                     "a spreadsheet has cut the number's digits off: the original table is needed, with the numbers as \
                      text",
                 )

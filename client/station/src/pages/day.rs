@@ -61,13 +61,13 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
     let day = site.desk().day();
     let station = site.desk().station();
     html! {
-        h1 { (language.say("The day")) }
+        h1 { (language.say("Election day")) }
         @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
         p {
             (station.title) ". "
             (say!(
                 language,
-                "Voting from {from} to {until}.",
+                "Voting hours: {from} to {until}.",
                 from = time_in_words(station.opens_ms),
                 until = time_in_words(site.desk().closes_ms())
             ))
@@ -76,7 +76,8 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
             p.waits {
                 (say!(
                     language,
-                    "The clock of this machine is wrong: it shows {wrong}, and it is {right}. Set it: times on these pages and on paper come from it.",
+                    "This computer's clock is wrong: it shows {wrong}, but the time is {right}. Correct it, because \
+                     the times on these pages and on printouts come from it.",
                     wrong = time_in_words(site.desk().now_ms()),
                     right = time_in_words(right_ms)
                 ))
@@ -85,7 +86,8 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
         @if let Some(text) = elsewhere_notice(&day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {
-                (language.say("There is no line yet: whether this unit was opened with commands or on another machine is not known."))
+                (language.say("There is no connection yet, so it is not known whether the polls were opened from the command \
+                     line or on another computer."))
             }
         }
         (render_balance(site, &day, language))
@@ -95,7 +97,7 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
             p.conflict {
                 (say!(
                     language,
-                    "Nodes do not take something that is kept here. Tell the commission: {reason}",
+                    "The nodes are rejecting a record saved on this computer. Tell the commission: {reason}",
                     reason = language.translate_error(&reason)
                 ))
             }
@@ -123,10 +125,11 @@ fn elsewhere_notice(day: &Day, language: Language) -> Option<String> {
     let last = day.reports.iter().rev().find(about).filter(|report| report.elsewhere == Some(true))?;
     let time = format_time_of_day(last.at_ms);
     Some(match last.phase == Phase::Close as u8 {
-        true => say!(language, "The unit was closed at {time}, with commands or on another machine.", time),
+        true => say!(language, "The polls were closed at {time} from the command line or on another computer.", time),
         false => say!(
             language,
-            "The unit was opened at {time}, with commands or on another machine. This machine goes on from there.",
+            "The polls were opened at {time} from the command line or on another computer. This computer continues \
+             from there.",
             time
         ),
     })
@@ -140,10 +143,10 @@ fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
     let handed_out = (own + other).saturating_sub(left).saturating_sub(u32::try_from(due.len()).unwrap_or(u32::MAX));
     html! {
         table {
-            tr { td { (language.say("Voters of this station admitted")) } td.n { (own) } }
+            tr { td { (language.say("Voters admitted from this station")) } td.n { (own) } }
             tr { td { (visitors_label(site, language)) } td.n { (other) } }
             tr { td { (language.say("Ballots handed out")) } td.n { (handed_out) } }
-            tr { td { (language.say("Ballots still due")) } td.n { (due.len()) } }
+            tr { td { (language.say("Ballots not yet handed out")) } td.n { (due.len()) } }
             @if left > 0 { tr { td { (language.say("Voters who left without a ballot")) } td.n { (left) } } }
         }
         @for visit in due {
@@ -166,7 +169,8 @@ fn describe_conflict(conflict: &Conflict, language: Language) -> String {
     match (conflict.first, Refusal::from_number(conflict.refusal)) {
         (Some(first), _) => say!(
             language,
-            "The voter identified at {time} without a line had been admitted elsewhere before (entry {first}; here {leaf}). Write it into the station's log and tell the commission.",
+            "The voter identified offline at {time} had already been admitted elsewhere (entry {first}; the entry \
+             here is {leaf}). Note this in the station's logbook and tell the commission.",
             time,
             first,
             leaf
@@ -175,7 +179,8 @@ fn describe_conflict(conflict: &Conflict, language: Language) -> String {
             let reason = refusal.map_or("", |refusal| language.localize(refusal.text()));
             say!(
                 language,
-                "The voter identified at {time} got a ballot, and the ledger refuses the identification (entry {leaf}): {reason} Write it into the station's log and tell the commission.",
+                "The voter identified at {time} received a ballot, but the identification was rejected (entry \
+                 {leaf}): {reason} Note this in the station's logbook and tell the commission.",
                 time,
                 leaf,
                 reason

@@ -70,7 +70,9 @@ async fn check_browser(State(site): State<Arc<PageState>>, request: Request, nex
     if !given.is_some_and(|given| tokens_match(given, token)) {
         // This may be a page left open from before a power cut. Its language is unknown, so answer in all three.
         let what = Language::ALL.map(|language| {
-            language.say("Open the address that the program tamga station shows now: it is a new one after each start.")
+            language.say(
+                "Open the address that tamga station is showing now. The address changes each time the program starts.",
+            )
         });
         return (StatusCode::FORBIDDEN, what.join("\n")).into_response();
     }

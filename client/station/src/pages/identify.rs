@@ -100,7 +100,7 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
             BallotState::NotHandedOut => {
                 (render_label(logged, language))
                 p.notice.bad role="status" {
-                    (language.say("The ballot is still due. Type the same number again when you can hand it out."))
+                    (language.say("The ballot has not been handed out yet. When you can hand it out, type the same number again."))
                 }
             }
             BallotState::HandedOut if answer.is_ballot() => {

@@ -11,9 +11,9 @@ use tamga_words::{Language, say};
 const fn navigation(language: Language) -> [(&'static str, &'static str); 4] {
     [
         ("", language.say("Identify")),
-        ("/day", language.say("The day")),
+        ("/day", language.say("Election day")),
         ("/protocol", language.say("Protocol")),
-        ("/paper", language.say("Paper")),
+        ("/paper", language.say("Printouts")),
     ]
 }
 
@@ -38,9 +38,9 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
     let not_sent = desk.not_sent();
     let state = match (day.is_closed(), day.is_open(), day.is_offline()) {
         (true, ..) => language.say_as("unit", "closed"),
-        (_, false, _) if day.has_begun() => language.say_as("unit", "interrupted"),
+        (_, false, _) if day.has_begun() => language.say_as("unit", "suspended"),
         (_, false, _) => language.say_as("unit", "not open"),
-        (.., true) => language.say_as("unit", "open, without a line"),
+        (.., true) => language.say_as("unit", "open, offline"),
         _ => language.say_as("unit", "open"),
     };
     let whole = html! {
@@ -54,7 +54,7 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
             }
             body {
                 @if site.plan.rehearsal {
-                    p.rehearsal { (language.say("Rehearsal: nobody's vote counts here.")) }
+                    p.rehearsal { (language.say("Rehearsal: these votes do not count.")) }
                 }
                 header {
                     p.place { strong { (place) } " · " (state) }
@@ -89,7 +89,7 @@ fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: 
         @if not_sent > 0 {
             p.waits { (say!(language, "{count} not sent yet", count = not_sent)) }
         } @else if waiting.iter().any(|one| one.stage == DeliveryStage::Promised) {
-            p.waits { (language.say("Not everything is in the ledger yet: leave the program running.")) }
+            p.waits { (language.say("Some records are not in the ledger yet: leave the program running.")) }
         } @else {
             p { (language.say("Everything is in the ledger.")) }
         }

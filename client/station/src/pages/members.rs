@@ -30,9 +30,9 @@ pub(super) fn render_signature_fields(
     let quorum = site.plan.quorum;
     html! {
         fieldset {
-            legend { (say!(language, "Signed by at least {quorum} members", quorum)) }
+            legend { (say!(language, "At least {quorum} members must sign", quorum)) }
             @for (place, member) in site.plan.members.iter().enumerate() {
-                @let passphrase = say!(language, "Passphrase of {name}", name = member.name);
+                @let passphrase = say!(language, "Passphrase for {name}", name = member.name);
                 label {
                     input type="checkbox" name=(format!("signs{place}")) value="yes"
                         checked[is_ticked(sent, place, place < quorum)];
@@ -59,7 +59,7 @@ pub(super) fn render_signer_choice(
     let quorum = site.plan.quorum;
     html! {
         fieldset {
-            legend { (say!(language, "Signed by at least {quorum} members", quorum)) }
+            legend { (say!(language, "At least {quorum} members must sign", quorum)) }
             @for (place, member) in site.plan.members.iter().enumerate() {
                 label {
                     input type="checkbox" name=(format!("signs{place}")) value="yes"
@@ -96,7 +96,7 @@ pub(super) fn chosen_keys(
 
 fn require_quorum<T>(site: &PageState, keys: Vec<T>, language: Language) -> Result<Vec<T>, String> {
     let quorum = site.plan.quorum;
-    if keys.len() < quorum { Err(say!(language, "At least {quorum} members have to sign.", quorum)) } else { Ok(keys) }
+    if keys.len() < quorum { Err(say!(language, "At least {quorum} members must sign.", quorum)) } else { Ok(keys) }
 }
 
 fn signing_error(member: &SigningMember, error: &dyn Display, language: Language) -> String {

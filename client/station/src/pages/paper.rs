@@ -29,17 +29,17 @@ async fn index(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> 
         html! { li { a href=(address) { (text) } } }
     };
     let main = html! {
-        h1 { (language.say("Paper to go on with")) }
-        p { (language.say("Print these pages while the machine works. If it fails, the station goes on with them.")) }
+        h1 { (language.say("Paper backup")) }
+        p { (language.say("Print these pages while the computer is working. If it fails, the station can continue on paper.")) }
         ul {
-            (link("voters", language.say("The voters' list, with who was admitted")))
-            (link("protocol", language.say("An empty protocol")))
+            (link("voters", language.say("Voter list with admitted voters marked")))
+            (link("protocol", language.say("Blank protocol")))
         }
         form method="get" action=(format!("/{}/paper/protocol", language_code(language))) autocomplete="off" {
-            p { (language.say("If ballots of other constituencies may be in the boxes, print a protocol that has them:")) }
-            label for="also" { (language.say("Numbers of the constituencies, with spaces between")) }
+            p { (language.say("If the boxes may contain ballots for other constituencies, print a protocol that includes them:")) }
+            label for="also" { (language.say("Constituency numbers, separated by spaces")) }
             input id="also" name="also" inputmode="numeric";
-            button.quiet { (language.say("An empty protocol")) }
+            button.quiet { (language.say("Blank protocol")) }
         }
     };
     render_page(&site, language, "/paper", &main)
@@ -66,19 +66,21 @@ async fn voters(State(site): State<Arc<PageState>>, Path(code): Path<String>) ->
     let nameless = if listed.is_empty() { 0 } else { site.desk().listed().unwrap_or(0).saturating_sub(listed.len()) };
     let main = html! {
         article.paper {
-            (heading(&site, language, language.say("The voters' list, with who was admitted")))
+            (heading(&site, language, language.say("Voter list with admitted voters marked")))
             table {
-                tr { td { (language.say("Voters of this station admitted")) } td.n { (own) } }
+                tr { td { (language.say("Voters admitted from this station")) } td.n { (own) } }
                 tr { td { (super::reports::visitors_label(&site, language)) } td.n { (other) } }
             }
             @if listed.is_empty() {
                 p.notice.bad {
-                    (language.say("This device has no names. Ask the registry for a pack with names, or use the printed list of the station."))
+                    (language.say("This device has no voter names. Ask the registry for an offline voter list with names, or \
+                         use the station's printed list."))
                 }
             } @else {
-                p { (language.say("Who has no time here, and no signature in any list, gets a ballot and signs. Who came after this was printed, or was admitted elsewhere, has no time.")) }
+                p { (language.say("A voter with no time shown here and no signature on any list signs and receives a ballot. No \
+                     time is shown for voters who came after this page was printed or were admitted elsewhere.")) }
                 @if nameless > 0 {
-                    p.notice.bad { (say!(language, "Voters of the list who have no name here: {count}", count = nameless)) }
+                    p.notice.bad { (say!(language, "Voters on the roll whose names are missing here: {count}", count = nameless)) }
                 }
                 table.list {
                     thead {
@@ -113,7 +115,7 @@ async fn protocol(
     let Some(sheet) = sheet(&site, &params) else { return StatusCode::NOT_FOUND.into_response() };
     let main = html! {
         article.paper {
-            (heading(&site, language, language.say("Protocol of the count by hand")))
+            (heading(&site, language, language.say("Hand count protocol")))
             @for group in field_groups(&sheet, language) {
                 table.list {
                     caption { (group.title) }

@@ -46,7 +46,7 @@ pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Ma
                     input type="hidden" name="proofs" value=(count.attachment_count());
                     p {
                         @if is_needed {
-                            (language.say("These ballots are in no total until the members sign a new proof."))
+                            (language.say("These ballots are left out of all totals until the members sign a new proof."))
                         } @else {
                             (language.say("Only do this if a holder or the commission asks for it."))
                         }

@@ -52,7 +52,7 @@ pub(super) fn sheet<'a>(site: &'a PageState, params: &Fields) -> Option<Sheet<'a
 async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Query(params): Query<Fields>) -> Response {
     let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
     let refused = site.desk().protocol_refusal().map(|reason| {
-        (false, say!(language, "No node takes the protocol: {reason}", reason = language.translate_error(&reason)))
+        (false, say!(language, "No node accepts the protocol: {reason}", reason = language.translate_error(&reason)))
     });
     let notice = site.notices().remark.take().map(|remark| (true, remark)).or(refused);
     render_page(&site, language, "/protocol", &render_current_step(&site, language, &params, notice))
@@ -73,15 +73,15 @@ fn render_current_step(
     // The submitted values, if this step's form was rejected.
     let sent = |step: &str| params.get("step").is_some_and(|sent| sent == step).then_some(params);
     html! {
-        h1 { (language.say("Protocol of the count by hand")) }
+        h1 { (language.say("Hand count protocol")) }
         @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
         @match &sheet {
-            None => p { (language.say("The election has no form of a protocol.")) },
+            None => p { (language.say("This election has no protocol form.")) },
             Some(_) if !closed && count.typed.is_empty() => {
-                p { (language.say("The protocol is written when the unit has closed and the papers are counted.")) }
+                p { (language.say("Fill in the protocol after the polls have closed and the ballots have been counted.")) }
                 p {
                     a href="?closed=yes" {
-                        (language.say("The unit was closed elsewhere: write the protocol here"))
+                        (language.say("The polls were closed elsewhere: fill in the protocol here"))
                     }
                 }
             }
@@ -117,7 +117,7 @@ pub(super) fn field_groups(sheet: &Sheet<'_>, language: Language) -> Vec<FieldGr
         let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
         (field(0, place), format!("{}. {title}", line.code))
     });
-    let lines = FieldGroup { title: language.say("Lines of the protocol").to_owned(), fields: lines.collect() };
+    let lines = FieldGroup { title: language.say("Protocol lines").to_owned(), fields: lines.collect() };
     let ballot = |one: &&Constituency| {
         let names = positions(one, language).into_iter().enumerate();
         FieldGroup {
@@ -133,7 +133,7 @@ fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
     let candidates = constituency.candidates.iter();
     let names = candidates
         .map(|one| format!("{}. {}", one.position, language.select(&one.name_ky, &one.name_ru, &one.name_ky)));
-    names.chain([language.say("Against all").to_owned(), language.say("Invalid papers").to_owned()]).collect()
+    names.chain([language.say("Against all").to_owned(), language.say("Invalid ballots").to_owned()]).collect()
 }
 
 /// Renders a field with its label, and a message if a relation does not hold.
@@ -191,18 +191,18 @@ fn render_entry_form(
     html! {
         p {
             @match count.typed.first() {
-                None => (language.say("Two members type the protocol from the paper, one after the other.")),
+                None => (language.say("Two members each type in the paper protocol, one after the other.")),
                 Some(first) => {
                     (say!(
                         language,
-                        "{name} has typed the protocol. Now another member types it from the paper.",
+                        "{name} has typed in the protocol. Another member must now type it in from the paper.",
                         name = first.by
                     ))
                 }
             }
         }
         @if !sheet.has_known_lines() {
-            p.waits { (language.say("This program does not know the lines of this form: type every figure from the paper.")) }
+            p.waits { (language.say("This program does not recognise the lines of this form. Type in every figure from the paper.")) }
         }
         @if count.typed.is_empty() { (render_sheet_choices(site, language, sheet, params)) }
         form method="post" autocomplete="off" data-check=(format!("/{}/protocol/check", language_code(language))) {
@@ -210,7 +210,7 @@ fn render_entry_form(
             input type="hidden" name="form" value=(sheet.form.code);
             input type="hidden" name="also" value=(other_constituency_numbers(sheet));
             @if params.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
-            label for="by" { (language.say("Who types?")) }
+            label for="by" { (language.say("Who is typing?")) }
             select id="by" name="by" {
                 @for member in others { option selected[params.get("by") == Some(&member.name)] { (member.name) } }
             }
@@ -223,7 +223,7 @@ fn render_entry_form(
                     }
                 }
             }
-            button { (language.say("Everything is typed")) }
+            button { (language.say("Finish typing")) }
         }
         @if count.typed.len() == 1 { (render_restart_button(language)) }
         script src="/protocol.js" defer {}
@@ -240,7 +240,7 @@ fn render_sheet_choices(site: &PageState, language: Language, sheet: &Sheet<'_>,
     let forms = site.desk().forms();
     html! {
         details {
-            summary { (language.say("Papers of another constituency were in the boxes")) }
+            summary { (language.say("The boxes contained ballots for another constituency")) }
             form method="post" autocomplete="off" {
                 input type="hidden" name="step" value="show";
                 @if params.contains_key("closed") { input type="hidden" name="closed" value="yes"; }
@@ -250,9 +250,9 @@ fn render_sheet_choices(site: &PageState, language: Language, sheet: &Sheet<'_>,
                         @for form in forms { option selected[form.code == sheet.form.code] { (form.code) } }
                     }
                 }
-                label for="also" { (language.say("Numbers of the constituencies, with spaces between")) }
+                label for="also" { (language.say("Constituency numbers, separated by spaces")) }
                 input id="also" name="also" inputmode="numeric" value=(other_constituency_numbers(sheet));
-                button.quiet { (language.say("Show their ballots")) }
+                button.quiet { (language.say("Add these constituencies")) }
             }
         }
     }
@@ -277,9 +277,10 @@ fn render_reconciliation(language: Language, sheet: &Sheet<'_>, count: &Count, s
     html! {
         p.notice.bad {
             @if differ {
-                (language.say("Here the two members have typed different figures. Look at the paper together."))
+                (language.say("The two members typed different figures here. Check the paper protocol together."))
             } @else {
-                (language.say("Both have typed the same, and it does not add up. If the paper is wrong, correct it first."))
+                (language.say("Both members typed the same figures, but they do not add up. If the paper protocol is wrong, \
+                     correct it first."))
             }
         }
         form method="post" autocomplete="off" {
@@ -294,7 +295,7 @@ fn render_reconciliation(language: Language, sheet: &Sheet<'_>, count: &Count, s
                 };
                 (render_field((*field, title), value(*field), [index == 0, false], messages.get(&field_name(*field)), &both))
             }
-            button { (language.say("This stands on the paper")) }
+            button { (language.say("These figures match the paper")) }
         }
         (render_restart_button(language))
     }
@@ -304,7 +305,7 @@ fn render_restart_button(language: Language) -> Markup {
     html! {
         form method="post" {
             input type="hidden" name="step" value="again";
-            button.quiet { (language.say("Forget everything and type again")) }
+            button.quiet { (language.say("Clear everything and start again")) }
         }
     }
 }
@@ -336,15 +337,15 @@ fn render_review(
     let seals = sent.and_then(|sent| sent.get("seals").cloned());
     let seals = seals.or_else(|| count.seals.as_ref().map(|seals| seals.join(" ")));
     html! {
-        p.notice { (language.say("Both members have typed the same. Compare it with the paper once more.")) }
+        p.notice { (language.say("Both members typed the same figures. Check them against the paper protocol once more.")) }
         @for text in messages.values() { p.notice.bad { (text) } }
         (render_agreed_figures(language, sheet, &figures))
         form method="post" autocomplete="off" {
             input type="hidden" name="step" value="draft";
-            label for="seals" { (language.say("Numbers of the seals on the packed papers, with spaces between")) }
+            label for="seals" { (language.say("Seal numbers on the packed ballots, separated by spaces")) }
             input id="seals" name="seals" autofocus value=[seals];
             (members::render_signer_choice(site, language, sent))
-            button { (language.say("These figures are signed")) }
+            button { (language.say("Sign these figures")) }
         }
         (render_restart_button(language))
     }
@@ -378,23 +379,23 @@ fn render_signing(site: &PageState, language: Language, sheet: &Sheet<'_>, count
     html! {
         @match (count.leaf, Refusal::from_number(count.refusal)) {
             (_, Some(refusal)) => p.notice.bad {
-                (say!(language, "The ledger refuses the protocol: {reason}", reason = language.localize(refusal.text())))
+                (say!(language, "The protocol was rejected: {reason}", reason = language.localize(refusal.text())))
             },
             (Some(leaf), None) => p.notice { (say!(language, "The protocol is in the ledger: entry {leaf}.", leaf)) },
-            (None, None) if due.is_some() => p { (language.say("Each member signs with the own passphrase.")) },
+            (None, None) if due.is_some() => p { (language.say("Each member signs with their own passphrase.")) },
             (None, None) if site.desk().node_time_ms() < site.desk().protocol_due_ms() => p.notice {
                 (say!(
                     language,
-                    "Signed. It is sent by itself when counts may be shown: {time}.",
+                    "Signed. It will be sent automatically once counts may be published: {time}.",
                     time = time_in_words(site.desk().protocol_due_ms())
                 ))
             },
-            (None, None) => p.notice { (language.say("Signed and kept. It is sent when the line is back.")) },
+            (None, None) => p.notice { (language.say("Signed and saved. It will be sent when the connection is restored.")) },
         }
         @if due.is_some() {
             (render_agreed_figures(language, sheet, &count.figures()))
             @if let Some(seals) = count.seals.as_ref().filter(|seals| !seals.is_empty()) {
-                p { (say!(language, "Seals on the packed papers: {seals}", seals = seals.join(" "))) }
+                p { (say!(language, "Seals on the packed ballots: {seals}", seals = seals.join(" "))) }
             }
         }
         @for ProtocolSigner { name, key, signed } in &signers {
@@ -405,15 +406,15 @@ fn render_signing(site: &PageState, language: Language, sheet: &Sheet<'_>, count
                     input type="hidden" name="step" value="sign";
                     input type="hidden" name="key" value=(key);
                     input type="hidden" name="record" value=[count.record()];
-                    label for=(format!("sign-{key}")) { (say!(language, "Passphrase of {name}", name)) }
+                    label for=(format!("sign-{key}")) { (say!(language, "Passphrase for {name}", name)) }
                     input id=(format!("sign-{key}")) type="password" name="passphrase" autocomplete="off"
                         autofocus[due == Some(*key)];
-                    button { (say!(language, "{name} signs", name)) }
+                    button { (say!(language, "Sign as {name}", name)) }
                 }
             }
         }
         @if due.is_none() && count.refusal == 0 {
-            p { (language.say("Code on the paper")) ": " strong.code { (code) } }
+            p { (language.say("Code on the paper protocol")) ": " strong.code { (code) } }
             p { a.button href=(format!("/{}/protocol/print", language_code(language))) { (language.say("Print the protocol")) } }
             @if count.leaf.is_none() {
                 p { (language.say("If a figure is wrong, correct it here once the protocol is in the ledger.")) }
@@ -425,7 +426,7 @@ fn render_signing(site: &PageState, language: Language, sheet: &Sheet<'_>, count
         } @else if due.is_some() || count.refusal > 0 {
             form method="post" {
                 input type="hidden" name="step" value="signers";
-                button.quiet { (language.say("Keep the figures and choose again who signs")) }
+                button.quiet { (language.say("Keep the figures and change who signs")) }
             }
             (render_restart_button(language))
         }
@@ -435,12 +436,12 @@ fn render_signing(site: &PageState, language: Language, sheet: &Sheet<'_>, count
 /// Returns the reasons for replacing a protocol, in the order of their codes, starting at 1.
 fn correction_reasons(language: Language) -> [&'static str; 7] {
     [
-        language.say("arithmetic"),
-        language.say("a figure in a wrong line"),
-        language.say("counted again"),
+        language.say("arithmetic error"),
+        language.say("a figure on the wrong line"),
+        language.say("recounted"),
         language.say("decided by a commission or a court"),
-        language.say("the paper could not be read"),
-        language.say("an opening was lost"),
+        language.say("the paper was illegible"),
+        language.say("the data for opening a count was lost"),
         language.say("another reason"),
     ]
 }
@@ -451,7 +452,7 @@ fn render_correction_form(language: Language) -> Markup {
             summary { (language.say("Correct the protocol")) }
             form method="post" {
                 input type="hidden" name="step" value="correct";
-                p { (language.say("A new protocol replaces this one. Both stay in the ledger.")) }
+                p { (language.say("The new protocol will replace this one. Both stay in the ledger.")) }
                 label for="reason" { (language.say("Reason")) }
                 select id="reason" name="reason" {
                     @for (number, reason) in (1..).zip(correction_reasons(language)) { option value=(number) { (reason) } }
@@ -515,7 +516,7 @@ async fn post_step(
                 fields.get("reason").and_then(|reason| reason.parse().ok()).filter(|one| (1..=7).contains(one));
             site.desk().correct(reason.unwrap_or(7)).map(|()| None).map_err(|error| error_message(&error, language))
         }
-        _ => Err(language.say("This form is not of these pages.").to_owned()),
+        _ => Err(language.say("This form did not come from these pages.").to_owned()),
     };
     match result {
         Ok(notice) => {
@@ -537,13 +538,13 @@ type StepResult = Result<Option<String>, String>;
 
 fn error_message(error: &DeskError, language: Language) -> String {
     let error = language.translate_error(&error);
-    say!(language, "Nothing was kept or signed: {error}", error)
+    say!(language, "Nothing was saved or signed: {error}", error)
 }
 
 fn missing_figure_message(field: Field, sheet: &Sheet<'_>, language: Language) -> String {
     let groups = field_groups(sheet, language);
     let title = groups.iter().flat_map(|group| &group.fields).find(|(one, _)| *one == field);
-    say!(language, "No number stands at “{title}”.", title = title.map_or("", |(_, title)| title.as_str()))
+    say!(language, "Enter a number for “{title}”.", title = title.map_or("", |(_, title)| title.as_str()))
 }
 
 fn enter_figures(site: &PageState, fields: &Fields, language: Language) -> StepResult {
@@ -565,7 +566,7 @@ fn enter_figures(site: &PageState, fields: &Fields, language: Language) -> StepR
     if is_accepted {
         Ok(None)
     } else {
-        Err(language.say("The second one to type has to be another member.").to_owned())
+        Err(language.say("A different member must type the protocol the second time.").to_owned())
     }
 }
 
@@ -593,7 +594,7 @@ async fn add_signature(site: &PageState, fields: &Fields, language: Language) ->
     let key = fields.get("key").map_or("", String::as_str);
     let member = members::key_ids(site).into_iter().find(|(_, id)| id.to_string() == key);
     let Some((index, _)) = member else {
-        return Err(language.say("This member's key is not on this machine.").to_owned());
+        return Err(language.say("This member's key is not on this computer.").to_owned());
     };
     // The figures may have been retyped in another window since this page was opened.
     let shown = fields.get("record").and_then(|record| record.parse::<RecordId>().ok());
@@ -610,9 +611,9 @@ async fn add_signature(site: &PageState, fields: &Fields, language: Language) ->
         Some(ReportOutcome::Recorded(flags)) if !flags.is_empty() => {
             let flags = flags.into_iter().filter_map(FlagCode::from_number).map(|flag| language.localize(flag.text()));
             let remarks = flags.collect::<Vec<_>>().join(" ");
-            Ok(Some(say!(language, "Recorded, with a remark: {remarks}", remarks)))
+            Ok(Some(say!(language, "Recorded with a flag: {remarks}", remarks)))
         }
-        Some(ReportOutcome::NotTaken(reason)) => Err(say!(language, "No node takes the protocol: {reason}", reason)),
+        Some(ReportOutcome::NotTaken(reason)) => Err(say!(language, "No node accepts the protocol: {reason}", reason)),
         // The page itself shows the other outcomes.
         _ => Ok(None),
     }
@@ -636,9 +637,9 @@ async fn print(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> 
                 @if let Some(svg) = address.as_deref().and_then(qr_svg) {
                     div.qr role="img" aria-label=[address.as_ref()] { (PreEscaped(svg)) }
                 }
-                p { (language.say("Code on the paper")) br; strong.code { (code) } }
+                p { (language.say("Code on the paper protocol")) br; strong.code { (code) } }
             }
-            h1 { (language.say("Protocol of the count by hand")) }
+            h1 { (language.say("Hand count protocol")) }
             p { (station.title) ". " (say!(language, "Unit {unit}.", unit = site.desk().unit().unit)) }
             (render_recorded_figures(&protocol, &sheet, language))
             table.signatures {
@@ -646,13 +647,14 @@ async fn print(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> 
                 @for signer in signers(&site, &count) { tr { td { (signer.name) } td.line {} } }
             }
             @if let Some(address) = &address {
-                p { (say!(language, "Compare this paper with the ledger: {address}", address)) }
+                p { (say!(language, "Check this document against the ledger: {address}", address)) }
             }
             @if count.leaf.is_none() {
                 p {
                     (say!(
                         language,
-                        "Printed {time}, when the protocol was not in the ledger yet. It is found there after it was sent.",
+                        "Printed {time}, before the protocol was in the ledger. It will appear there once it has \
+                         been sent.",
                         time = time_in_words(site.desk().now_ms())
                     ))
                 }
@@ -668,7 +670,7 @@ fn render_recorded_figures(protocol: &Protocol, sheet: &Sheet<'_>, language: Lan
     let papers = protocol.cells.iter().filter(|cell| cell.papers > 0);
     html! {
         table {
-            caption { (language.say("Lines of the protocol")) }
+            caption { (language.say("Protocol lines")) }
             @for (line, form) in protocol.lines.iter().zip(&sheet.form.lines) {
                 tr {
                     td { (line.code) ". " (language.select(&form.title.ky, &form.title.ru, &form.title.en)) }
@@ -687,13 +689,14 @@ fn render_recorded_figures(protocol: &Protocol, sheet: &Sheet<'_>, language: Lan
         table {
             @for cell in papers {
                 tr {
-                    td { (say!(language, "Papers of constituency {number}", number = cell.constituency)) }
+                    td { (say!(language, "Ballots for constituency {number}", number = cell.constituency)) }
                     td.n { (cell.papers) }
                 }
             }
         }
         @if protocol.cells.iter().any(|cell| cell.papers > 0) {
-            p { (language.say("Of so few papers only the number is shown. How they were filled in is part of the country's sum.")) }
+            p { (language.say("Where there are very few ballots, only their number is shown. Their votes are included in the \
+                 national total.")) }
         }
     }
 }

@@ -54,8 +54,8 @@ impl CounterField {
             Self::PrintedOther => language.say("Ballots printed, other constituencies"),
             Self::Spoiled => language.say("Ballots spoiled and replaced"),
             Self::Slips => language.say("Slips kept"),
-            Self::Signatures => language.say("Signatures in the paper list"),
-            Self::Scanned => language.say("Papers in the reading box"),
+            Self::Signatures => language.say("Signatures on the paper list"),
+            Self::Scanned => language.say("Ballots in the scanner"),
         }
     }
 }
@@ -64,14 +64,14 @@ impl CounterField {
 pub(super) const fn phase_name(phase: Phase, language: Language) -> &'static str {
     match phase {
         Phase::Open => language.say("Opening"),
-        Phase::Suspend => language.say("Interruption"),
-        Phase::Resume => language.say("End of the interruption"),
-        Phase::OfflineStart => language.say("Work without a line"),
-        Phase::OfflineEnd => language.say("The line is back"),
+        Phase::Suspend => language.say("Suspension"),
+        Phase::Resume => language.say("End of suspension"),
+        Phase::OfflineStart => language.say("Work offline"),
+        Phase::OfflineEnd => language.say("Connection restored"),
         Phase::Balance => language.say("Balance"),
         Phase::Close => language.say("Closing"),
-        Phase::BoxOut => language.say("The mobile box leaves"),
-        Phase::BoxIn => language.say("The mobile box is back"),
+        Phase::BoxOut => language.say("Mobile box taken out"),
+        Phase::BoxIn => language.say("Mobile box returned"),
         Phase::Replace => language.say("Replacement"),
     }
 }
@@ -79,8 +79,8 @@ pub(super) const fn phase_name(phase: Phase, language: Language) -> &'static str
 /// Returns the label for the number of admitted voters who are on another station's roll.
 pub(super) fn visitors_label(site: &PageState, language: Language) -> &'static str {
     match site.desk().serves_everybody() {
-        true => language.say("Voters of other stations admitted"),
-        false => language.say("Voters of other constituencies admitted"),
+        true => language.say("Voters admitted from other stations"),
+        false => language.say("Voters admitted from other constituencies"),
     }
 }
 
@@ -106,7 +106,7 @@ impl ReportForm<'_> {
     }
 
     fn seals(&self) -> Markup {
-        self.field("seals", self.language.say("Numbers of the seals, with spaces between"), None, false)
+        self.field("seals", self.language.say("Seal numbers, separated by spaces"), None, false)
     }
 
     fn figures(&self) -> Markup {
@@ -159,8 +159,11 @@ pub(super) fn render_report_forms(site: &PageState, day: &Day, language: Languag
     if day.is_closed() {
         return with_seals(
             Phase::Resume,
-            language.say_as("report", "Voting goes on"),
-            language.say("A unit that was closed by mistake, or whose voting was extended, can go on until its hour."),
+            language.say_as("report", "Resume voting"),
+            language.say(
+                "If the polls were closed by mistake, or voting was extended, you can resume voting until closing \
+                 time.",
+            ),
         );
     }
     html! {
@@ -170,39 +173,40 @@ pub(super) fn render_report_forms(site: &PageState, day: &Day, language: Languag
         } @else {
             (render_balance(&sheet(Phase::Balance)))
             @if can_follow(Phase::OfflineEnd, day) {
-                (plain(Phase::OfflineEnd, language.say("The line is back"), language.say("What was kept is sent first.")))
+                (plain(Phase::OfflineEnd, language.say("Connection restored"), language.say("Saved records are sent first.")))
             }
             @if day.is_open() && !day.is_offline() {
                 (plain(
                     Phase::OfflineStart,
-                    language.say("Work without a line"),
-                    language.say("Only voters on this station's list are identified until the line is back.")
+                    language.say("Work offline"),
+                    language.say("Until the connection is restored, only voters on this station's roll can be identified.")
                 ))
             }
             @if day.is_box_out() {
                 (with_seals(
                     Phase::BoxIn,
-                    language.say("The mobile box is back"),
-                    language.say("The seals have to be those with which it left.")
+                    language.say("Mobile box returned"),
+                    language.say("The seals must be the same as when the box was taken out.")
                 ))
             } @else if day.is_open() {
                 (with_seals(
                     Phase::BoxOut,
-                    language.say("The mobile box leaves"),
-                    language.say("For voters who cannot come. Whoever gets a ballot outside is identified first.")
+                    language.say("Mobile box taken out"),
+                    language.say("For voters who cannot come to the station. Each voter must be identified before receiving a \
+                         ballot.")
                 ))
             }
             @if day.is_open() {
                 (with_seals(
                     Phase::Suspend,
-                    language.say("Interrupt voting"),
-                    language.say("Nobody is identified until voting goes on. The boxes are sealed.")
+                    language.say("Suspend voting"),
+                    language.say("No voters can be identified until voting resumes. The boxes are sealed.")
                 ))
             } @else {
                 (with_seals(
                     Phase::Resume,
-                    language.say_as("report", "Voting goes on"),
-                    language.say("The seals have to be those of the interruption.")
+                    language.say_as("report", "Resume voting"),
+                    language.say("The seals must be the same as when voting was suspended.")
                 ))
             }
             (render_replacement(&sheet(Phase::Replace), day, day.is_new_here()))
@@ -217,12 +221,12 @@ fn render_opening(sheet: &ReportForm<'_>) -> Markup {
     // Stations abroad and stations for remote voting usually have no roll.
     let listed = desk.listed().or((desk.station().constituency == 0).then_some(0)).map(|listed| listed.to_string());
     sheet.form(
-        language.say("Open the unit"),
+        language.say("Open the polls"),
         &html! {
             p { (language.say("Zero report: every counter is zero, and the boxes are empty and sealed.")) }
             (sheet.field("list_total", language.say("Voters on the paper list"), listed, true))
             (sheet.seals())
-            (sheet.field("equipment", language.say("Serial numbers of the equipment, with spaces between"), None, false))
+            (sheet.field("equipment", language.say("Equipment serial numbers, separated by spaces"), None, false))
         },
     )
 }
@@ -233,19 +237,20 @@ fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> 
     let listed = sheet.site.desk().listed().map(|listed| listed.to_string());
     let listed = day.list_total.map(|total| total.to_string()).or(listed);
     let title = match this_machine {
-        true => language.say("Go on in place of another machine"),
+        true => language.say("Take over from another computer"),
         false => language.say("Replace a device"),
     };
     sheet.form(
         title,
         &html! {
             @if this_machine {
-                p { (language.say("The unit is open, and the machine that was used so far has failed. Count the signatures in the paper list.")) }
+                p { (language.say("The polls are open, and the computer used until now has failed. Count the signatures on the \
+                     paper list.")) }
                 (sheet.field("list_total", language.say("Voters on the paper list"), listed, true))
                 (render_admitted_fields(sheet, day, None))
             }
-            (sheet.field("old", language.say("Serial number of what goes"), None, false))
-            (sheet.field("new", language.say("Serial number of what comes"), None, false))
+            (sheet.field("old", language.say("Serial number of the old device"), None, false))
+            (sheet.field("new", language.say("Serial number of the new device"), None, false))
             (render_numbers_override(sheet, day))
         },
     )
@@ -263,12 +268,13 @@ fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u3
             p {
                 (say!(
                     language,
-                    "The numbers of voters are those that the ledger had at {time}. If the paper list has more signatures, type their number.",
+                    "The voter counts are from the ledger as of {time}. If the paper list has more signatures, enter \
+                     that number.",
                     time = format_time_of_day(elsewhere.at_ms)
                 ))
             }
         }
-        (sheet.field("own", language.say("Voters of this station admitted"), own, true))
+        (sheet.field("own", language.say("Voters admitted from this station"), own, true))
         (sheet.field("other", visitors_label(sheet.site, language), other, true))
     }
 }
@@ -277,7 +283,7 @@ fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u3
 /// later report.
 pub(super) fn render_admitted_correction(site: &PageState, day: &Day, language: Language) -> Markup {
     let sheet = ReportForm { site, language, phase: Phase::Replace, typed: None };
-    let title = language.say("Correct how many voters were admitted");
+    let title = language.say("Correct the number of voters admitted");
     html! {
         details {
             summary { strong { (title) } }
@@ -297,7 +303,7 @@ fn render_balance(sheet: &ReportForm<'_>) -> Markup {
 fn render_numbers_override(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     html! {
         @if sheet.typed.is_some() && day.named_before(sheet.phase).is_some() {
-            (render_override(sheet, "different", sheet.language.say("Looked again: it is so. Sign all the same.")))
+            (render_override(sheet, "different", sheet.language.say("We have checked again and this is correct. Sign anyway.")))
         }
     }
 }
@@ -306,7 +312,7 @@ fn render_numbers_override(sheet: &ReportForm<'_>, day: &Day) -> Markup {
 fn render_figures_override(sheet: &ReportForm<'_>) -> Markup {
     html! {
         @if sheet.typed.is_some() {
-            (render_override(sheet, "different", sheet.language.say("Counted again: it is so. Sign all the same.")))
+            (render_override(sheet, "different", sheet.language.say("We have counted again and this is correct. Sign anyway.")))
         }
     }
 }
@@ -314,16 +320,17 @@ fn render_figures_override(sheet: &ReportForm<'_>) -> Markup {
 fn render_closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let language = sheet.language;
     sheet.form(
-        language.say("Close the unit"),
+        language.say("Close the polls"),
         &html! {
-            p { (language.say("After the hour a closed unit cannot go on. First serve those who wait and may still vote.")) }
-            @if day.is_box_out() { p.waits { (language.say("The mobile box is not back yet.")) } }
+            p { (language.say("After closing time, the polls cannot be reopened. First serve everyone who is waiting and may still \
+                 vote.")) }
+            @if day.is_box_out() { p.waits { (language.say("The mobile box has not been returned yet.")) } }
             (render_uncollected_ballots(sheet, day))
             (sheet.figures())
             (setup::questions(sheet.site, language, sheet.typed))
             (render_figures_override(sheet))
             @if is_before_closing_time(sheet.site) {
-                (render_override(sheet, "early", language.say("The hour has not come. Close all the same.")))
+                (render_override(sheet, "early", language.say("It is not closing time yet. Close anyway.")))
             }
         },
     )
@@ -336,11 +343,12 @@ fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let language = sheet.language;
     let due = due.collect::<Vec<_>>();
     let identifications: Vec<&str> = due.iter().map(|(_, identification)| identification.as_str()).collect();
-    let printed = language.say("The ballot was printed. It is counted among the spoiled ones.");
+    let printed = language.say("The ballot was printed. It counts as spoiled.");
     html! {
         @if !due.is_empty() {
-            p.waits { (say!(language, "Voters who were admitted and have no ballot yet: {count}", count = due.len())) }
-            p { (language.say("Say above who has it. Of the others you sign with the closing that they left without a ballot.")) }
+            p.waits { (say!(language, "Voters admitted who have no ballot yet: {count}", count = due.len())) }
+            p { (language.say("Mark above which of them received a ballot. By signing the closing report, you confirm that the \
+                 others left without one.")) }
             input type="hidden" name="left" value=(identifications.join(" "));
             @for (at_ms, identification) in &due {
                 (render_override(sheet, &format!("printed-{identification}"), &format!("{}. {printed}", format_time_of_day(*at_ms))))
@@ -360,10 +368,10 @@ pub(super) async fn sign_report(
     language: Language,
 ) -> Result<(Phase, ReportOutcome), String> {
     let number = fields.get("phase").and_then(|phase| phase.parse().ok()).and_then(Phase::from_number);
-    let kind = number.ok_or_else(|| language.say("This form is not of these pages.").to_owned())?;
+    let kind = number.ok_or_else(|| language.say("This form did not come from these pages.").to_owned())?;
     let day = site.desk().day();
     if kind == Phase::Close && is_before_closing_time(site) && !fields.contains_key("early") {
-        return Err(language.say("The hour has not come. Nothing was signed.").to_owned());
+        return Err(language.say("It is not closing time yet. Nothing was signed.").to_owned());
     }
     let body = build_report(site, kind, fields, &day, language)?;
     let left = voters_who_left(fields, &day);
@@ -375,7 +383,11 @@ pub(super) async fn sign_report(
         }
     }
     if let Some(numbers) = mismatched_numbers(kind, &body, &day).filter(|_| !fields.contains_key("different")) {
-        return Err(say!(language, "Named before: {numbers}. Nothing was signed. Look at the numbers again.", numbers));
+        return Err(say!(
+            language,
+            "Previously reported: {numbers}. Nothing was signed. Check the numbers again.",
+            numbers
+        ));
     }
     if kind == Phase::Close && can_follow(kind, &day) {
         setup::check_last_batch(site, fields, language).await?;
@@ -384,12 +396,12 @@ pub(super) async fn sign_report(
     let body = if kind == Phase::Open { StationPhase { roles: roles(&keys), ..body } } else { body };
     // If the nodes are slow, people press the button again while the first report is still in flight.
     if !can_follow(kind, &site.desk().day()) {
-        return Err(language.say("This was reported already. Nothing was signed.").to_owned());
+        return Err(language.say("This has already been reported. Nothing was signed.").to_owned());
     }
     // Resuming needs a connection. The ledger judges by arrival time, so a stored report would arrive after closing
     // time and be refused, along with the second closing.
     if kind == Phase::Resume && site.desk().day().is_closed() && site.desk().catch_up().await.is_err() {
-        return Err(language.say("Not possible without a line").to_owned());
+        return Err(language.say("Not possible offline").to_owned());
     }
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
     if kind == Phase::Close {
@@ -447,13 +459,15 @@ pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: L
             let flags =
                 flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.localize(flag.text()));
             let remarks = flags.collect::<Vec<_>>().join(" ");
-            say!(language, "{name}: recorded, with a remark: {remarks}", name, remarks)
+            say!(language, "{name}: recorded with a flag: {remarks}", name, remarks)
         }
-        ReportOutcome::Kept => say!(language, "{name}: signed and kept. It is sent when the line is back.", name),
+        ReportOutcome::Kept => {
+            say!(language, "{name}: signed and saved. It will be sent when the connection is restored.", name)
+        }
         ReportOutcome::Refused(refusal) => {
-            say!(language, "{name}: refused. {reason}", name, reason = language.localize(refusal.text()))
+            say!(language, "{name}: rejected. {reason}", name, reason = language.localize(refusal.text()))
         }
-        ReportOutcome::NotTaken(reason) => say!(language, "{name}: refused. {reason}", name, reason),
+        ReportOutcome::NotTaken(reason) => say!(language, "{name}: rejected. {reason}", name, reason),
     }
 }
 
@@ -489,14 +503,14 @@ fn describe_discrepancy(&Discrepancy { term, reported, due }: &Discrepancy, lang
         BalanceCheck::Ballots => {
             say!(
                 language,
-                "Ballots printed without the spoiled ones: {reported}; voters admitted: {due}.",
+                "Ballots printed, excluding spoiled ones: {reported}; voters admitted: {due}.",
                 reported,
                 due
             )
         }
         BalanceCheck::Slips => say!(language, "Slips kept: {reported}; voters admitted: {due}.", reported, due),
         BalanceCheck::Fell => language.say("A figure is smaller than in the last report.").to_owned(),
-        _ => say!(language, "Papers in the reading box: {reported}; voters admitted: {due}.", reported, due),
+        _ => say!(language, "Ballots in the scanner: {reported}; voters admitted: {due}.", reported, due),
     }
 }
 
@@ -513,7 +527,7 @@ fn roles(keys: &[(usize, Key)]) -> Vec<MemberRole> {
 fn figure_label(site: &PageState, name: &str, language: Language) -> &'static str {
     match (CounterField::ALL.into_iter().find(|figure| figure.field() == name), name) {
         (Some(figure), _) => figure.text(site, language),
-        (None, "own") => language.say("Voters of this station admitted"),
+        (None, "own") => language.say("Voters admitted from this station"),
         (None, "other") => visitors_label(site, language),
         (None, _) => language.say("Voters on the paper list"),
     }

@@ -72,7 +72,7 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
     html! {
         (head(&subject(&bundle.subject, language), &election.title, election.real == 0, language))
         @if let Some(place) = describe_location(&bundle.subject, &verified.definition, language) { p { (place) } }
-        p.yes { (say!(language, "Verified: all {asked} entries below stand in the published ledger, unchanged.", asked = asked().count())) }
+        p.yes { (say!(language, "Verified: the entries below ({asked}) are in the published ledger, unchanged.", asked = asked().count())) }
         @if !bundle.order.is_empty() {
             p { (language.say("By order of the court")) ": " (bundle.order) }
         }
@@ -98,7 +98,7 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
         @if let Some(last) = verified.checkpoints.last() { (signers_table(last, &verified.trust, language)) }
         h2 { (heading(Heading::NotProven, language)) }
         (list(&unproven_statements(bundle, verified, language)))
-        h2 { (language.say("For an expert")) }
+        h2 { (language.say("Technical details")) }
         (details(&facts(bundle, verified, language)))
         (verify_command("tamga verify FILE --genesis DIGEST", language))
         @for (verdict, places) in &voters {
@@ -224,8 +224,8 @@ enum Heading {
 const fn heading(heading: Heading, language: Language) -> &'static str {
     match heading {
         Heading::Entries => language.say("Entries"),
-        Heading::Equipment => language.say("What happened elsewhere to the same equipment"),
-        Heading::Revoked => language.say("Keys of those who signed that were revoked"),
+        Heading::Equipment => language.say("History of the same equipment elsewhere"),
+        Heading::Revoked => language.say("Signers' keys that were revoked"),
         Heading::Proven => language.say("What is proven"),
         Heading::NotProven => language.say("What is not proven"),
     }
@@ -233,9 +233,9 @@ const fn heading(heading: Heading, language: Language) -> &'static str {
 
 fn subject(subject: &Subject, language: Language) -> String {
     match subject {
-        Subject::Station(number) => say!(language, "Bundle for a court: station {number}", number),
-        Subject::Constituency(number) => say!(language, "Bundle for a court: constituency {number}", number),
-        Subject::Records(ids) => say!(language, "Bundle for a court: records {ids}", ids = ids.len()),
+        Subject::Station(number) => say!(language, "Court bundle: station {number}", number),
+        Subject::Constituency(number) => say!(language, "Court bundle: constituency {number}", number),
+        Subject::Records(ids) => say!(language, "Court bundle: records {ids}", ids = ids.len()),
     }
 }
 
@@ -267,9 +267,9 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
         facts.push((language.say("Checkpoint"), line));
     }
     if !bundle.order.is_empty() {
-        facts.push((language.say("Order of the court"), bundle.order.clone()));
+        facts.push((language.say("Court order"), bundle.order.clone()));
     }
-    facts.push((language.say("Made by"), bundle.tool.clone()));
+    facts.push((language.say("Created with"), bundle.tool.clone()));
     facts
 }
 
@@ -349,11 +349,11 @@ fn describe_body(item: &VerifiedItem, language: Language) -> Option<String> {
         return None;
     }
     let attested = match item.attestation {
-        Some(AttestationCheck::Valid(_)) => language.say("the registry's attestation holds"),
-        Some(AttestationCheck::Invalid) => language.say("the registry's attestation does not hold"),
-        _ => language.say("no attestation of the registry, or not checked"),
+        Some(AttestationCheck::Valid(_)) => language.say("the registry's attestation is valid"),
+        Some(AttestationCheck::Invalid) => language.say("the registry's attestation is invalid"),
+        _ => language.say("the registry's attestation is absent or was not checked"),
     };
-    let body = language.say("confidential body handed over");
+    let body = language.say("confidential body disclosed");
     Some(format!("{body}; {attested}"))
 }
 
@@ -362,7 +362,7 @@ fn describe_body(item: &VerifiedItem, language: Language) -> Option<String> {
 pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
     match verdict {
         Verdict::Refused(refusal) => {
-            say!(language, "refused: {why} ({code})", why = language.localize(refusal.text()), code = refusal.slug())
+            say!(language, "rejected: {why} ({code})", why = language.localize(refusal.text()), code = refusal.slug())
         }
         verdict if verdict.flags().is_empty() => language.say("accepted").to_owned(),
         verdict => {
@@ -387,7 +387,7 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
         Some(Kind::RollAmendment) => language.say("amendment of the roll"),
         Some(Kind::StationPhase) => language.say("phase of the station"),
         Some(Kind::Identification) => language.say("identification"),
-        Some(Kind::IdentificationVoid) => language.say("no ballot was given"),
+        Some(Kind::IdentificationVoid) => language.say("no ballot was issued"),
         Some(Kind::BallotBatch) => language.say("batch of ballots"),
         Some(Kind::TotalOpening) => language.say("opening of a total"),
         Some(Kind::Protocol) => language.say("protocol"),
@@ -401,10 +401,10 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
         Some(Kind::CellProof) => language.say("proof of hidden cells"),
         Some(Kind::ShareComplaint) => language.say("complaint about a share"),
         Some(Kind::Release) => language.say("release of totals"),
-        Some(Kind::Seal) => language.say("seal"),
+        Some(Kind::Seal) => language.say("stage seal"),
         Some(Kind::UnitClosure) => language.say("closure of a unit by the commission"),
         Some(Kind::Statement) => language.say("statement"),
-        Some(Kind::RefusalSummary) => language.say("summary of refusals"),
+        Some(Kind::RefusalSummary) => language.say("summary of rejections"),
         Some(Kind::ProtocolNotice) => language.say("notice of a protocol"),
         Some(Kind::UnitSetup) => language.say("setup of a unit"),
         Some(Kind::AdmissionTable) => language.say("table of admitted voters"),
@@ -415,53 +415,53 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
 fn proven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
     // If a record has counts that must not be shown, the ledger has neither its contents nor its signatures.
     let signed = if verified.items.iter().all(|item| item.record.is_some()) {
-        language.say("Each record was signed by those whom it names, and not a character of it was changed since.")
+        language.say("Each record was signed by the signers it names, and has not been changed since.")
     } else {
         language.say(
-            "Each record whose content is here was signed by those whom it names, and not a character of it was changed \
-             since. The signatures under a record without its content are not in this file.",
+            "Each record whose content is included was signed by the signers it names, and has not been changed \
+             since. This file does not include the signatures on records without content.",
         )
     };
     let mut lines = vec![
         language.say(
-            "Each entry above stands at its place in the published ledger, whose checkpoint the organisations signed.",
+            "Each entry above is in the published ledger under the number shown, and the organisations signed that \
+             ledger's checkpoint.",
         ),
         signed,
         language.say("Each checkpoint extends the one before it: nothing was removed in between."),
         language.say(
-            "The time of an entry is when the ledger put it in order; it was recorded no later than the first \
+            "An entry's time is when the ledger assigned its position; it was recorded no later than the first \
              checkpoint that covers it.",
         ),
     ];
     if !bundle.order.is_empty() {
-        lines.push(
-            language.say("The confidential bodies that were handed over are the very ones that were signed for."),
-        );
+        lines.push(language.say("The disclosed confidential bodies are exactly those that were signed."));
     }
     lines
 }
 
 fn unproven_statements(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> Vec<&'static str> {
     let mut lines = vec![
-        language.say("That there are no other entries about this: only tamga audit over the whole ledger shows that."),
         language.say(
-            "That a verdict rightly follows from the rules: the organisations signed for it, and this file does not \
-             compute it again.",
+            "That there are no other entries on this subject: only running tamga audit on the whole ledger shows that.",
         ),
-        language
-            .say("That what the records say is true: for example that a protocol's figures are those of the papers."),
-        language.say("How anybody voted: the ledger has no such thing, and it cannot be in this file."),
-        language.say("That no complete quorum of organisations colluded."),
+        language.say(
+            "That each verdict follows from the rules: the organisations signed it, but this file does not recompute \
+             it.",
+        ),
+        language.say("That what the records say is true: for example, that a protocol's figures match the ballots."),
+        language.say("How anybody voted: the ledger does not contain this, so this file cannot either."),
+        language.say("That a full quorum of organisations did not collude."),
     ];
     if revocations(verified).iter().any(|(_, revoked)| revoked.reason != RotationReason::Routine as u8) {
-        lines.push(language.say(
-            "That the holder of a revoked key signed with it: before it was revoked, it may have been in other hands.",
-        ));
+        lines.push(
+            language
+                .say("That a revoked key was used by its owner: someone else may have had it before it was revoked."),
+        );
     }
     if bundle.order.is_empty() {
-        lines.push(
-            language.say("Anything about confidential bodies: without a court's order they are not in this file."),
-        );
+        lines
+            .push(language.say("Anything about confidential bodies: without a court order they are not in this file."));
     }
     lines
 }

@@ -33,7 +33,9 @@ pub fn describe_evidence(evidence: &VerifiedEvidence, language: Language) -> Str
         let _ = writeln!(
             text,
             "\n{}",
-            language.say("The file may hold confidential data (class V): show it only to those who may see such data.")
+            language.say(
+                "The file may contain confidential data (class V): show it only to those authorised to see such data."
+            )
         );
     }
     text
@@ -42,27 +44,26 @@ pub fn describe_evidence(evidence: &VerifiedEvidence, language: Language) -> Str
 const fn finding(kind: EvidenceKind, language: Language) -> &'static str {
     match kind {
         EvidenceKind::OtherRoots => {
-            language.say("Two signed checkpoints of one size have different contents. They cannot both be true.")
+            language.say("Two signed checkpoints of the same size have different contents. They cannot both be true.")
         }
-        EvidenceKind::OtherHistory => language.say(
-            "Of two signed checkpoints the larger does not continue the smaller: what was recorded before was \
-             changed.",
-        ),
+        EvidenceKind::OtherHistory => language
+            .say("The larger of two signed checkpoints does not extend the smaller: earlier entries were changed."),
         EvidenceKind::TwoBatches => {
-            language.say("One node signed two different batches of records for one and the same place.")
+            language.say("One node signed two different batches of records for the same position.")
         }
         EvidenceKind::UnauthenticItem => {
-            language.say("A node signed a batch with something in it that no honest node lets in.")
+            language.say("A node signed a batch containing an item that no honest node would accept.")
         }
         EvidenceKind::BrokenPromise => language.say(
-            "A node promised that a record would be in the published ledger by a deadline. After it the record is not \
-             there.",
+            "A node promised that a record would be in the published ledger by a deadline. The deadline has passed, \
+             and the record is not there.",
         ),
         EvidenceKind::FalsePromise => language.say(
-            "A node confirmed a record's place and verdict. The published ledger has something else at that place.",
+            "A node confirmed a record's entry number and verdict. The published ledger has something else under \
+             that number.",
         ),
         EvidenceKind::NumberTwice => language.say("One author used the same number for two different records."),
-        EvidenceKind::KeyMisuse => language.say("A key signed something that it is not for."),
+        EvidenceKind::KeyMisuse => language.say("A key was used to sign something outside its purpose."),
     }
 }
 
@@ -75,20 +76,20 @@ fn describe_statement(what: &StatementContent, language: Language) -> String {
             format!("{words} {size}, SHA-256 {sha256}, BLAKE3 {blake3}; {standing}")
         }
         StatementContent::Batch { epoch, term, number, time_ms, items, blake3 } => {
-            let words = language.say("a batch for place");
+            let words = language.say("a batch for position");
             let contents = language.say("items");
             let at = iso_utc(*time_ms);
             format!("{words} ({epoch}, {term}, {number}), {at}, {contents}: {items}, BLAKE3 {blake3}")
         }
         StatementContent::Item { number, code, why } => {
-            let words = language.say("item of the batch, no.");
+            let words = language.say("batch item no.");
             format!("{words} {number}: {code} ({why})")
         }
         StatementContent::Promise { record, deadline_ms, leaf, verdict } => {
             let words = language.say("a promise: record");
-            let by = language.say("by");
+            let by = language.say("deadline");
             let deadline = iso_utc(*deadline_ms);
-            let place = leaf.map(|leaf| format!(", {} {leaf}", language.say("leaf"))).unwrap_or_default();
+            let place = leaf.map(|leaf| format!(", {} {leaf}", language.say("entry"))).unwrap_or_default();
             let verdict = verdict.as_ref().map(|verdict| format!(", {verdict}")).unwrap_or_default();
             format!("{words} {record}, {by} {deadline}{place}{verdict}")
         }
@@ -96,17 +97,17 @@ fn describe_statement(what: &StatementContent, language: Language) -> String {
             say!(language, "computed: record {record} is not among the first {size} entries", record, size)
         }
         StatementContent::Entry { leaf, record, verdict, time_ms } => {
-            let words = language.say("the ledger has at leaf");
+            let words = language.say("the ledger has at entry");
             format!("{words} {leaf}: {record}, {verdict}, {}", iso_utc(*time_ms))
         }
         StatementContent::Record { record, kind, sequence } => {
             let words = language.say("record");
-            let number = language.say("author's number");
+            let number = language.say("author's sequence number");
             let kind_word = language.say("kind");
             format!("{words} {record}, {kind_word} {kind}, {number} {sequence}")
         }
         StatementContent::Message { purpose, bytes } => {
-            let words = language.say("a message for the purpose");
+            let words = language.say("a message with the purpose");
             format!("{words} {purpose} ({bytes} B)")
         }
     }
@@ -142,7 +143,7 @@ const fn key_use(key_use: KeyUse, language: Language) -> &'static str {
         KeyUse::Member => language.say("member's key"),
         KeyUse::Observer => language.say("observer's key"),
         KeyUse::Custodian => language.say("custodian's key"),
-        KeyUse::Unknown => language.say("key whose holder the file does not show"),
+        KeyUse::Unknown => language.say("key whose owner is not shown in the file"),
     }
 }
 
@@ -157,19 +158,25 @@ fn conclusions(evidence: &VerifiedEvidence, language: Language) -> Vec<String> {
     match evidence.consequence() {
         Consequence::Convicts { keys, .. } if keys.is_empty() => vec![
             language
-                .say("nobody is convicted: it happens to honest authors too. The ledger refuses the second record")
+                .say(
+                    "nobody is incriminated: this can also happen to honest authors. The ledger rejects the second \
+                     record",
+                )
                 .to_owned(),
         ],
-        Consequence::Convicts { keys, .. } if evidence.kind() == EvidenceKind::BrokenPromise => {
-            named(language.say("has not kept what it promised, as a node without power or line cannot:"), keys)
-        }
+        Consequence::Convicts { keys, .. } if evidence.kind() == EvidenceKind::BrokenPromise => named(
+            language.say("broke its promise, which can also happen to a node that loses power or its connection:"),
+            keys,
+        ),
         // This can also happen to an honest node, if a recovery gave the leaf to another record.
         Consequence::Convicts { keys, .. } if evidence.kind() == EvidenceKind::FalsePromise => {
-            named(language.say("has signed what contradicts the published ledger:"), keys)
+            named(language.say("signed something that contradicts the published ledger:"), keys)
         }
-        Consequence::Convicts { keys, .. } => named(language.say("has signed what no honest holder signs:"), keys),
+        Consequence::Convicts { keys, .. } => {
+            named(language.say("signed something that no honest key owner would sign:"), keys)
+        }
         Consequence::AgainstPublished { keys, organisations } => {
-            let words = language.say("has signed what contradicts the published ledger:");
+            let words = language.say("signed something that contradicts the published ledger:");
             named(words, keys).into_iter().chain(both(organisations)).collect()
         }
         Consequence::OneOfTwo { first, second, organisations } => {
@@ -196,26 +203,29 @@ fn replaced_keys(evidence: &VerifiedEvidence, language: Language) -> impl Iterat
 }
 
 fn limitations(kind: EvidenceKind, language: Language) -> Vec<&'static str> {
-    let mut lines =
-        vec![language.say("who held the key: a stolen one signs as well; nor whether it was intent or a fault")];
+    let mut lines = vec![language.say(
+        "who used the key, since a stolen key signs just as well; nor whether it was deliberate or a malfunction",
+    )];
     let own = match kind {
         EvidenceKind::OtherRoots | EvidenceKind::OtherHistory => {
-            language.say("which of the two contents is right: that is checked on the entries themselves (tamga audit)")
+            language.say("which of the two versions is right: check the entries themselves (tamga audit)")
         }
         EvidenceKind::TwoBatches | EvidenceKind::UnauthenticItem => {
-            language.say("that anything false was published: every node checks batches by itself")
+            language.say("that anything false was published: every node checks batches independently")
         }
         EvidenceKind::BrokenPromise => language.say(
-            "that it is missing later too. A receipt of the record whose quorum signed by the deadline answers this \
-             file",
+            "that the record is still missing. A receipt for it that a quorum signed by the deadline refutes this \
+             evidence",
         ),
         EvidenceKind::FalsePromise => language.say(
-            "a lie, if the organisations decided a recovery (a new cluster epoch) in between: the place may have \
-             changed",
+            "that the node lied, if the organisations decided on a recovery (a new cluster epoch) in between: the \
+             entry number may have changed",
         ),
-        EvidenceKind::NumberTwice => language
-            .say("a fraud: two people who draft at the same time do this, and so does a device restored from a backup"),
-        EvidenceKind::KeyMisuse => language.say("that other signatures of the key are void"),
+        EvidenceKind::NumberTwice => language.say(
+            "that there was fraud: this also happens when two people draft at the same time, or a device is \
+                 restored from a backup",
+        ),
+        EvidenceKind::KeyMisuse => language.say("that the key's other signatures are void"),
     };
     lines.push(own);
     lines

@@ -120,7 +120,7 @@ impl PlainPage<'_> {
             }
             h1 { (title) }
             @if !self.results.sealed {
-                p { strong { (self.say("Preliminary: the results are not sealed yet.")) } }
+                p { strong { (self.say("Preliminary: the Results stage has not been sealed yet.")) } }
             }
             (main)
             (self.checkpoint(path))
@@ -133,9 +133,9 @@ impl PlainPage<'_> {
         let tally = &self.results.tally;
         let rows: [(&str, String); 4] = [
             (self.say("Voters on the roll"), results.roll.to_string()),
-            (self.say("Protocols of the hand count"), coverage(tally.hand_protocols)),
-            (self.say("Protocols of the machine count"), coverage(tally.machine_protocols)),
-            (self.say("Second attempts (refused)"), results.second_attempts.to_string()),
+            (self.say("Hand count protocols"), coverage(tally.hand_protocols)),
+            (self.say("Machine count protocols"), coverage(tally.machine_protocols)),
+            (self.say("Attempts to vote again (rejected)"), results.second_attempts.to_string()),
         ];
         let main = html! {
             table { @for (what, value) in rows { tr { th scope="row" { (what) } td.n { (value) } } } }
@@ -163,7 +163,7 @@ impl PlainPage<'_> {
                 }
             } }
             h2 { (self.say("Tables")) }
-            p { a href=(WORKBOOK_FILE) download { (self.say("All tables for a spreadsheet")) } }
+            p { a href=(WORKBOOK_FILE) download { (self.say("All tables as a spreadsheet")) } }
             ul { @for name in TABLES { li { a href={ "../data/" (name) } { (name) } } } }
         };
         self.whole("../", self.title(&self.about.election.title), &main)
@@ -179,7 +179,7 @@ impl PlainPage<'_> {
                 }
                 @for hour in self.results.turnout.iter().filter(|hour| !hour.to_come) {
                     tr {
-                        th scope="row" { (if hour.label == "final" { self.say("all") } else { &hour.label }) }
+                        th scope="row" { (if hour.label == "final" { self.say("total") } else { &hour.label }) }
                         td.n { (hour.local + hour.remote) }
                         td.n { (hour.hundredths.map_or_else(|| "–".to_owned(), |share| self.language.share(share))) }
                     }
@@ -207,8 +207,8 @@ impl PlainPage<'_> {
             }
             Seats::Incomplete => self.say("counts are missing").to_owned(),
             Seats::Annulled => self.say("the vote is annulled").to_owned(),
-            Seats::Uncertain { .. } => self.say("papers of annulled units may decide").to_owned(),
-            Seats::NeedsLot { .. } => self.say("a lot has to decide").to_owned(),
+            Seats::Uncertain { .. } => self.say("ballots of annulled units could change the outcome").to_owned(),
+            Seats::NeedsLot { .. } => self.say("tied: to be decided by lot").to_owned(),
         }
     }
 
@@ -262,8 +262,8 @@ impl PlainPage<'_> {
                     }
                 }
             } }
-            p { (self.say("The counts of units are in the order of the table above. A dash: not in yet, or not shown \
-                           for the secrecy of the vote.")) }
+            p { (self.say("Each unit's counts are in the order of the table above. A dash means not yet reported, or hidden to \
+                 protect the secrecy of the vote.")) }
         };
         self.whole("../../", &format!("{}. {}", row.constituency, self.title(&known.title)), &main)
     }
@@ -275,7 +275,7 @@ impl PlainPage<'_> {
         let signed: Vec<String> = about.checkpoint.organisations().iter().map(ToString::to_string).collect();
         let rows: [(&str, String); 5] = [
             (self.language.say_as("number", "Entries"), head.size.to_string()),
-            (self.say("Last entry (Bishkek)"), clock(about.sequenced_ms)),
+            (self.say("Last entry (Bishkek time)"), clock(about.sequenced_ms)),
             (
                 self.say("Signed by organisations"),
                 format!("{} / {}: {}", signed.len(), about.organisations_of, signed.join(", ")),
@@ -286,11 +286,11 @@ impl PlainPage<'_> {
         html! {
             section {
                 h2 { (self.say("Checkpoint")) }
-                p { (self.say("This copy was audited as a whole before it was published; the figures are computed \
-                               from its entries. Do not believe it, check it:")) }
+                p { (self.say("This copy was fully audited before it was published, and the figures are computed from its \
+                     entries. You can check it yourself:")) }
                 pre { code { "tamga audit URL --genesis " (about.id) } }
                 div.wide { table { @for (what, value) in rows { tr { th scope="row" { (what) } td { code { (value) } } } } } }
-                p { a href={ (path) "checkpoint" } { (self.say("The signed text")) } }
+                p { a href={ (path) "checkpoint" } { (self.say("Signed text")) } }
             }
         }
     }

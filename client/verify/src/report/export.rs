@@ -162,8 +162,8 @@ impl TableBuilder<'_> {
         let stamp = self.stamp;
         let stamped = [
             Column::new("election", language.say("Election")).proof(),
-            Column::new("checkpoint_size", language.say("Entries of the checkpoint")).proof(),
-            Column::new("checkpoint_sha256", language.say("Root of the checkpoint")).proof(),
+            Column::new("checkpoint_size", language.say("Entries in the checkpoint")).proof(),
+            Column::new("checkpoint_sha256", language.say("Checkpoint root")).proof(),
             Column::new("rehearsal", language.say("Rehearsal")).proof(),
         ];
         let mut sheet = Sheet::new(title, language, stamped.into_iter().chain(columns));
@@ -200,23 +200,23 @@ impl TableBuilder<'_> {
         let share =
             if is_official { language.say_as("votes", "Share") } else { language.say("Share of the valid votes") };
         let mut columns = vec![
-            Column::from(language.say("Title of the constituency")).name().for_people(),
+            Column::from(language.say("Constituency name")).name().for_people(),
             Column::new("constituency", language.say("Constituency")),
-            Column::new("position", language.say("Place on the ballot")),
+            Column::new("position", language.say("Ballot position")),
             Column::new("name_ky", language.say("Name in Kyrgyz")).name(),
             Column::new("name_ru", language.say("Name in Russian")).name(),
             Column::new("hand", language.say("Votes counted by hand")),
-            Column::new("hand_elsewhere", language.say("Of them cast elsewhere")),
+            Column::new("hand_elsewhere", language.say("Of which remote")),
             Column::new("machine", language.say("Votes counted by machine")),
             Column::new("share_hundredths", share),
             // Without coverage, readers would take partial counts for the result. Programs find it in the constituency
             // table.
             Column::from(language.say("Units counted by hand")).for_people(),
             Column::from(language.say("Units counted by machine")).for_people(),
-            Column::from(language.say("Units in all")).for_people(),
+            Column::from(language.say("Total units")).for_people(),
             Column::new("struck", language.say("Struck out")),
             Column::new("elected", language.say("Elected")),
-            Column::new("seated", language.say("Has the seat")),
+            Column::new("seated", language.say("Holds the seat")),
             Column::new("second_round", language.say("In the second round")),
         ];
         let needs_majority = self.definition.needs_majority();
@@ -266,19 +266,19 @@ impl TableBuilder<'_> {
     fn constituencies(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Title of the constituency")).name().for_people(),
+            Column::from(language.say("Constituency name")).name().for_people(),
             Column::new("constituency", language.say("Constituency")),
             Column::new("hand_units", language.say("Units counted by hand")),
             Column::new("machine_units", language.say("Units counted by machine")),
-            Column::new("units", language.say("Units in all")),
-            Column::new("hand_elsewhere_opened", language.say("By hand: votes cast elsewhere are in")),
-            Column::new("machine_elsewhere_opened", language.say("By machine: votes cast elsewhere are in")),
-            Column::new("hand_elsewhere_uncertain", language.say("Uncertain papers cast elsewhere")),
+            Column::new("units", language.say("Total units")),
+            Column::new("hand_elsewhere_opened", language.say("Hand count includes remote votes")),
+            Column::new("machine_elsewhere_opened", language.say("Machine count includes remote votes")),
+            Column::new("hand_elsewhere_uncertain", language.say("Uncertain remote ballots")),
             Column::new("against_all", language.say("Against all")),
-            Column::new("invalid", language.say("Invalid papers")),
+            Column::new("invalid", language.say("Invalid ballots")),
             Column::new("outcome", language.say("Outcome")),
             Column::new("annulled_units", language.say("Annulled units")),
-            Column::new("took_part", language.say("Papers counted by hand")),
+            Column::new("took_part", language.say("Ballots counted by hand")),
         ];
         let rows = self.results.tally.constituencies.iter().map(|row| {
             let mut last = row.hand.counts.iter().rev().copied();
@@ -310,14 +310,14 @@ impl TableBuilder<'_> {
     fn units(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Title of the station")).name().for_people(),
+            Column::from(language.say("Station name")).name().for_people(),
             Column::from(language.say("Choice on the ballot")).name().for_people(),
             Column::new("station", language.say("Station")),
             Column::new("unit", language.say("Unit")),
             Column::new("constituency", language.say("Constituency")),
             Column::new("identified", language.say("Voters identified")),
-            Column::new("papers", language.say("Papers scanned")),
-            Column::new("position", language.say("Place on the ballot")),
+            Column::new("papers", language.say("Ballots scanned")),
+            Column::new("position", language.say("Ballot position")),
             Column::new("machine", language.say("Votes counted by machine")),
             Column::new("hand", language.say("Votes counted by hand")),
             Column::new("withheld", language.say("Why no counts are shown")),
@@ -359,12 +359,12 @@ impl TableBuilder<'_> {
     fn differences(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Title of the station")).name().for_people(),
+            Column::from(language.say("Station name")).name().for_people(),
             Column::new("station", language.say("Station")),
             Column::new("unit", language.say("Unit")),
             Column::new("constituency", language.say("Constituency")),
             Column::new("votes", language.say("Votes counted differently")),
-            Column::new("swap", language.say("As many papers in all")),
+            Column::new("swap", language.say("Same ballot total")),
         ];
         let rows = self.results.differences.iter().map(|one| {
             vec![
@@ -376,14 +376,14 @@ impl TableBuilder<'_> {
                 one.swap.into(),
             ]
         });
-        self.sheet(language.say("Differences between hand and machine"), columns, rows)
+        self.sheet(language.say("Hand and machine differences"), columns, rows)
     }
 
     fn acts(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
             Column::new("leaf", language.say("Entry")).proof(),
-            Column::new("record", language.say("Id of the record")).proof(),
+            Column::new("record", language.say("Record id")).proof(),
             Column::new("number", language.say("Number")).name(),
             Column::new("date", language.say("Date")).name(),
             Column::new("issuer", language.say("Issuer")).name(),
@@ -393,7 +393,7 @@ impl TableBuilder<'_> {
             Column::from(language.say("In force from")).for_people(),
             Column::new("final", language.say("Final")),
             Column::new("in_force", language.say("In force")),
-            Column::new("document", language.say("Digest of the document")).proof(),
+            Column::new("document", language.say("Document digest")).proof(),
         ];
         let rows = self.results.acts.iter().map(|act| {
             vec![
@@ -425,7 +425,7 @@ impl TableBuilder<'_> {
             Column::new("share_hundredths", language.say("Share of the voters on the roll")),
         ];
         let rows = self.results.turnout.iter().filter(|hour| !hour.to_come).map(|hour| {
-            let label = if hour.label == "final" { language.say("all") } else { &hour.label };
+            let label = if hour.label == "final" { language.say("total") } else { &hour.label };
             vec![
                 Cell::Code(hour.label.clone(), label.to_owned()),
                 hour.local.into(),

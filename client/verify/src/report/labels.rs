@@ -29,13 +29,13 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
         "annul" => language.say("annuls the vote"),
         "cancel" => language.say("cancels an act"),
         "suspend" => language.say("suspends an act"),
-        "strike" => language.say("strikes a candidate out"),
+        "strike" => language.say("strikes out a candidate"),
         "withdraw" => language.say("a candidate withdraws"),
         "recount" => language.say("recount"),
         "lot" => language.say("lot"),
-        "extend" => language.say("extends the voting"),
+        "extend" => language.say("extends voting"),
         "elect" => language.say("declares who is elected"),
-        "succeed" => language.say("a seat passes on"),
+        "succeed" => language.say("transfers a seat"),
         "raise-capacity" => language.say("raises the limit on ballots"),
         other => other,
     }
@@ -60,9 +60,9 @@ pub fn about_word(about: ActSubject, language: Language) -> String {
 pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static str {
     match why {
         UnitWithheld::NoOwnConstituency => {
-            language.say("no own constituency: its papers are in the nationwide sum only")
+            language.say("no constituency of its own: its ballots appear only in the nationwide total")
         }
-        UnitWithheld::TooFewPapers => language.say("too few papers: they are in the nationwide sum"),
+        UnitWithheld::TooFewPapers => language.say("too few ballots: they are included in the nationwide total"),
         UnitWithheld::RelationBroken => language.say("a hard control relation does not hold"),
     }
 }
@@ -84,8 +84,8 @@ pub(super) const fn outcome(row: &ConstituencyResult, language: Language) -> (&'
     match row.seats {
         Seats::Incomplete => ("incomplete", language.say("counts are missing")),
         Seats::Annulled => ("annulled", language.say("annulled")),
-        Seats::Uncertain { .. } => ("uncertain", language.say("papers of annulled units may decide")),
-        Seats::NeedsLot { .. } => ("needs-lot", language.say("a lot decides")),
-        Seats::Filled { .. } => ("filled", language.say("the seats are given")),
+        Seats::Uncertain { .. } => ("uncertain", language.say("ballots of annulled units could change the outcome")),
+        Seats::NeedsLot { .. } => ("needs-lot", language.say("decided by lot")),
+        Seats::Filled { .. } => ("filled", language.say("the seats are allocated")),
     }
 }

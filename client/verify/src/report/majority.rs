@@ -22,13 +22,13 @@ pub fn majority_in_words(known: &Constituency, row: &ConstituencyResult, languag
     let certain = names(&mut going_on.iter().map(|one| one.position));
     let mut sentence = say!(
         language,
-        "go on to a second round: {certain}; nobody has more than half of the {took_part} who took part",
+        "advancing to a second round: {certain}; nobody has more than half of the {took_part} who took part",
         certain,
         took_part
     );
     if !tied.is_empty() {
         let tied = names(&mut tied.iter().copied());
-        sentence += language.say("; a lot has to decide between ");
+        sentence += language.say("; tied, to be decided by lot: ");
         sentence += &tied;
     }
     Some(sentence)

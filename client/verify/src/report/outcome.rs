@@ -96,7 +96,7 @@ pub(crate) fn winner_lines(known: &Constituency, result: &CertainResult, languag
     if !result.contenders.is_empty() {
         let names = candidate_names(known, result.contenders.iter().copied(), language);
         lines.push(match result.outcome {
-            Outcome::Tied => say!(language, "In the lot: {names}", names),
+            Outcome::Tied => say!(language, "Drawing lots: {names}", names),
             _ => say!(language, "Still in contention: {names}", names),
         });
     }

@@ -20,15 +20,14 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Mark
     let election = trust.election();
     html! {
         (head(language.say("Receipt"), &election.title, election.real == 0, language))
-        p.yes { (language.say("Verified: the record stands in the published ledger.")) }
+        p.yes { (language.say("Verified: the record is in the published ledger.")) }
         h2 { (language.say("What is claimed")) }
         (facts(&claim_rows(receipt, language)))
         p { (clock(language)) }
         h2 { (language.say("What was checked")) }
         (list(&[
-            language.say("The record stands in the ledger at the place named: computed from the signed checkpoint."),
-            language.say("Not a character of the record, the verdict or the time was changed after they were signed \
-                          for."),
+            language.say("The record is in the ledger under the stated entry number, as computed from the signed checkpoint."),
+            language.say("The record, its verdict and its time have not been changed since they were signed."),
             language.say("The checkpoint was signed by organisations that founded the election or were admitted by \
                           their decision."),
         ]))
@@ -37,9 +36,9 @@ fn section(receipt: &VerifiedReceipt, trust: &Trust, language: Language) -> Mark
         h2 { (language.say("What is not proven")) }
         (list(&[
             language.say("That what the record says is true."),
-            language.say("That the verdict rightly follows from the rules: an audit of the whole ledger shows that."),
+            language.say("That the verdict follows from the rules: an audit of the whole ledger shows that."),
         ]))
-        h2 { (language.say("For an expert")) }
+        h2 { (language.say("Technical details")) }
         (details(&digests(receipt, trust, language)))
         (verify_command("tamga verify FILE --genesis DIGEST", language))
     }
@@ -49,11 +48,11 @@ fn claim_rows(receipt: &VerifiedReceipt, language: Language) -> Vec<(&'static st
     let entry = receipt.entry();
     let record = record_of(entry);
     let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
-    let mut claimed = vec![(language.say("What"), kind_name(kind, language).to_owned())];
+    let mut claimed = vec![(language.say("Description"), kind_name(kind, language).to_owned())];
     if let Some(record) = &record {
         claimed.push((language.say("Where"), place_in_words(record.scope, language)));
         if let Ok(Some(said)) = record_in_words(record, language) {
-            claimed.push((language.say("It says"), without_ids(&said.replace("\n  ", "; "))));
+            claimed.push((language.say("Record content"), without_ids(&said.replace("\n  ", "; "))));
         }
     }
     claimed.push((language.say("Recorded at"), local_time(entry.time_ms)));

@@ -82,7 +82,7 @@ pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Languag
         h1 { (what) }
         p.election { (language.select(&title.ky, &title.ru, &title.en)) }
         @if rehearsal {
-            p.trial { (language.say("A rehearsal: no real election.")) }
+            p.trial { (language.say("This is a rehearsal, not a real election.")) }
         }
     }
 }
@@ -135,7 +135,7 @@ pub(crate) fn local_time(ms: u64) -> String {
 
 /// Returns the note that names the time zone.
 pub(crate) const fn clock(language: Language) -> &'static str {
-    language.say("Times are by the clock of Bishkek.")
+    language.say("All times are Bishkek time.")
 }
 
 /// Renders the full names of the organisations that signed a checkpoint, and when each did.
@@ -154,7 +154,7 @@ pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, lang
     };
     let signers: Vec<Vec<String>> = organisations.iter().map(row).collect();
     html! {
-        p { (language.say("This state of the ledger was signed, independently, by these organisations")) " (" (organisations.len()) "/" (all) "):" }
+        p { (language.say("These organisations independently signed this state of the ledger")) " (" (organisations.len()) "/" (all) "):" }
         (rows(&[language.say("Organisation"), language.say("Signed at")], &signers))
     }
 }
@@ -162,7 +162,7 @@ pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, lang
 /// Renders the command with which anyone can repeat the verification.
 pub(crate) fn verify_command(command: &str, language: Language) -> Markup {
     html! {
-        p { (language.say("Anybody can check this again with this command; take the digest from the gazette:")) " " code { (command) } }
+        p { (language.say("Anyone can repeat this check with the following command; take the digest from the official gazette:")) " " code { (command) } }
     }
 }
 

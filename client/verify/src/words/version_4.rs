@@ -53,9 +53,9 @@ fn describe_proof(body: &CellProof, language: Language) -> String {
 fn describe_setup(body: UnitSetup, language: Language) -> &'static str {
     match Setup::from_number(body.setup) {
         Some(Setup::Scanner) => language.say("has a ballot scanner"),
-        Some(Setup::NoScanner) => language.say("has no ballot scanner, and counts by hand only"),
+        Some(Setup::NoScanner) => language.say("has no ballot scanner and counts by hand only"),
         Some(Setup::ScannerFailed) => language.say("its ballot scanner has failed"),
-        Some(Setup::Unused) => language.say("was not used, and has no ballots"),
+        Some(Setup::Unused) => language.say("was not used and has no ballots"),
         None => "?",
     }
 }

@@ -32,8 +32,8 @@ pub(super) fn turnout(scene: &Scene) -> Table {
         ("roll", scene.t(words::ON_ROLL)),
         ("voters", scene.say("Voters who took part")),
         ("share", scene.t(words::SHARE_OF_ROLL)),
-        ("hand_protocols", scene.say("Protocols of the hand count")),
-        ("protocols", scene.say("Protocols in all")),
+        ("hand_protocols", scene.say("Hand count protocols")),
+        ("protocols", scene.say("Total protocols")),
         ("hidden_ballots", scene.say("Hidden ballots")),
     ];
     let mut table = new(scene, "territories", &[&territory_columns(scene)[..], &columns].concat());
@@ -62,8 +62,8 @@ pub(super) fn votes(scene: &Scene) -> Table {
         ("name", scene.t(words::CANDIDATE)),
         ("hand", scene.say("Votes counted by hand, without hidden ballots")),
         ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
-        ("hand_protocols", scene.say("Protocols of the hand count")),
-        ("protocols", scene.say("Protocols in all")),
+        ("hand_protocols", scene.say("Hand count protocols")),
+        ("protocols", scene.say("Total protocols")),
         ("struck", constituency::struck_out(scene)),
     ];
     let mut table = new(scene, "territory-votes", &[&territory_columns(scene)[..], &columns].concat());

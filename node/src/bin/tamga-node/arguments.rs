@@ -9,15 +9,17 @@ use tamga_ledger::ids::ElectionId;
 use tamga_node::keys::{Passphrases, Purpose};
 use tamga_words::Language;
 
-/// A node of a Tamga ledger.
+/// Run and maintain a node of a Tamga ledger.
 ///
-/// Exit codes: 0 done (run: stopped by a signal; fsck: clean; repair: sound or repaired); 1 failed (run: did not start, or
-/// its storage failed, or it differs from a quorum of organisations; fsck, repair --dry-run: faults found; repair: not
-/// everything could be repaired); 2 wrong arguments or configuration; 3 run, repair: this node must not come back under its id.
+/// Exit codes: 0 success (run: stopped by a signal; fsck: clean; repair: intact or repaired); 1 failed (run: did not
+/// start, or its storage failed, or it differs from a quorum of organisations; fsck, repair --dry-run: errors found;
+/// repair: not everything could be repaired); 2 invalid arguments or configuration; 3 run, repair: this node must not
+/// rejoin under its id.
 #[derive(Debug, Parser)]
-#[command(version, long_about = None, after_help = "Exit codes: 0 done, clean or repaired, 1 failed or faults found, 2 wrong arguments or configuration, 3 this node needs a new id.")]
+#[command(version, long_about = None, after_help = "Exit codes: 0 done, clean or repaired, 1 failed or errors found, 2 invalid arguments or configuration, 3 this \
+     node needs a new id.")]
 pub(crate) struct Arguments {
-    /// The language of what is said; codes, and the names in JSON, are the same in all of them.
+    /// The language of messages. Codes and JSON field names are the same in every language.
     #[arg(long, global = true, value_enum, default_value = "en", env = "TAMGA_LANG")]
     pub(crate) lang: Language,
     #[command(subcommand)]
@@ -26,11 +28,13 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Set up a node: its keys, a commented node.toml, and the card to hand out. In a terminal it asks for what is not stated.
+    /// Set up a node: its keys, a commented node.toml and the key card to distribute. In a terminal, prompts for
+    /// missing options.
     Init(InitArguments),
-    /// Complete node.toml once the genesis record exists: checks the record, keeps it beside the keys, and lists the other nodes.
+    /// Complete node.toml once the genesis record exists. Checks the record, stores it next to the keys, and adds the
+    /// other nodes.
     Join {
-        /// The genesis record that the ceremony made.
+        /// The genesis record from the ceremony.
         genesis: PathBuf,
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
@@ -38,10 +42,10 @@ pub(crate) enum Command {
         /// The election's id, as it was read aloud.
         #[arg(long, env = "TAMGA_GENESIS")]
         id: ElectionId,
-        /// Cards of organisations or nodes: they say where the nodes are reached.
+        /// Key cards of organisations or nodes, which give the nodes' addresses.
         #[arg(long = "card", value_name = "FILE", num_args = 1..)]
         cards: Vec<PathBuf>,
-        /// Where a node is reached, if no card says it or if it has moved.
+        /// A node's address, if no key card gives it or it has changed.
         #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = peer_argument)]
         peers: Vec<(u32, String)>,
         #[command(flatten)]
@@ -49,37 +53,39 @@ pub(crate) enum Command {
     },
     /// Run a node until SIGTERM or SIGINT.
     Run {
-        /// The node's configuration file. In a rehearsal several may be named: each node is a process of its own, and its log is
-        /// the file node.log beside its configuration.
+        /// The node's configuration file. A rehearsal may use several: each node then runs as a separate process and
+        /// logs to node.log next to its configuration.
         #[arg(long, value_name = "FILE", num_args = 1.., default_value = CONFIG)]
         config: Vec<PathBuf>,
-        /// Also end when the standard input ends: so a node never outlives the program that has started it.
+        /// Also exit when standard input closes, so that the node never outlives the program that started it.
         #[arg(long, hide = true)]
         until_input_ends: bool,
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Look at a node, running or stopped, and say what its operator has to do.
+    /// Diagnose a running or stopped node, and report what its operator needs to do.
     ///
-    /// Exit codes: 0 all is well, 1 something has to be done, 2 the node could not be looked at.
+    /// Exit codes: 0 healthy, 1 action needed, 2 could not check.
     Doctor {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
         config: PathBuf,
-        /// One JSON object instead of lines.
+        /// Print one JSON object instead of lines of text.
         #[arg(long)]
         json: bool,
-        /// Also write one text file with what a maintainer needs: configuration, status, metrics, end of the log. No secrets.
+        /// Also write a support file with the configuration, status, metrics and the end of the log. It contains no
+        /// secrets.
         #[arg(long, value_name = "FILE")]
         bundle: Option<PathBuf>,
-        /// The file that the node's log goes to, if it cannot be found by itself.
+        /// The node's log file, if it is not found automatically.
         #[arg(long, value_name = "FILE")]
         log: Option<PathBuf>,
-        /// Only for a stopped node whose keys are encrypted: with it the other nodes are asked for their versions and clocks.
+        /// The passphrase of a stopped node with encrypted keys, used to ask the other nodes for their versions and
+        /// clocks.
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Make the keys of a node: four signing keys, a TLS key with its certificate, and public.json to hand out.
+    /// Create a node's keys: four signing keys, a TLS key with its certificate, and public.json to distribute.
     Keygen {
         /// Node id, as agreed among the organisations; never reused.
         #[arg(long)]
@@ -87,11 +93,11 @@ pub(crate) enum Command {
         /// Short name of the organisation; the cosigner is then called <organisation>/node-<id>.
         #[arg(long)]
         organisation: String,
-        /// Names and addresses for the certificate, beside localhost.
+        /// Names and addresses for the certificate, in addition to localhost.
         #[arg(long = "name", value_name = "NAME")]
         names: Vec<String>,
-        /// Cosign with the organisation's standby key, whose folder this is: for a node that replaces one whose cosigner the
-        /// trust policy names.
+        /// The folder of the organisation's standby key, to cosign with it. Use this when replacing a node whose
+        /// cosigner is named in the trust policy.
         #[arg(long, value_name = "DIR")]
         standby: Option<PathBuf>,
         /// The cosigner's name in the trust policy, if it is not <organisation>/node-<id>, or <organisation>-standby with --standby.
@@ -105,39 +111,39 @@ pub(crate) enum Command {
     },
     /// Encrypt the keys in a folder, or change their passphrase. Keys in devices stay as they are.
     ProtectKeys {
-        /// A node's folder of keys, or an organisation's.
+        /// The key folder of a node or an organisation.
         dir: PathBuf,
         /// The old passphrase, if the keys are encrypted.
         #[command(flatten)]
         passphrase: PassphraseArguments,
-        /// A file whose first line is the new passphrase; without it somebody is asked.
+        /// A file whose first line is the new passphrase. Default: a prompt in the terminal.
         #[arg(long, value_name = "FILE")]
         new_passphrase_file: Option<PathBuf>,
         /// A file with the device's PIN. The PIN is stored in the key files, encrypted with the passphrase.
         #[arg(long, value_name = "FILE")]
         pin_file: Option<PathBuf>,
     },
-    /// Print the public half of a node's keys, made from its secret files: what the organisations decide on.
+    /// Print a node's public keys, derived from its secret key files, for use in the organisations' decisions.
     ShowKeys {
-        /// The node's folder of keys.
+        /// The node's key folder.
         dir: PathBuf,
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Make a node's card for the ceremony: its public keys, with a proof by each that it is at hand.
+    /// Create a node's key card for the ceremony: its public keys, each with a proof of possession.
     Card {
-        /// The node's folder of keys.
+        /// The node's key folder.
         dir: PathBuf,
-        /// Where to write the card.
+        /// Output file for the key card.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// Where other nodes reach this one, to stand on the card.
+        /// The address at which other nodes reach this one, to be included in the key card.
         #[arg(long, value_name = "HOST:PORT", value_parser = address_argument)]
         address: Option<String>,
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Check that a genesis record is the one agreed on, and registers the keys of this node. Starts nothing.
+    /// Check that a genesis record is the agreed one and that it lists this node's keys. Does not start the node.
     CheckGenesis {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
@@ -148,7 +154,8 @@ pub(crate) enum Command {
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Make an organisation's own keys: the record key and the standby cosigner key. Keep them apart from the nodes.
+    /// Create an organisation's own keys: the record key and the standby cosigner key. Keep them separate from the
+    /// nodes.
     KeygenOrganisation {
         /// An empty or new folder for the keys.
         #[arg(long, value_name = "DIR")]
@@ -161,8 +168,8 @@ pub(crate) enum Command {
         /// The ledger's folder: `ledger` in a node's data folder.
         dir: PathBuf,
     },
-    /// Erase for ever the confidential bodies (voters' tags) of a stopped node whose ledger has its Archive seal. Everything
-    /// else stays, and the ledger can still be audited.
+    /// Permanently erase the confidential bodies (voters' tags) on a stopped node after the Archive seal. Everything
+    /// else is kept, and the ledger can still be audited.
     Erase {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE")]
@@ -171,53 +178,53 @@ pub(crate) enum Command {
         #[arg(long)]
         shares: bool,
     },
-    /// Repair a node whose disk is damaged from the other nodes, which must be running while this one is stopped. Nothing is
-    /// taken over that is not proven; damaged files are moved aside, not deleted.
+    /// Repair a stopped node's damaged files from the other nodes, which must be running. Only verified data is copied,
+    /// and damaged files are moved aside, not deleted.
     Repair {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
         config: PathBuf,
-        /// Say what is damaged and what would be done; change nothing.
+        /// Report what is damaged and what would be done, without changing anything.
         #[arg(long)]
         dry_run: bool,
-        /// One JSON object instead of lines.
+        /// Print one JSON object instead of lines of text.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Say what a stopped node has: for the organisations that decide from which size a cluster goes on that has lost too many
-    /// nodes to go on by itself.
+    /// Report a stopped node's state. If a cluster has lost too many nodes to continue, the organisations use this to
+    /// choose the size from which to restart.
     Standing {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
         config: PathBuf,
-        /// One JSON object instead of lines.
+        /// Print one JSON object instead of lines of text.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Begin a new cluster epoch on this stopped node, by the organisations' decision (`tamga record draft governance
-    /// cluster-epoch`): it goes on from the last published size, with the nodes that the decision names. What it had behind that
-    /// size is submitted again; the files of before are kept.
+    /// Start a new cluster epoch on this stopped node, as decided by the organisations (`tamga record draft governance
+    /// cluster-epoch`). The node resumes from the last published size, with the nodes listed in the decision. Its
+    /// records beyond that size are submitted again, and its old files are kept.
     Recover {
         /// The node's configuration file.
         #[arg(long, value_name = "FILE", default_value = CONFIG)]
         config: PathBuf,
-        /// The decision, signed: the file that `tamga record merge` writes.
+        /// The signed decision, as written by `tamga record merge`.
         #[arg(long, value_name = "FILE")]
         decision: PathBuf,
-        /// One JSON object instead of lines.
+        /// Print one JSON object instead of lines of text.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
         passphrase: PassphraseArguments,
     },
-    /// Write manual pages and shell completions into a folder, for packages.
+    /// Write manual pages and shell completions into a folder, for packaging.
     #[command(hide = true)]
     Pages {
-        /// The folder.
+        /// The output folder.
         dir: PathBuf,
     },
 }
@@ -225,7 +232,7 @@ pub(crate) enum Command {
 /// What a new node is.
 #[derive(Debug, Args)]
 pub(crate) struct InitArguments {
-    /// The node's folder. Keys that `keygen` has written to `keys` in it are taken over.
+    /// The node's folder. Any keys that `keygen` has written to its `keys` subfolder are reused.
     #[arg(default_value = ".")]
     pub(crate) dir: PathBuf,
     /// Node id, as agreed among the organisations; never reused.
@@ -234,28 +241,29 @@ pub(crate) struct InitArguments {
     /// Short name of the organisation: letters, digits, hyphens.
     #[arg(long)]
     pub(crate) organisation: Option<String>,
-    /// Where other nodes reach this one. It listens at this port.
+    /// The address at which other nodes reach this one. The node listens on its port.
     #[arg(long, value_name = "HOST:PORT", value_parser = address_argument)]
     pub(crate) address: Option<String>,
-    /// Where it listens for readers and polling devices. Default: port 8443, on loopback if --address is.
+    /// The address to listen on for readers and polling devices. Default: port 8443, on loopback if --address is a
+    /// loopback address.
     #[arg(long, value_name = "IP:PORT")]
     pub(crate) public: Option<SocketAddr>,
-    /// Where it answers its operator, on loopback.
+    /// The loopback address for the operator's requests.
     #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:9000")]
     pub(crate) admin: SocketAddr,
-    /// Cosign with the organisation's standby key, whose folder this is: for a node that replaces one whose cosigner the trust
-    /// policy names.
+    /// The folder of the organisation's standby key, to cosign with it. Use this when replacing a node whose cosigner
+    /// is named in the trust policy.
     #[arg(long, value_name = "DIR", conflicts_with = "organisation_keys")]
     pub(crate) standby: Option<PathBuf>,
-    /// Make the organisation's own keys in this folder too, or take those that are there, and write the organisation's whole card.
-    /// In a real election these keys belong on a machine without a network.
+    /// Also create the organisation's own keys in this folder, or reuse those in it, and write the organisation's
+    /// complete key card. In a real election, these keys belong on an offline machine.
     #[arg(long, value_name = "DIR")]
     pub(crate) organisation_keys: Option<PathBuf>,
-    /// What the organisation is called, for its card: in Kyrgyz, Russian and English. Default: its short name.
+    /// The organisation's name for its key card, in Kyrgyz, Russian and English. Default: its short name.
     #[arg(long, num_args = 3, value_names = ["KY", "RU", "EN"], requires = "organisation_keys")]
     pub(crate) title: Option<Vec<String>>,
-    /// Set up three organisations with a node each, all on this machine and with their keys in the clear. Their cards go into the
-    /// folder `founding`, where `tamga ceremony` takes them.
+    /// Set up three organisations with one node each, all on this machine and with unencrypted keys. Their key cards go
+    /// into the `founding` folder, where `tamga ceremony` finds them.
     #[arg(long, conflicts_with_all = [
         "node", "organisation", "address", "public", "admin", "standby", "organisation_keys", "title", "passphrase_file",
         "passphrase_fd", "device", "device_key",
@@ -294,7 +302,7 @@ fn peer_argument(text: &str) -> Result<(u32, String), String> {
 /// sits at the terminal.
 #[derive(Debug, Args)]
 pub(crate) struct PassphraseArguments {
-    /// A file whose first line is the passphrase; nobody else may be able to read it.
+    /// A file whose first line is the passphrase. It must not be readable by other users.
     #[arg(long, value_name = "FILE")]
     pub(crate) passphrase_file: Option<PathBuf>,
     /// An open file descriptor whose first line is the passphrase.
@@ -313,14 +321,15 @@ impl PassphraseArguments {
 pub(crate) struct ProtectionArguments {
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArguments,
-    /// Leave the secrets readable for whoever has the files: for tests and rehearsals. A node of a real election refuses them.
+    /// Leave the secret keys unencrypted, for tests and rehearsals. A node of a real election rejects such keys.
     #[arg(long, conflicts_with_all = ["passphrase_file", "passphrase_fd"])]
     pub(crate) plaintext: bool,
-    /// Make this key in a device: PURPOSE=pkcs11:token=LABEL;object=LABEL?module-path=FILE. Without --pin-file, the
+    /// Create this key in a device: PURPOSE=pkcs11:token=LABEL;object=LABEL?module-path=FILE. Without --pin-file, the
     /// passphrase is the PIN.
     #[arg(long, value_name = "PURPOSE=URI", value_parser = device_argument)]
     pub(crate) device: Vec<(Purpose, TokenUri)>,
-    /// Take a key that the device has already, for example one made with the vendor's own program. As --device otherwise.
+    /// Use a key that is already in the device, such as one created with the vendor's tools. Otherwise the same as
+    /// --device.
     #[arg(long, value_name = "PURPOSE=URI", value_parser = device_argument)]
     pub(crate) device_key: Vec<(Purpose, TokenUri)>,
     /// A file with the device's PIN. The PIN is stored in the key files, encrypted with the passphrase.

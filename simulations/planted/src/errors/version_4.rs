@@ -67,15 +67,14 @@ pub static ERRORS_V4: [Error; 12] = [
         "early-sum",
         "releases",
         Forgery::EarlySum,
-        say(
-            "A holder publishes its sum before enough holders have approved the release. All organisations have accepted it.",
-        ),
+        say("A holder publishes their sum before enough holders have approved the release. All organisations have \
+             accepted it."),
     ),
     forgery(
         "wrong-sum",
         "releases",
         Forgery::WrongSum,
-        say("A holder publishes a wrong sum of its shares. All organisations have accepted it."),
+        say("A holder publishes a wrong sum of their shares. All organisations have accepted it."),
     ),
     forgery(
         "one-cell-released",

@@ -20,7 +20,7 @@ pub(super) fn describe_draft(
     let decree = &election.decree;
     let mut lines = vec![
         if election.real == 0 {
-            language.say("A REHEARSAL: no vote counts")
+            language.localize("A REHEARSAL: no vote counts")
         } else {
             language.say("A REAL ELECTION: votes count")
         }
@@ -61,7 +61,7 @@ pub(super) fn describe_draft(
     if definition.needs_majority() && !definition.has_choices() {
         lines.push(
             language
-                .say("a seat needs more than half of all who take part; otherwise two go on to a second round")
+                .localize("a seat needs more than half of all who take part; otherwise two go on to a second round")
                 .to_owned(),
         );
     }

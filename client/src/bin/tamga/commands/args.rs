@@ -19,19 +19,19 @@ use super::verify::args::{
 use clap::{Parser, Subcommand};
 use tamga_words::Language;
 
-/// Checks an election ledger against its genesis digest, and writes records for it. Trusts no server.
+/// Verify an election ledger against its genesis digest, and write records to it. Trusts no server.
 ///
-/// Exit codes: 0 verified or accepted, 1 refuted or refused, 2 could not check.
+/// Exit codes: 0 verified or accepted, 1 refuted or rejected, 2 could not check.
 #[derive(Debug, Parser)]
 #[command(name = "tamga", version, max_term_width = 100)]
 pub(crate) struct Arguments {
     /// Print one JSON object instead of text.
     #[arg(long, global = true)]
     pub(crate) json: bool,
-    /// The language of what is said; codes, and the names in JSON, are the same in all of them.
+    /// The language of messages. Codes and JSON field names are the same in every language.
     #[arg(long, global = true, value_enum, default_value = "en", env = "TAMGA_LANG")]
     pub(crate) lang: Language,
-    /// How long the first checkpoint of a node that has just started is waited for.
+    /// How long to wait for the first checkpoint of a node that has just started.
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 60)]
     pub(crate) wait: u64,
     #[command(subcommand)]
@@ -42,82 +42,86 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Show the latest published checkpoint, or an earlier one, and who cosigned it.
     Checkpoint(CheckpointArgs),
-    /// Make a receipt for one entry that verifies offline, in one file.
+    /// Create a single-file receipt for an entry, which can be verified offline.
     Prove(ProveArgs),
-    /// Write everything about a station, a constituency or some records into one file for a court, which verifies offline.
+    /// Export everything about a station, a constituency or selected records as one file for a court, which can be
+    /// verified offline.
     Bundle(BundleArgs),
-    /// Verify a file, offline: a receipt, a court's bundle, evidence, the genesis record, a checkpoint.
+    /// Verify a file offline: a receipt, a court bundle, evidence, the genesis record or a checkpoint.
     Verify(VerifyArgs),
-    /// Re-derive everything in a ledger and say what does not hold.
+    /// Recompute the whole ledger and report any discrepancies.
     Audit(AuditArgs),
     /// Show turnout and results, computed from the audited ledger.
     Results(ResultsArgs),
-    /// Show one unit: its balance, its protocols with every version and what each changed, what observers say.
+    /// Show one unit: its balance, every version of its protocols with the changes, and observers' statements.
     Unit(UnitArgs),
-    /// Check every summary table in force line by line against what it sums.
+    /// Check every summary table in force against its sources, line by line.
     Tables(TablesArgs),
-    /// List what was refused, flagged or is missing, each with its entries.
+    /// List rejected, flagged and missing records, with their entry numbers.
     Anomalies(AnomaliesArgs),
-    /// Write the results as tables (.xlsx, CSV) and as a NIST file (docs/EXPORTS.md).
+    /// Write the results as tables (.xlsx, CSV) and as a NIST file (docs/reference/exports.md).
     Export(ExportArgs),
     /// Copy a ledger into a folder.
     Download(DownloadArgs),
-    /// Make or update a verified copy, with pages, that any web server can publish.
+    /// Create or update a verified copy of the ledger, with web pages, that any web server can publish.
     Mirror(MirrorArgs),
-    /// Found an election, as organisations: cards, a draft, signatures made apart, the genesis record. Needs no network.
+    /// Found an election jointly with other organisations: key cards, a draft, separate signatures and the genesis
+    /// record. Works offline.
     Ceremony(CeremonyArgs),
-    /// Write records of every kind: of the day, seals, acts, complaints, keys, decisions. Draft, sign apart, merge, submit.
+    /// Draft, sign, merge and submit records of any kind: election-day records, stage seals, acts, complaints, keys and
+    /// decisions.
     #[command(subcommand)]
     Record(RecordCommand),
-    /// An older name of `record`, for decisions on nodes, keys and the trust policy.
+    /// Record decisions on nodes, keys and the trust policy (an older name for `record`).
     #[command(subcommand, hide = true)]
     Governance(GovernanceCommand),
-    /// An older name of `record`, for legal acts.
+    /// Record legal acts (an older name for `record`).
     #[command(subcommand, hide = true)]
     Act(ActCommand),
-    /// An older name of `record`, for complaints and incidents.
+    /// Record complaints and incidents (an older name for `record`).
     #[command(subcommand, hide = true)]
     Case(CaseCommand),
-    /// Show the inventory of equipment against what units use, or the history of one serial number.
+    /// Compare the equipment inventory with what the units use, or show the history of one serial number.
     Custody(CustodyArgs),
-    /// An older name of `record`, for a commission's day.
+    /// Record a commission's election-day events (an older name for `record`).
     #[command(subcommand, hide = true)]
     Day(DayCommand),
-    /// Open the totals of hidden counts, as a holder (docs/HOLDERS.md). The commands from `card` on are for rules
-    /// versions 1 to 3.
+    /// Open the totals of hidden counts, as a holder (docs/guides/holders.md). The commands from `card` on are for
+    /// rules versions 1 to 3.
     #[command(subcommand)]
     Holders(HoldersCommand),
-    /// Make keys of people and machines, and ask for their registration.
+    /// Create keys for people and machines, and request their registration.
     #[command(subcommand)]
     Key(KeyCommand),
-    /// Pin elections by name, once: then `tamga audit NAME` knows the digest and the address.
+    /// Pin an election under a name, so that `tamga audit NAME` knows its digest and address.
     #[command(subcommand)]
     Trust(TrustCommand),
-    /// Read evidence files.
+    /// Inspect evidence files.
     #[command(subcommand)]
     Evidence(EvidenceCommand),
-    /// Check tables of protocols, also of elections held elsewhere, with a form's control relations; compare paper copies with the
-    /// ledger.
+    /// Check tables of protocols against a form's control relations, even for elections held without Tamga, or compare
+    /// paper copies with the ledger.
     #[command(subcommand)]
     Protocols(ProtocolsCommand),
-    /// Watch all nodes and mirrors: compare what they show, judge every entry, alarm, keep evidence.
+    /// Monitor all nodes and mirrors: compare what they serve, verify every entry, raise alarms and keep evidence.
     Watch(WatchArgs),
-    /// Make, check, show and submit the definition of an election (docs/ELECTION.md).
+    /// Create, check, show and submit the definition of an election (docs/guides/election-files.md).
     #[command(subcommand)]
     Election(ElectionCommand),
-    /// Import the voters' roll, put it into the ledger, correct it, and look voters up: the registry's tool (docs/ROLL.md).
+    /// Import, submit, amend and search the voter roll, as the registry (docs/guides/voter-roll.md).
     #[command(subcommand)]
     Roll(RollCommand),
-    /// Run a polling station's desk: identify voters, report the unit's day, with a line and without (docs/STATION.md).
+    /// Run a polling station's desk: identify voters and report the unit's events, online or offline
+    /// (docs/guides/station.md).
     #[command(subcommand)]
     Station(StationCommand),
     /// Run the registry's service for polling stations, and create their offline voter lists.
     #[command(subcommand)]
     Registry(RegistryCommand),
-    /// Write manual pages and shell completions into a folder, for packages.
+    /// Write manual pages and shell completions into a folder, for packaging.
     #[command(hide = true)]
     Pages {
-        /// The folder.
+        /// The output folder.
         dir: std::path::PathBuf,
     },
 }

@@ -14,24 +14,25 @@ pub(crate) struct ScopeArgs {
     /// A station, with all its units.
     #[arg(long, value_name = "N")]
     pub(crate) station: Option<u32>,
-    /// One unit of the station: 1 the hall, mobile boxes follow.
+    /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", requires = "station")]
     pub(crate) unit: Option<u32>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct GenesisArgs {
-    /// The election's genesis digest: 64 hexadecimal digits, from a source you trust (a newspaper, a gazette), in groups of four
-    /// or not. Or the name under which it is pinned (tamga trust add). Without it: the election whose name stands in place of an
-    /// address, or that in TAMGA_GENESIS, or the only one that is pinned.
+    /// The election's genesis digest from a source that you trust, such as a newspaper or gazette: 64 hexadecimal
+    /// digits, optionally in groups of four. A pinned name (tamga trust add) also works. Default: the election named in
+    /// place of an address, then TAMGA_GENESIS, then the only pinned election.
     #[arg(long, value_name = "DIGEST")]
     pub(crate) genesis: ElectionId,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct SourceArgs {
-    /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name; audit also
-    /// takes a court's bundle. https://host:port#KEY insists on a server whose public key has this SHA-256.
+    /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name;
+    /// audit also accepts a court bundle. https://host:port#KEY accepts only a server whose public key has this
+    /// SHA-256.
     #[arg(value_name = "URL|DIR")]
     pub(crate) source: String,
     #[command(flatten)]
@@ -41,10 +42,11 @@ pub(crate) struct SourceArgs {
 /// Options that choose the audit cache from which a query resumes.
 #[derive(Debug, Default, Args)]
 pub(crate) struct AuditCacheArgs {
-    /// Read and judge everything again. Otherwise questions about a pinned election (tamga trust) go on from its last audit.
+    /// Read and verify everything again. By default, queries about a pinned election (tamga trust) resume from its last
+    /// audit.
     #[arg(long)]
     pub(crate) afresh: bool,
-    /// Go on from what `tamga audit --memory DIR` has left there, and leave there what is verified now.
+    /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
     #[arg(long, value_name = "DIR")]
     pub(crate) memory: Option<PathBuf>,
 }
@@ -52,7 +54,7 @@ pub(crate) struct AuditCacheArgs {
 /// The option to write a command's output as a spreadsheet too.
 #[derive(Debug, Args)]
 pub(crate) struct SpreadsheetArgs {
-    /// Write it as a table that opens by a double click, too: .xlsx, or .csv for Kyrgyz and Russian computers.
+    /// Also write the output as a spreadsheet: .xlsx, or .csv for Kyrgyz and Russian regional settings.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
@@ -60,7 +62,7 @@ pub(crate) struct SpreadsheetArgs {
 /// The option that selects a sheet of an input workbook.
 #[derive(Debug, Args)]
 pub(crate) struct InputSheetArgs {
-    /// Which sheet of the workbook, if several have cells.
+    /// The sheet to read, if several contain data.
     #[arg(long, value_name = "NAME")]
     pub(crate) sheet: Option<String>,
 }
@@ -76,7 +78,7 @@ impl InputSheetArgs {
 /// `TAMGA_PASSPHRASE` or the terminal.
 #[derive(Debug, Args)]
 pub(crate) struct PassphraseArgs {
-    /// A file whose first line is the passphrase; nobody else may be able to read it.
+    /// A file whose first line is the passphrase. It must not be readable by other users.
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
     /// An open file descriptor whose first line is the passphrase.
@@ -92,7 +94,7 @@ impl PassphraseArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct NodeArgs {
-    /// A node to submit to, with its public address; more than one may be named. Without it the node that is read from.
+    /// A node to submit to, with its public address. May be repeated. Default: the node that the ledger is read from.
     #[arg(long = "node", value_name = "ID=HOST:PORT", value_parser = parse_node_address)]
     pub(crate) nodes: Vec<(u32, String)>,
 }
@@ -102,15 +104,16 @@ pub(crate) struct NodeArgs {
 pub(crate) struct SubmitAllArgs {
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
-    /// The record.key that signs.
+    /// The record.key to sign with.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// Keeps the signed records: after an interruption the same command submits the same ones. Made if it is not there.
+    /// A file that stores the signed records, so that an interrupted command submits the same ones when run again.
+    /// Created if missing.
     #[arg(long, value_name = "FILE")]
     pub(crate) records: PathBuf,
-    /// The key's record number, for work without a node: a node gives out a free one.
+    /// The key's record number, for use without a node. By default, a node assigns a free one.
     #[arg(long, value_name = "N")]
     pub(crate) sequence: Option<u64>,
 }

@@ -26,7 +26,7 @@ pub(crate) fn audit_headline(report: &Report, language: Language) -> &'static st
     if report.ok || report.refutes() {
         return headline(report.ok, language);
     }
-    language.say("NOT ALL COULD BE CHECKED")
+    language.say("NOT EVERYTHING COULD BE CHECKED")
 }
 
 /// Explains that a command shows nothing because the ledger failed its audit.
@@ -44,7 +44,7 @@ pub(crate) fn finding_lines(report: &Report, listed: usize, language: Language) 
     // A finding about a checkpoint or a hash file does not point to a bad entry.
     let of_entry = |finding: &&Finding| finding.number < 200 || finding.check == Check::LeafDiffers;
     if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
-        lines.push(format!("{}: {leaf}", language.say("first bad entry")));
+        lines.push(format!("{}: {leaf}", language.say("first invalid entry")));
     }
     for finding in report.findings.iter().take(listed) {
         let class = class_name(finding.class, language);
@@ -53,7 +53,7 @@ pub(crate) fn finding_lines(report: &Report, listed: usize, language: Language) 
     }
     let more = report.findings_total.saturating_sub(report.findings.len().min(listed) as u64);
     if more > 0 {
-        lines.push(format!("… {} {more}", language.say("and more findings:")));
+        lines.push(format!("… {} {more}", language.say("further findings:")));
     }
     lines
 }

@@ -39,7 +39,7 @@ impl EarlierAudit {
     fn describe(&self, language: Language) -> String {
         let entries = self.entries;
         let time = self.time_ms.map_or_else(|| "?".to_owned(), iso_utc);
-        say!(language, "{entries} of them were judged by the audit of {time}", entries, time)
+        say!(language, "{entries} of them verified by the audit of {time}", entries, time)
     }
 }
 
@@ -76,7 +76,7 @@ impl CheckpointView {
     /// Describes how many entries the checkpoint covers and who has signed it.
     pub(crate) fn describe(&self, language: Language) -> String {
         let rehearsal = match self.rehearsal {
-            true => format!("{}: ", language.say("REHEARSAL, no real election")),
+            true => format!("{}: ", language.say("REHEARSAL, not a real election")),
             false => String::new(),
         };
         let size = self.size;

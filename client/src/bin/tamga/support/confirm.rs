@@ -13,7 +13,7 @@ pub(crate) fn confirm(yes: bool, what: &str, language: Language) -> CliResult {
         return Ok(());
     }
     if io::stdin().is_terminal() {
-        let question = language.say("This cannot be undone. Go on? (yes / no)");
+        let question = language.say("This cannot be undone. Continue? (yes / no)");
         eprint!("{what}. {question} ");
         let mut line = String::new();
         io::stdin().lock().read_line(&mut line).map_err(library_error)?;

@@ -33,7 +33,7 @@ pub(crate) fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Ou
         let total = problems.total;
         output.print(command, "faults", &content, || {
             let language = output.language();
-            say!(language, "{problems}\nFaults: {total}", problems = language.translate_error(&problems), total)
+            say!(language, "{problems}\nErrors: {total}", problems = language.translate_error(&problems), total)
         });
         Failure::Reported(FailureKind::Refuted)
     })

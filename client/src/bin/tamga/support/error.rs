@@ -54,8 +54,9 @@ impl Failure {
     /// Appends the list of built-in alternatives to an error about an unreadable file.
     pub(crate) fn with_builtin_names(self, known: &str) -> Self {
         match self {
-            Self::Usage(message) => message
-                .map(|what, language| say!(language, "{what}; those that come with the program: {known}", what, known)),
+            Self::Usage(message) => {
+                message.map(|what, language| say!(language, "{what}; built in: {known}", what, known))
+            }
             other => other,
         }
     }
@@ -267,7 +268,7 @@ fn describe_proof_error(error: &VerifyError, language: Language) -> Option<Strin
             let what = election_kind(*rehearsal, language);
             Some(say!(
                 language,
-                "this is of another election: “{name}”, {what}, election id {found}; you asked for {pinned}",
+                "this belongs to another election: “{name}”, {what}, election id {found}; you asked for {pinned}",
                 name,
                 what,
                 found,
@@ -298,7 +299,7 @@ const fn checkpoint_error(error: &VerifyError) -> Option<&CheckpointVerifyError>
 
 fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) -> Option<String> {
     let hint = language.say(
-        "if the organisations have changed who has to sign, their decisions are needed: give --history or --source",
+        "if the organisations have changed who has to sign, their decisions are needed: pass --history or --source",
     );
     Some(match error {
         CheckpointVerifyError::OtherOrigin { found, .. } => describe_other_ledger(found, language),
@@ -308,7 +309,7 @@ fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) 
             say!(language, "too few organisations have signed the checkpoint ({names}); {hint}", names, hint)
         }
         CheckpointVerifyError::NoLogSignature { .. } => {
-            let what = language.say("no node that is known here has signed the checkpoint");
+            let what = language.say("no known node has signed the checkpoint");
             format!("{what}; {hint}")
         }
         _ => return None,
@@ -318,5 +319,5 @@ fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) 
 /// Describes another ledger by its origin, which shows whether it is a rehearsal and the start of its election id.
 fn describe_other_ledger(origin: &KeyName, language: Language) -> String {
     let what = election_kind(origin.as_str().starts_with("rehearsal."), language);
-    say!(language, "this is of another election: {origin}, {what}", origin, what)
+    say!(language, "this belongs to another election: {origin}, {what}", origin, what)
 }

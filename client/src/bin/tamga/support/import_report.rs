@@ -104,5 +104,5 @@ pub(crate) fn format_skipped_totals(lines: &[u64], language: Language) -> String
         return String::new();
     }
     let rows = list_rows(lines);
-    say!(language, "left out, because they are sums: rows {rows}\n", rows)
+    say!(language, "left out as totals: rows {rows}\n", rows)
 }

@@ -22,13 +22,13 @@ pub(crate) const fn unit_status_label(status: UnitStatus, language: Language) ->
 /// Returns the label for a quantity that a balance compares.
 pub(crate) const fn term_label(term: BalanceCheck, language: Language) -> &'static str {
     match term {
-        BalanceCheck::Ballots => language.say("ballots given out"),
+        BalanceCheck::Ballots => language.say("ballots issued"),
         BalanceCheck::Slips => language.say("slips kept"),
-        BalanceCheck::Papers => language.say("papers scanned"),
-        BalanceCheck::IdentifiedLocal => language.say("identified, own constituency"),
+        BalanceCheck::Papers => language.say("ballots scanned"),
+        BalanceCheck::IdentifiedLocal => language.say("identified, home constituency"),
         BalanceCheck::IdentifiedRemote => language.say("identified, other constituency"),
-        BalanceCheck::Scanned => language.say("papers scanned, against the batches"),
-        BalanceCheck::Fell => language.say("counters that fell"),
+        BalanceCheck::Scanned => language.say("ballots scanned, compared with the batches"),
+        BalanceCheck::Fell => language.say("counters that decreased"),
     }
 }
 
@@ -63,7 +63,7 @@ pub(crate) const fn holder_label(class: HolderClass, language: Language) -> &'st
         HolderClass::Node => language.say("a node"),
         HolderClass::Observer => language.say("an observer"),
         HolderClass::Custodian => language.say("a custodian"),
-        HolderClass::ShareHolder => language.say("a holder of shares"),
+        HolderClass::ShareHolder => language.say("a share holder"),
         HolderClass::Territorial => language.say("a territorial commission"),
     }
 }
@@ -72,53 +72,53 @@ pub(crate) const fn holder_label(class: HolderClass, language: Language) -> &'st
 pub(crate) const fn correction_reason_label(explanation: u32, language: Language) -> &'static str {
     match explanation {
         0 => language.say("none given"),
-        1 => language.say("an error of arithmetic"),
-        2 => language.say("a figure in a wrong line"),
-        3 => language.say("counted again"),
+        1 => language.say("an arithmetic error"),
+        2 => language.say("a figure on the wrong line"),
+        3 => language.say("recounted"),
         4 => language.say("decided by a commission or a court"),
-        5 => language.say("the paper could not be read"),
-        6 => language.say("an opening was lost, counted anew from the papers"),
-        _ => language.say("another one"),
+        5 => language.say("the paper was illegible"),
+        6 => language.say("an opening was lost, so the ballots were recounted"),
+        _ => language.say("other reason"),
     }
 }
 
 /// Returns the heading for a group of anomalies.
 pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'static str {
     match kind {
-        AnomalyKind::SecondAttempt => language.say("second attempts, refused"),
+        AnomalyKind::SecondAttempt => language.say("rejected second attempts"),
         AnomalyKind::OfflineConflict => language.say("conflicts from offline work"),
-        AnomalyKind::IdentificationRefused => language.say("other identifications refused"),
-        AnomalyKind::AfterHours => language.say("outside hours"),
-        AnomalyKind::BalanceBroken => language.say("balances broken"),
-        AnomalyKind::PapersAboveVoters => language.say("more papers than voters"),
-        AnomalyKind::OfflineUndeclared => language.say("offline work that was not declared or allowed"),
-        AnomalyKind::NumberGap => language.say("gaps in numbers"),
-        AnomalyKind::RelationBroken => language.say("hard relations of protocols broken"),
+        AnomalyKind::IdentificationRefused => language.say("other rejected identifications"),
+        AnomalyKind::AfterHours => language.say("outside voting hours"),
+        AnomalyKind::BalanceBroken => language.say("balances that do not add up"),
+        AnomalyKind::PapersAboveVoters => language.say("more ballots than voters"),
+        AnomalyKind::OfflineUndeclared => language.say("undeclared or unauthorised offline work"),
+        AnomalyKind::NumberGap => language.say("gaps in numbering"),
+        AnomalyKind::RelationBroken => language.say("protocols that break a hard relation"),
         AnomalyKind::Correction => language.say("corrections"),
         AnomalyKind::CountsDiffer => language.say("counts differ"),
         AnomalyKind::Dissent => language.say("dissenting members"),
         AnomalyKind::CopyDiffers => language.say("an observer's copy differs"),
         AnomalyKind::CopyWithheld => language.say("a copy refused, or a protocol not posted"),
-        AnomalyKind::TableFlagged => language.say("summary tables that are not the sum"),
+        AnomalyKind::TableFlagged => language.say("summary tables that do not match their sources"),
         AnomalyKind::LateProtocol => language.say("late protocols"),
         AnomalyKind::Suspension => language.say("suspensions"),
         AnomalyKind::VoidIdentification => language.say("identifications without a ballot"),
         AnomalyKind::Replacement => language.say("devices replaced"),
-        AnomalyKind::CustodyFlagged => language.say("seals, box or equipment not as before"),
+        AnomalyKind::CustodyFlagged => language.say("unexpected change of seals, box or equipment"),
         AnomalyKind::KeysRevoked => language.say("keys revoked"),
-        AnomalyKind::ActFlagged => language.say("acts against computation, rank or deadline"),
-        AnomalyKind::RollFlagged => language.say("late or double entries on rolls"),
+        AnomalyKind::ActFlagged => language.say("acts that conflict with the computed result, rank or deadline"),
+        AnomalyKind::RollFlagged => language.say("late or duplicate additions to rolls"),
         AnomalyKind::UnitFlagged => language.say("units closed by the commission, reopened or never opened"),
         AnomalyKind::TimeSetBack => language.say("steps back in the ledger's time"),
-        AnomalyKind::OtherRefused => language.say("other records refused"),
-        AnomalyKind::OtherFlagged => language.say("other broken rules"),
+        AnomalyKind::OtherRefused => language.say("other rejected records"),
+        AnomalyKind::OtherFlagged => language.say("other flags"),
     }
 }
 
 /// Names the records that explain why a unit's figure is acceptable although it does not add up.
 pub(crate) fn describe_explanation(leaves: &[u64], language: Language) -> String {
     let leaves = leaves.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-    let what = language.say("explained by a voter who was identified elsewhere as well: leaf");
+    let what = language.say("explained by a voter who was also identified elsewhere: entry");
     format!("{what} {leaves}")
 }
 
@@ -126,16 +126,16 @@ pub(crate) fn describe_explanation(leaves: &[u64], language: Language) -> String
 pub(crate) const fn alarm_label(kind: AlarmKind, language: Language) -> &'static str {
     match kind {
         AlarmKind::SplitView => language.say("two signed checkpoints contradict each other"),
-        AlarmKind::Regress => language.say("a smaller checkpoint is shown than before"),
-        AlarmKind::Stall => language.say("nothing is published"),
+        AlarmKind::Regress => language.say("the checkpoint is smaller than one shown earlier"),
+        AlarmKind::Stall => language.say("nothing has been published recently"),
         AlarmKind::Behind => language.say("behind the others"),
-        AlarmKind::MissingCosigner => language.say("an organisation does not cosign"),
-        AlarmKind::StaleTime => language.say("a stated time cannot be right"),
+        AlarmKind::MissingCosigner => language.say("an organisation is not cosigning"),
+        AlarmKind::StaleTime => language.say("a stated time is impossible"),
         AlarmKind::BrokenPromise => language.say("a promise was not kept"),
         AlarmKind::Invalid => language.say("a checkpoint does not verify"),
-        AlarmKind::FalseFiles => language.say("files are not those of the checkpoint"),
-        AlarmKind::Finding => language.say("the rules give something else than the ledger has"),
-        AlarmKind::NumberTwice => language.say("a number used twice"),
+        AlarmKind::FalseFiles => language.say("files do not match the checkpoint"),
+        AlarmKind::Finding => language.say("the ledger differs from what the rules require"),
+        AlarmKind::NumberTwice => language.say("a record number was used twice"),
         AlarmKind::Unreachable => language.say("cannot be read"),
     }
 }
@@ -148,7 +148,7 @@ pub(crate) fn translate_verdict(verdict: &str, language: Language) -> String {
     if let Some(code) = verdict.strip_prefix("refused: ")
         && let Some(refusal) = Refusal::ALL.iter().find(|refusal| refusal.slug() == code)
     {
-        return say!(language, "refused: {why} ({code})", why = language.localize(refusal.text()), code);
+        return say!(language, "rejected: {why} ({code})", why = language.localize(refusal.text()), code);
     }
     if let Some(codes) = verdict.strip_prefix("accepted with flags ") {
         let flags = codes.split(' ').map(|code| match FlagCode::ALL.iter().find(|flag| flag.slug() == code) {
@@ -174,8 +174,8 @@ pub(crate) fn describe_surviving_copy(survivor: &SurvivingCopy, language: Langua
     let SurvivingCopy { number, leaf, record, set_aside_leaf, .. } = survivor;
     say!(
         language,
-        "WARNING: act {number} was recorded more than once. The copy at leaf {set_aside_leaf} is cancelled or \
-         suspended, but the copy at leaf {leaf} is still in force (record {record})",
+        "WARNING: act {number} was recorded more than once. The copy in entry {set_aside_leaf} is cancelled or \
+         suspended, but the copy in entry {leaf} is still in force (record {record})",
         number,
         set_aside_leaf,
         leaf,

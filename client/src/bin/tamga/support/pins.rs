@@ -67,7 +67,7 @@ impl Pin {
         let title = self.title.as_ref().map(|title| language.select(&title.ky, &title.ru, &title.en).to_owned());
         let title = title.unwrap_or_else(|| language.say("its title is not known yet").to_owned());
         match self.rehearsal {
-            Some(true) => format!("{title} ({})", language.say("REHEARSAL, no real election")),
+            Some(true) => format!("{title} ({})", language.say("REHEARSAL, not a real election")),
             _ => title,
         }
     }

@@ -197,7 +197,7 @@ pub(crate) fn preview_or_warn(
         Err(Failure::Verify(error)) => error.to_string(),
         Err(other) => return Err(other),
     };
-    let prefix = language.say("what the ledger will say was not asked");
+    let prefix = language.say("the expected verdict was not checked");
     eprintln!("tamga: {prefix}: {why}");
     Ok(None)
 }
@@ -235,7 +235,8 @@ fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: 
         "tamga: {}",
         say!(
             output.language(),
-            "WARNING: the record gets number {next}, after the {size} published entries. If another record of {name} waits for signatures or publication, give this one a number of its own with --sequence",
+            "WARNING: the record was given number {next}, based on the published entries ({size}). If another record \
+             by {name} is awaiting signatures or publication, give this one a different number with --sequence",
             next,
             size,
             name
@@ -298,8 +299,8 @@ fn warn_or_fail(refusal: &Objection, language: Language) -> CliResult {
         "tamga: {}",
         say!(
             language,
-            "WARNING: as things stand the ledger would refuse it ({name}): {text} Have what is missing recorded \
-             first, or do not sign",
+            "WARNING: the ledger would currently reject this record ({name}): {text} Record what is missing first, \
+             or do not sign",
             name,
             text
         )

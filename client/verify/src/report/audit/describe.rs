@@ -23,24 +23,24 @@ pub const fn class_name(class: Class, language: Language) -> &'static str {
 #[must_use]
 pub const fn check_name(check: Check, language: Language) -> &'static str {
     match check {
-        Check::EntryMalformed => language.say("each entry has the form that was laid down"),
-        Check::RecordUnauthentic => language.say("each record is signed by those who have to sign it"),
-        Check::TimeReversed => language.say("time does not go back"),
-        Check::Duplicate => language.say("no record is there twice"),
+        Check::EntryMalformed => language.say("each entry is in the prescribed format"),
+        Check::RecordUnauthentic => language.say("each record is signed by the required signers"),
+        Check::TimeReversed => language.say("time never goes backwards"),
+        Check::Duplicate => language.say("no record appears twice"),
         Check::VerdictDiffers => language.say("each verdict follows from the rules"),
         Check::Backdated => language.say("no entry is dated before an earlier checkpoint"),
-        Check::CheckpointInvalid => language.say("each checkpoint is signed by the organisations that were due"),
-        Check::RootDiffers => language.say("the entries are those of the published checkpoints"),
+        Check::CheckpointInvalid => language.say("each checkpoint is signed by the required organisations"),
+        Check::RootDiffers => language.say("the entries match the published checkpoints"),
         Check::SplitView => language.say("published checkpoints do not contradict each other"),
         Check::NoCheckpoint => language.say("there is a published checkpoint"),
-        Check::EntriesMissing => language.say("all published entries are there"),
-        Check::OtherElection => language.say("it is the election that was asked for"),
-        Check::PolicyDiffers => language.say("whom to trust is what the ledger itself put in force"),
-        Check::CheckpointMissing => language.say("the archive has each published checkpoint"),
+        Check::EntriesMissing => language.say("all published entries are present"),
+        Check::OtherElection => language.say("the ledger belongs to the requested election"),
+        Check::PolicyDiffers => language.say("the trust policies are those that the ledger itself put in force"),
+        Check::CheckpointMissing => language.say("the archive contains every published checkpoint"),
         Check::BodyMissing => language.say("no confidential body is left out"),
-        Check::TileDiffers => language.say("the hashes for checking are right"),
+        Check::TileDiffers => language.say("the hashes used for proofs are correct"),
         Check::LeafDiffers => language.say("each entry has the hash that was published for it"),
-        Check::BundleLong => language.say("the files of entries have nothing beyond what is due"),
+        Check::BundleLong => language.say("the entry files contain no extra data"),
     }
 }
 
@@ -67,31 +67,35 @@ fn describe_location(finding: &Finding, language: Language) -> String {
 
 const fn describe_failure(check: Check, language: Language) -> &'static str {
     match check {
-        Check::EntryMalformed => language.say("the bytes at this place are no entry, or are damaged."),
+        Check::EntryMalformed => language.say("the data here is damaged or is not an entry."),
         Check::RecordUnauthentic => {
-            language.say("the record was not signed by those who have to sign it, or was changed after they signed.")
+            language.say("the record was not signed by the required signers, or was changed after signing.")
         }
-        Check::TimeReversed => language.say("its time is before that of the entry in front of it."),
-        Check::Duplicate => language.say("the same record stands in the ledger already."),
-        Check::VerdictDiffers => language.say("the verdict that is written there is not the one that the rules give."),
+        Check::TimeReversed => language.say("its time is earlier than that of the previous entry."),
+        Check::Duplicate => language.say("the same record is already in the ledger."),
+        Check::VerdictDiffers => language.say("the recorded verdict does not follow from the rules."),
         Check::Backdated => language.say("it is dated well before a checkpoint that was signed without it."),
         Check::CheckpointInvalid => language
-            .say("the checkpoint lacks signatures of organisations that were due then, or a signature is false."),
+            .say("the checkpoint lacks signatures from organisations required at the time, or a signature is invalid."),
         Check::RootDiffers => language.say("the entries up to here are not those that the organisations signed."),
         Check::SplitView => language.say("two signed checkpoints contradict each other: they cannot both be true."),
-        Check::NoCheckpoint => language.say("there is no published checkpoint: nothing says that it is complete."),
+        Check::NoCheckpoint => {
+            language.say("there is no published checkpoint, so nothing shows that the copy is complete.")
+        }
         Check::EntriesMissing => language.say("from here on, published entries are missing."),
         Check::OtherElection => language.say("this is the ledger of another election."),
         Check::PolicyDiffers => language
-            .say("the trust policies by which checkpoints were verified are not those that the ledger puts in force."),
+            .say("the trust policies used to verify the checkpoints are not those that the ledger puts in force."),
         Check::CheckpointMissing => language.say("a published checkpoint is not in the archive."),
         Check::BodyMissing => language.say("its confidential body is missing, although the copy has others."),
-        Check::TileDiffers => language.say("a file of hashes for checking is damaged; that blames no entry."),
+        Check::TileDiffers => {
+            language.say("a file of hashes used for proofs is damaged; this does not mean that any entry is wrong.")
+        }
         Check::LeafDiffers => {
             language.say("this is not the entry that was published: it was changed or replaced afterwards.")
         }
         Check::BundleLong => {
-            language.say("the file has more in it than its name says; nobody has signed for what is beyond.")
+            language.say("the file contains more than its name indicates; nobody has signed the extra data.")
         }
     }
 }

@@ -65,8 +65,7 @@ pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainV
 
 fn program_table(programs: &[Program], language: Language) -> Markup {
     html! {
-        p { strong { (language.say("Programs of the nodes")) ". " } (language.say("The nodes state this about \
-                                                                                   themselves; nothing proves it.")) }
+        p { strong { (language.say("Node software")) ". " } (language.say("The nodes report this themselves; it is not verified.")) }
         table.detail {
             @for program in programs {
                 tr {
@@ -84,8 +83,8 @@ fn program_table(programs: &[Program], language: Language) -> Markup {
 pub fn program_word(program: &Program, language: Language) -> String {
     match (&program.release, &program.sha256) {
         (Some(release), _) => release.clone(),
-        (None, Some(_)) => language.say("no release that the organisations have named").to_owned(),
-        (None, None) => language.say("has not stated any").to_owned(),
+        (None, Some(_)) => language.say("not a release announced by the organisations").to_owned(),
+        (None, None) => language.say("not stated").to_owned(),
     }
 }
 
@@ -100,12 +99,12 @@ fn section(
     html! {
         (head(language.say("Audit of the ledger"), about.title, about.rehearsal, language))
         @if report.ok {
-            p.yes { (language.say("Everything holds: nothing was found.")) }
+            p.yes { (language.say("All checks passed: no discrepancies were found.")) }
         } @else if !report.refutes() {
-            p.no { (language.say("Not all could be checked: files of the copy are missing, or hold something beyond. \
-                                  Nothing contradicts what was signed.")) }
+            p.no { (language.say("Not everything could be checked: some files of the copy are missing or contain extra data. Nothing \
+                 contradicts what was signed.")) }
         } @else {
-            p.no { (language.say("What does not hold was found: ")) (report.findings_total) }
+            p.no { (language.say("Discrepancies found: ")) (report.findings_total) }
         }
         h2 { (language.say("What was audited")) }
         (facts(&ledger(about, language)))
@@ -131,7 +130,7 @@ fn section(
         }
         h2 { (language.say("What this does not prove")) }
         ul { @for what in &report.not_proven { li { (not_proven(*what, language)) } } }
-        h2 { (language.say("For an expert")) }
+        h2 { (language.say("Technical details")) }
         (details(&digests(about, language)))
         @if !programs.is_empty() { (program_table(programs, language)) }
         (verify_command("tamga audit URL --genesis DIGEST", language))
@@ -149,7 +148,7 @@ fn ledger(about: &AuditPage<'_>, language: Language) -> Vec<(&'static str, Strin
         ),
     ];
     if report.entries_before > 0 {
-        let before = language.say("Of them read by an earlier run");
+        let before = language.say("Of these, read by an earlier run");
         rows.push((before, report.entries_before.to_string()));
     }
     rows
@@ -160,9 +159,9 @@ fn digests(about: &AuditPage<'_>, language: Language) -> Vec<(&'static str, Stri
     let roots = about.report.head.roots;
     vec![
         (language.say("Genesis digest"), about.election.to_owned()),
-        (language.say("Checkpoints that fit"), report.checkpoints_confirmed.to_string()),
-        (language.say("Looked at in the archive"), report.checkpoints_archived.to_string()),
-        (language.say("Number of the trust policy"), about.policy_epoch.to_string()),
+        (language.say("Matching checkpoints"), report.checkpoints_confirmed.to_string()),
+        (language.say("Checked in the archive"), report.checkpoints_archived.to_string()),
+        (language.say("Trust policy number"), about.policy_epoch.to_string()),
         ("SHA-256", roots.sha256.to_base64()),
         ("BLAKE3", roots.blake3.to_base64()),
         (language.say("Program"), format!("tamga {}", about.version)),
@@ -175,7 +174,7 @@ fn findings(report: &Report, language: Language) -> Markup {
     }
     html! {
         table.rows {
-            tr.names { th { "№" } th { (language.say("Class")) } th { (language.say("What")) } }
+            tr.names { th { "№" } th { (language.say("Class")) } th { (language.say("Description")) } }
             @for finding in &report.findings {
                 tr.bad {
                     td data-name="№" { (finding.number) }

@@ -37,7 +37,7 @@ impl TableBuilder<'_> {
     fn build_outcomes(&self, results: &[CertainResult]) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Title of the constituency")).name().for_people(),
+            Column::from(language.say("Constituency name")).name().for_people(),
             Column::new("constituency", language.say("Constituency")),
             Column::new("advisory", language.say("Advisory only")),
             Column::new("remote_unproven", language.say("Includes an unproven total")),
@@ -48,8 +48,8 @@ impl TableBuilder<'_> {
             Column::new("missing", language.say("Ballots that may be missing")),
             Column::new("excess", language.say("Ballots that may be wrongly counted")),
             Column::new("cancelled", language.say("Cancelled votes")),
-            Column::new("base_kind", language.say("Kind of base")),
-            Column::new("base", language.say("Base of the shares")),
+            Column::new("base_kind", language.say("Type of base")),
+            Column::new("base", language.say("Percentage base")),
             Column::new("voters", language.say("Voters who took part")),
             Column::new("turnout_hundredths", language.say("Turnout")),
         ];
@@ -79,7 +79,7 @@ impl TableBuilder<'_> {
     fn build_uncounted(&self, results: &[CertainResult]) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Title of the station")).name().for_people(),
+            Column::from(language.say("Station name")).name().for_people(),
             Column::new("constituency", language.say("Constituency")),
             Column::new("station", language.say("Station")),
             Column::new("unit", language.say("Unit")),
@@ -113,18 +113,18 @@ impl TableBuilder<'_> {
     fn build_territories(&self, results: &[TerritoryResult]) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Title of the territory")).name().for_people(),
+            Column::from(language.say("Territory name")).name().for_people(),
             Column::from(language.say("Choice on the ballot")).name().for_people(),
             Column::new("territory", language.say("Territory")),
             Column::new("parent", language.say("Region")),
             Column::new("hand_units", language.say("Units counted by hand")),
-            Column::new("units", language.say("Units in all")),
+            Column::new("units", language.say("Total units")),
             Column::new("roll", language.say("Voters on the roll")),
             Column::new("voters", language.say("Voters who took part")),
             Column::new("turnout_hundredths", language.say("Turnout")),
             Column::new("hidden_ballots", language.say("Hidden ballots")),
             Column::new("constituency", language.say("Constituency")),
-            Column::new("position", language.say("Place on the ballot")),
+            Column::new("position", language.say("Ballot position")),
             Column::new("hand", language.say("Votes counted by hand")),
             Column::new("share_hundredths", language.say_as("votes", "Share")),
         ];

@@ -10,59 +10,60 @@ use tamga_ledger::ids::RecordId;
 pub(crate) enum HoldersCommand {
     #[command(flatten)]
     Shares(ShareHolderCommand),
-    /// Make a holder's card: who it is, and the key that will open.
+    /// Create a holder's key card, with their name and the key that will decrypt the parts.
     Card {
         /// The holder's name.
         #[arg(long)]
         name: String,
         #[command(flatten)]
         key: HolderKeyArgs,
-        /// Where to write the card.
+        /// Output file for the key card.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Name the three holders, with a fresh probe for each of them to open.
+    /// Appoint the three holders, and create a new test message for each of them to decrypt.
     Drill {
-        /// Their three cards.
+        /// The three holders' key cards.
         #[arg(required = true, num_args = 3, value_name = "CARD")]
         cards: Vec<PathBuf>,
-        /// Where to write the list. It is not secret: units seal their counts for it.
+        /// Output file for the list of holders. It is not secret: units use it to encrypt their counts.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Open your probe, with the key and on the machine that will be used on the night.
+    /// Decrypt your test message with the key and the machine that you will use on election night.
     Answer {
-        /// The list of the holders.
+        /// The list of holders.
         holders: PathBuf,
         #[command(flatten)]
         key: HolderKeyArgs,
-        /// Where to write the signed answer.
+        /// Output file for the signed answer.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Say whose key opens and who has not answered. Exit codes: 0 all three open, 1 not all, 2 could not check.
+    /// Show whose key works and who has not answered. Exit codes: 0 all three keys work, 1 not all do, 2 could not
+    /// check.
     Check {
-        /// The list of the holders.
+        /// The list of holders.
         holders: PathBuf,
-        /// Their answers.
+        /// The holders' answers.
         answers: Vec<PathBuf>,
     },
-    /// After closing, check a unit's part against what the ledger has, show no counts, and seal it for the holders.
+    /// Check a closed unit's part against the ledger, and encrypt it for the holders. Shows no counts.
     Seal {
-        /// What `tamga record draft batch` or `protocol` has written.
+        /// The file written by `tamga record draft batch` or `protocol`.
         part: PathBuf,
         #[command(flatten)]
         place: SourceArgs,
-        /// The list of the holders.
+        /// The list of holders.
         #[arg(long, value_name = "FILE")]
         holders: PathBuf,
-        /// Where to write the sealed part.
+        /// Output file for the encrypted part.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
     /// Check the holders against the ledger, and set up a station to encrypt its part for them.
     Install {
-        /// The list of the holders.
+        /// The list of holders.
         holders: PathBuf,
         #[command(flatten)]
         place: SourceArgs,
@@ -70,36 +71,37 @@ pub(crate) enum HoldersCommand {
         #[arg(long, value_name = "DIR")]
         folder: PathBuf,
     },
-    /// Check with one holder's key that sealed parts are intact. Reveals no counts and writes nothing.
+    /// Check with one holder's key that encrypted parts are intact. Reveals no counts and writes nothing.
     Inspect {
-        /// Sealed parts.
+        /// The encrypted parts.
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
         key: HolderKeyArgs,
     },
-    /// After the embargo, contribute to opening sealed parts. With this file the second holder can read every part.
+    /// Create the first holder's contribution to decrypting the parts, after the embargo. With this file, the second
+    /// holder can read every part.
     Unlock {
-        /// Sealed parts.
+        /// The encrypted parts.
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
         key: HolderKeyArgs,
-        /// Where to write the contribution. Hand it to the other holder only.
+        /// Output file for the contribution. Give it only to the other holder.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
-    /// Open sealed parts, as the second holder. Without --out it is only said whether each opens.
+    /// Decrypt the parts as the second holder. Without --out, only reports whether each can be decrypted.
     Open {
-        /// Sealed parts.
+        /// The encrypted parts.
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
         key: HolderKeyArgs,
-        /// What the other holder has contributed.
+        /// The other holder's contribution.
         #[arg(long, value_name = "FILE")]
         with: PathBuf,
-        /// Folder for the opened parts, which `tamga record draft total` adds up.
+        /// Folder for the decrypted parts, which `tamga record draft total` adds up.
         #[arg(long, value_name = "DIR")]
         out: Option<PathBuf>,
     },
@@ -107,7 +109,7 @@ pub(crate) enum HoldersCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct HolderKeyArgs {
-    /// The holder's record.key.
+    /// The owner's record.key.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
@@ -116,18 +118,18 @@ pub(crate) struct HolderKeyArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ShareHolderCommand {
-    /// Create a holder's keys in DIR, and the request DIR.holder. Needs no network.
+    /// Create a holder's keys in DIR, and the request DIR.holder. Works offline.
     New {
         /// A new folder for this holder and this election.
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
         #[command(flatten)]
         request: HolderRequestArgs,
-        /// Without a passphrase: rehearsals only.
+        /// Use no passphrase (rehearsals only).
         #[arg(long)]
         clear: bool,
     },
-    /// Write DIR.holder again, for example after replacing a lost record.key. Needs no network.
+    /// Write DIR.holder again, for example after replacing a lost record.key. Works offline.
     Request {
         /// The holder's folder.
         #[arg(long, value_name = "DIR")]
@@ -151,10 +153,10 @@ pub(crate) enum ShareHolderCommand {
     Complain {
         #[command(flatten)]
         holder: HolderArgs,
-        /// The record with the invalid share, as `tamga holders verify` names it.
+        /// The record with the invalid share, as `tamga holders verify` reports it.
         #[arg(long, value_name = "RECORD")]
         record: RecordId,
-        /// Do not ask before what cannot be undone.
+        /// Do not ask for confirmation of an irreversible step.
         #[arg(long)]
         yes: bool,
     },
@@ -173,7 +175,7 @@ pub(crate) enum ShareHolderCommand {
     Destroy {
         #[command(flatten)]
         holder: HolderArgs,
-        /// Do not ask before what cannot be undone.
+        /// Do not ask for confirmation of an irreversible step.
         #[arg(long)]
         yes: bool,
     },
@@ -218,7 +220,7 @@ pub(crate) struct HoldersDraftArgs {
     pub(crate) by: Vec<String>,
     #[command(flatten)]
     pub(crate) numbering: NumberingArgs,
-    /// Where to write the draft.
+    /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }

@@ -44,7 +44,7 @@ pub(super) fn write_holder_card(
 ) -> CliResult {
     let card = HolderCard::make(name, &*load_signing_key(key, disk)?).map_err(library_error)?;
     write_json(disk, out, &card)?;
-    print_written(out, output, output.language().say("hand it to the commission"));
+    print_written(out, output, output.language().say("give it to the commission"));
     Ok(())
 }
 
@@ -67,7 +67,7 @@ pub(super) fn answer_drill(
         .answer(&*load_signing_key(key, disk)?)
         .map_err(|error| invalid_file(holders, error))?;
     write_json(disk, out, &answer)?;
-    print_written(out, output, output.language().say("this key opens; hand the file to the commission"));
+    print_written(out, output, output.language().say("this key works; give the file to the commission"));
     Ok(())
 }
 
@@ -130,8 +130,8 @@ pub(super) fn check_drill(holders: &Path, answers: &[PathBuf], disk: &Arc<dyn Di
     let text = || {
         let lines = list.holders.iter().zip(opened).map(|(card, opened)| {
             let description = match opened {
-                true => language.say("opens"),
-                false => language.say("HAS NOT OPENED"),
+                true => language.say("decrypts"),
+                false => language.say("NOT DECRYPTED YET"),
             };
             format!("  {:<30} {description}", card.name)
         });
@@ -255,7 +255,15 @@ pub(super) fn encrypt_part(
         let unit = part.unit;
         let out = out.display();
         let path = path.display();
-        say!(output.language(), "{unit}: opens all {cells} cells that the ledger holds committed\n→ {out}: hand it to the commission, and then destroy {path}", unit, cells, out, path)
+        say!(
+            output.language(),
+            "{unit}: opens all committed cells in the ledger ({cells})\n→ {out}: give it to the commission, then \
+             destroy {path}",
+            unit,
+            cells,
+            out,
+            path
+        )
     });
     Ok(())
 }
@@ -302,12 +310,12 @@ pub(super) fn unlock(
     let language = output.language();
     if lacks_embargo {
         let warning = language.say(
-            "WARNING: some parts were sealed by an older program and state no embargo. The second holder can read them \
-             at once, so keep this file until the embargo has ended",
+            "WARNING: some parts were encrypted by an older program and do not state an embargo. The second holder \
+             can read them at once, so do not hand over this file until the embargo has ended",
         );
         eprintln!("tamga: {warning}");
     }
-    let next = language.say("hand it to the second holder only, and destroy it afterwards");
+    let next = language.say("give it only to the second holder, then destroy it");
     if closed.is_empty() {
         print_written(out, output, next);
         return Ok(());
@@ -323,7 +331,7 @@ pub(super) fn unlock(
 /// Lists the files that failed, each with the reason, and says how many succeeded.
 fn format_outcomes(closed: &[(String, String)], open: usize, language: Language) -> String {
     let lines = closed.iter().map(|(_, why)| format!("! {why}\n")).collect::<String>();
-    say!(language, "{lines}{open} of {all} open", lines, open, all = open + closed.len())
+    say!(language, "{lines}{open} of {all} can be decrypted", lines, open, all = open + closed.len())
 }
 
 #[derive(Serialize)]
@@ -413,8 +421,8 @@ fn save_decrypted_part(part: &Part, out: &Path, disk: &Arc<dyn Disk>, language: 
             "tamga: {}",
             say!(
                 language,
-                "WARNING: {path}: this folder has another part of unit {unit}, and both are kept. The nation's sum \
-                 takes the one that opens what the ledger holds",
+                "WARNING: {path}: this folder has another part of unit {unit}, and both are kept. The national total \
+                 uses the one that opens the ledger's commitments",
                 path = path.display(),
                 unit
             )

@@ -148,13 +148,13 @@ fn join_all<T: ToString>(items: &[T]) -> String {
 }
 
 fn describe_concern(concern: &Concern, language: Language) -> String {
-    let acts_label = language.say("leaves of the annulling acts");
+    let acts_label = language.say("entries of the annulling acts");
     match concern {
         Concern::Outstanding { protocols, recounts, proofs } => with_lists(
             language.say("Some units may still add or change hidden counts.").to_owned(),
             &[
                 (language.say("protocol missing or blocked"), abbreviate_list(protocols)),
-                (language.say("units that wait for a recount"), abbreviate_list(recounts)),
+                (language.localize("units that wait for a recount"), abbreviate_list(recounts)),
                 (language.say("proof missing"), abbreviate_list(proofs)),
             ],
         ),

@@ -31,7 +31,7 @@ pub(super) fn test_key(arguments: &HolderArgs, disk: &Arc<dyn Disk>, output: &Ou
     let holder = session.holder.number(&session.state).map_err(library_error)?;
     let leaf = session.record(&session.holder.key_test(&session.builder, &session.state).map_err(library_error)?)?;
     output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
-        say!(output.language(), "holder {holder} has passed the key test: leaf {leaf}", holder, leaf)
+        say!(output.language(), "holder {holder} has passed the key test: entry {leaf}", holder, leaf)
     });
     Ok(())
 }
@@ -130,7 +130,7 @@ pub(super) fn complain(
     let holder = session.holder.number(&session.state).map_err(library_error)?;
     let leaf = session.record(&complaint)?;
     output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
-        say!(language, "the complaint was upheld: leaf {leaf}", leaf)
+        say!(language, "the complaint was upheld: entry {leaf}", leaf)
     });
     Ok(())
 }

@@ -17,13 +17,13 @@ pub(crate) struct MirrorArgs {
     pub(crate) folder: PathBuf,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,
-    /// The folder for what is under way and for the audit's memory, not to be published [default: MIRROR with ".work" behind it].
+    /// The folder for work in progress and the audit cache. Do not publish it [default: MIRROR with ".work" appended].
     #[arg(long, value_name = "DIR")]
     pub(crate) work: Option<PathBuf>,
-    /// The address at which readers find the mirror, https://HOST: commands and the feed on its pages name it.
+    /// The mirror's public address, https://HOST. It is used in the feed and in the commands shown on the pages.
     #[arg(long, value_name = "URL")]
     pub(crate) address: Option<String>,
-    /// Go on for ever, and look for something new after so many seconds.
+    /// Keep running, and check for updates at this interval in seconds.
     #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) every: Option<u64>,
 }
@@ -33,7 +33,7 @@ pub(crate) struct DownloadArgs {
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy.
     #[arg(value_name = "URL|DIR")]
     pub(crate) source: String,
-    /// The folder to write; a copy that is there is brought up to date.
+    /// The output folder. An existing copy in it is updated.
     pub(crate) folder: PathBuf,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,
@@ -43,42 +43,45 @@ pub(crate) struct DownloadArgs {
 /// read, or another alarm.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
-    /// https://host:port or http://host:port of nodes, mirrors and witnesses that serve the checkpoint, or folders of copies. All of them.
+    /// https://host:port or http://host:port of nodes, mirrors and witnesses that serve the checkpoint, or folders of
+    /// copies. List all that you know.
     #[arg(required = true, value_name = "URL|DIR")]
     pub(crate) sources: Vec<String>,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,
-    /// The monitor's folder: what it has verified, durably, and evidence. Keep it: a monitor without memory can be shown anything.
+    /// The monitor's folder, which stores its verified state and evidence. Keep it: a monitor without its history
+    /// cannot detect a rewritten ledger.
     #[arg(long, value_name = "DIR")]
     pub(crate) state: PathBuf,
-    /// A trust policy of your own (C2SP tlog-policy) that every checkpoint has to satisfy too, for example with outside witnesses.
+    /// A trust policy of your own (C2SP tlog-policy) that every checkpoint must also satisfy, for example with outside
+    /// witnesses.
     #[arg(long, value_name = "FILE")]
     pub(crate) policy: Option<PathBuf>,
-    /// A folder with promises as nodes gave them, one a file: each is looked for in the ledger.
+    /// A folder of nodes' promises, one per file. Each is checked against the ledger.
     #[arg(long, value_name = "DIR")]
     pub(crate) promises: Option<PathBuf>,
-    /// Mean time between looks, in seconds; each pause is random, half to one and a half times of it.
+    /// Mean polling interval in seconds. Each pause is random, between 0.5 and 1.5 times this value.
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub(crate) interval: u64,
-    /// Alarm when nothing was published for so many seconds.
+    /// Raise an alarm if nothing is published for this many seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     pub(crate) stall: u64,
-    /// Do not read and judge every entry, only checkpoints.
+    /// Verify only checkpoints, without reading every entry.
     #[arg(long)]
     pub(crate) no_follow: bool,
-    /// Look once and end.
+    /// Check once and exit.
     #[arg(long)]
     pub(crate) once: bool,
-    /// End at the first alarm.
+    /// Exit at the first alarm.
     #[arg(long)]
     pub(crate) exit_on_alarm: bool,
-    /// Lines instead of the view for people.
+    /// Print plain lines instead of the interactive screen.
     #[arg(long)]
     pub(crate) plain: bool,
     /// Post each alarm as JSON to this address.
     #[arg(long, value_name = "URL")]
     pub(crate) webhook: Option<String>,
-    /// Run this with sh for each alarm, which it gets as JSON on its standard input.
+    /// Run this command with sh for each alarm, passing the alarm as JSON on standard input.
     #[arg(long, value_name = "COMMAND")]
     pub(crate) command: Option<String>,
 }

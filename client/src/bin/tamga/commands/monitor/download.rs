@@ -53,7 +53,7 @@ fn format_download(content: &DownloadOutput<'_>, language: Language) -> String {
     let folder = content.folder.display();
     let copied = say!(
         language,
-        "COPIED    {files} files ({bytes} bytes), {kept} kept, into {folder}",
+        "COPIED    {files} files ({bytes} bytes) into {folder}; already present: {kept}",
         files,
         bytes,
         kept,
@@ -65,7 +65,7 @@ fn format_download(content: &DownloadOutput<'_>, language: Language) -> String {
         |archived| archived.to_string(),
     );
     let checkpoints = language.say("published checkpoints");
-    let next = language.say("what is in it is not judged yet");
+    let next = language.say("the contents have not been audited yet");
     format!(
         "{copied}\n  {}\n  {bodies}\n  {checkpoints}: {archived}\n  {next}: tamga audit {folder} --genesis {}",
         content.checkpoint.describe(language),
@@ -77,6 +77,6 @@ fn format_download(content: &DownloadOutput<'_>, language: Language) -> String {
 pub(super) fn describe_bodies(there: bool, language: Language) -> String {
     let what = language.say("confidential bodies");
     let standing =
-        if there { language.say("copied") } else { language.say("not public (they are after the Voting seal)") };
+        if there { language.say("copied") } else { language.say("not public (published after the Voting seal)") };
     format!("{what}: {standing}")
 }

@@ -117,7 +117,7 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
     let bytes = content.bytes_fetched;
     let pages = content.pages;
     let result = match content.before {
-        None => say!(language, "mirror made: {folder}", folder),
+        None => say!(language, "mirror created: {folder}", folder),
         Some(size) => say!(language, "mirror updated from {size} entries: {folder}", size, folder),
     };
     let fetched =

@@ -156,19 +156,21 @@ impl RequestedGrant {
 fn wrong_scope_error(class: ClassName) -> Failure {
     localized_error("cli.invalid_key_scope", |language| {
         let (options, why) = match class {
-            ClassName::Registry => ("", language.say("a registry is the whole election's")),
+            ClassName::Registry => ("", language.localize("a registry is the whole election's")),
             ClassName::Device | ClassName::Scanner => {
-                ("--station N --unit N", language.say("a machine stands in one unit"))
+                ("--station N --unit N", language.localize("a machine stands in one unit"))
             }
             ClassName::Member => ("--station N", language.say("a member signs at one station or unit")),
             ClassName::Observer => {
-                ("--station N", language.say("an observer has a key for the country, a station or a unit"))
+                ("--station N", language.localize("an observer has a key for the country, a station or a unit"))
             }
             ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
-            ClassName::Custodian => ("--station N", language.say("a custodian has a key for the country or a station")),
+            ClassName::Custodian => {
+                ("--station N", language.localize("a custodian has a key for the country or a station"))
+            }
         };
         match options {
-            "" => format!("{why}: {}", language.say("name no station and no constituency")),
+            "" => format!("{why}: {}", language.localize("name no station and no constituency")),
             options => format!("{why}: {}", say!(language, "give {options}", options)),
         }
     })

@@ -10,27 +10,27 @@ use tamga_ledger::kinds::HolderClass;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum KeyCommand {
-    /// Make a key of a person or a machine: DIR/record.key. With --class also ask for its registration: DIR.request.
-    /// Needs no network.
+    /// Create a key for a person or a machine in DIR/record.key. With --class, also write a registration request to
+    /// DIR.request. Works offline.
     New(KeyNewArgs),
-    /// Ask for a key's registration: shows that its holder has it. Needs no network.
+    /// Write a registration request for a key, with proof of possession. Works offline.
     Request(KeyRequestArgs),
-    /// Write the commission's registration of keys (at most 64), which waits for its signature: `tamga record draft keys`.
+    /// Draft a registration of up to 64 keys for the commission to sign. Same as `tamga record draft keys`.
     #[command(hide = true)]
     Draft(KeyDraftArgs),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct KeyNewArgs {
-    /// An empty folder of the holder's own, named after the holder. In a rehearsal several may be named.
+    /// An empty folder that belongs to the key's owner and is named after them. A rehearsal may use several.
     #[arg(long, value_name = "DIR", num_args = 1.., required = true)]
     pub(crate) out: Vec<PathBuf>,
-    /// Without a passphrase: rehearsals only.
+    /// Use no passphrase (rehearsals only).
     #[arg(long)]
     pub(crate) clear: bool,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// What its holder is, as with `request`.
+    /// The role of the key's owner, as for `request`.
     #[arg(long, value_enum, requires = "genesis")]
     pub(crate) class: Option<ClassName>,
     /// The election's genesis digest.
@@ -41,24 +41,24 @@ pub(crate) struct KeyNewArgs {
     /// The territory of a territorial commission's key.
     #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
     pub(crate) territory: Option<u32>,
-    /// From when on the key signs. Without it at once.
+    /// Start of the key's validity. Default: immediately.
     #[arg(long, value_name = "TIME", requires = "class")]
     pub(crate) from: Option<TypedTime>,
-    /// Until when. Without it for good.
+    /// End of the key's validity. Default: no expiry.
     #[arg(long, value_name = "TIME", requires = "class")]
     pub(crate) until: Option<TypedTime>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct KeyRequestArgs {
-    /// The holder's record.key.
+    /// The owner's record.key.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
     #[command(flatten)]
     pub(crate) pinned: GenesisArgs,
-    /// What its holder is. Devices and scanners stand in a unit, members at a station or in a unit.
+    /// The role of the key's owner. Devices and scanners belong to a unit, and members to a station or a unit.
     #[arg(long, value_enum)]
     pub(crate) class: ClassName,
     #[command(flatten)]
@@ -66,13 +66,13 @@ pub(crate) struct KeyRequestArgs {
     /// The territory of a territorial commission's key.
     #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
     pub(crate) territory: Option<u32>,
-    /// From when on the key signs: 2026-12-18 07:00, by the clock of Bishkek. Without it at once.
+    /// Start of the key's validity in Bishkek time, such as 2026-12-18 07:00. Default: immediately.
     #[arg(long, value_name = "TIME")]
     pub(crate) from: Option<TypedTime>,
-    /// Until when. Without it for good.
+    /// End of the key's validity. Default: no expiry.
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Option<TypedTime>,
-    /// Where to write the request.
+    /// Output file for the request.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -81,16 +81,16 @@ pub(crate) struct KeyRequestArgs {
 pub(crate) struct KeyDraftArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// The requests.
+    /// The registration requests.
     #[arg(required = true, num_args = 1..=64)]
     pub(crate) requests: Vec<PathBuf>,
-    /// A signer; the first is the author. Without it, the commission alone. Rules version 4 also needs a second
+    /// A signer; the first is the author. Default: the commission alone. Rules version 4 also needs a second
     /// organisation.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
     pub(crate) numbering: NumberingArgs,
-    /// Where to write the draft.
+    /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }

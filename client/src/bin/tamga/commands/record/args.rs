@@ -11,23 +11,23 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordCommand {
-    /// Write a record that waits for signatures. Says what the ledger would say of it, and what is still missing.
+    /// Draft a record for signing. Reports the expected verdict and anything that is still missing.
     #[command(subcommand)]
     Draft(Box<RecordKind>),
-    /// Read a draft or a signed record. Needs no network.
+    /// Show a draft or a signed record. Works offline.
     Show {
-        /// The file.
+        /// The evidence file.
         file: PathBuf,
     },
-    /// Read a draft and sign it with one key. Needs no network.
+    /// Show a draft and sign it with one key. Works offline.
     Sign(SignArgs),
-    /// Put the signatures of all signers together. Needs no network.
+    /// Combine the signatures of all signers. Works offline.
     Merge(MergeArgs),
     /// Submit the signed record and wait for the verdict.
     Submit(SubmitArgs),
-    /// Make the seed of a unit's commitments, a secret file. Needs no network.
+    /// Create the secret seed file for a unit's commitments. Works offline.
     Seed(SeedArgs),
-    /// Write the text of a trust policy out of the nodes and keys that are registered now.
+    /// Generate a trust policy from the currently registered nodes and keys.
     Policy(PolicyArgs),
 }
 
@@ -35,16 +35,16 @@ pub(crate) enum RecordCommand {
 pub(crate) enum RecordKind {
     #[command(flatten)]
     Day(KindFirst<DayCommonArgs, DayRecord>),
-    /// A legal act: annul, cancel, suspend, strike, withdraw, recount, lot, extend, elect, succeed.
+    /// Draft a legal act: annul, cancel, suspend, strike, withdraw, recount, lot, extend, elect, succeed.
     #[command(subcommand)]
     Act(KindFirst<ActCommonArgs, ActKind>),
-    /// A step of a complaint or an incident.
+    /// Draft a step in a complaint or incident case.
     Case(CaseDraftArgs),
-    /// The commission registers keys (at most 64) that their holders have asked for.
+    /// Register up to 64 keys from their owners' requests, as the commission.
     Keys(KeyDraftArgs),
-    /// A quorum of organisations names the holders (rules version 4).
+    /// Appoint the holders. A quorum of organisations signs (rules version 4).
     Holders(HoldersDraftArgs),
-    /// The organisations decide on nodes, keys and the trust policy.
+    /// Draft the organisations' decision on nodes, keys or the trust policy.
     #[command(subcommand)]
     Governance(KindFirst<DecisionCommonArgs, DecisionKind>),
 }
@@ -53,9 +53,9 @@ pub(crate) enum RecordKind {
 /// take the shared options first.
 #[derive(Debug)]
 pub(crate) struct KindFirst<C, K> {
-    /// What all kinds need.
+    /// Options common to all kinds of record.
     pub(crate) common: C,
-    /// The kind, with what it alone needs.
+    /// The kind of record, with its own options.
     pub(crate) what: K,
 }
 

@@ -9,13 +9,13 @@ use tamga_ledger::kinds::{ClosureReason, CustodyEvent, EquipmentKind, MEMBER_ROL
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DayCommand {
-    /// Make the seed of a unit's commitments, a secret file. Needs no network.
+    /// Create the secret seed file for a unit's commitments. Works offline.
     Seed(SeedArgs),
-    /// Write a record that waits for signatures: a phase, a void, a batch, an opening, a protocol, a countersignature, a table, custody.
+    /// Draft a record for signing: a phase, void, batch, opening, protocol, countersignature, table or custody event.
     Draft(Box<DayDraftArgs>),
-    /// Read a draft and sign it with one key. Needs no network.
+    /// Show a draft and sign it with one key. Works offline.
     Sign(SignArgs),
-    /// Put the signatures of all signers together.
+    /// Combine the signatures of all signers.
     Merge(MergeArgs),
     /// Submit the signed record and wait for the verdict.
     Submit(SubmitArgs),
@@ -23,7 +23,7 @@ pub(crate) enum DayCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct SeedArgs {
-    /// Where to write it; nothing there is replaced.
+    /// The output file. An existing file is never replaced.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -41,8 +41,8 @@ pub(crate) struct DayDraftArgs {
 pub(crate) struct DayCommonArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// Who will sign, the author first: an organisation's name, a person's (the file NAME.request is here), or a public key.
-    /// Without it the commission, for what it alone can sign.
+    /// The signers, author first: an organisation's name, a person's name (if NAME.request is in the current folder) or
+    /// a public key. Default: the commission, for records that it can sign alone.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
@@ -52,10 +52,11 @@ pub(crate) struct DayCommonArgs {
     /// The record that this one corrects: protocols and tables only.
     #[arg(long, value_name = "RECORD")]
     pub(crate) supersedes: Option<RecordId>,
-    /// A phase: a member present and the role, chair, secretary or member; the member as with --by, or the key's id.
+    /// For a phase record: a member who is present, and their role (chair, secretary or member). Name the member as for
+    /// --by, or by key id.
     #[arg(long = "role", value_name = "ROLE=NAME|KEY", value_parser = parse_role)]
     pub(crate) roles: Vec<(u8, String)>,
-    /// Where to write the draft.
+    /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -71,10 +72,10 @@ fn parse_role(text: &str) -> Result<(u8, String), String> {
 
 #[derive(Debug, Args, Default, Clone, Copy)]
 pub(crate) struct CountersArgs {
-    /// Voters identified with the own constituency's ballot.
+    /// Voters identified for the home constituency's ballot.
     #[arg(long, default_value_t = 0)]
     pub(crate) identified_local: u32,
-    /// Voters identified with another constituency's ballot.
+    /// Voters identified for another constituency's ballot.
     #[arg(long, default_value_t = 0)]
     pub(crate) identified_remote: u32,
     /// Slips kept.
@@ -83,41 +84,41 @@ pub(crate) struct CountersArgs {
     /// Signatures in the paper list.
     #[arg(long, default_value_t = 0)]
     pub(crate) signatures: u32,
-    /// Ballots printed, own constituency.
+    /// Ballots printed for the home constituency.
     #[arg(long, default_value_t = 0)]
     pub(crate) printed_own: u32,
-    /// Ballots printed, other constituencies.
+    /// Ballots printed for other constituencies.
     #[arg(long, default_value_t = 0)]
     pub(crate) printed_other: u32,
     /// Printed ballots spoiled and replaced.
     #[arg(long, default_value_t = 0)]
     pub(crate) spoiled: u32,
-    /// Papers the scanner took.
+    /// Ballots accepted by the scanner.
     #[arg(long, default_value_t = 0)]
     pub(crate) scanned: u32,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct FiguresArgs {
-    /// The form's code. Without it the election's only form.
+    /// The form's code. Default: the election's only form.
     #[arg(long)]
     pub(crate) form: Option<String>,
-    /// Its version.
+    /// The form's version.
     #[arg(long, default_value_t = 1)]
     pub(crate) form_version: u32,
-    /// A line of the form; all of them, in any order.
+    /// A line of the form. Repeat for every line, in any order.
     #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
     pub(crate) lines: Vec<(String, u64)>,
     /// All lines at once, in the form's order.
     #[arg(long = "lines", value_name = "N,N,…", value_delimiter = ',', conflicts_with = "lines")]
     pub(crate) in_order: Vec<u64>,
-    /// Own counts by ballot position: the candidates, against all, invalid.
+    /// The home constituency's counts in ballot order: candidates, against all, invalid.
     #[arg(long = "counts", value_name = "N,N,…", value_delimiter = ',')]
     pub(crate) counts: Vec<u64>,
-    /// A member who holds another opinion: as with --by, or the key's id.
+    /// A dissenting member, named as for --by or by key id.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) dissenting: Vec<String>,
-    /// The scanned paper; its BLAKE3 digest is recorded.
+    /// A scan of the paper original; its BLAKE3 digest is recorded.
     #[arg(long, value_name = "FILE")]
     pub(crate) scan: Option<PathBuf>,
 }
@@ -137,132 +138,135 @@ fn parse_remote(text: &str) -> Result<(u32, Vec<u64>), String> {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DayRecord {
-    /// The unit opens: the zero report.
+    /// Open the polls at a unit and record the zero report.
     Open {
-        /// Voters on the list that the station holds.
+        /// Number of voters on the station's copy of the roll.
         #[arg(long)]
         list_total: u32,
-        /// Serial numbers in use.
+        /// Serial numbers of the equipment in use.
         #[arg(long = "equipment")]
         equipment: Vec<String>,
-        /// Seals put on.
+        /// Physical seals applied.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
-    /// Voting pauses.
+    /// Pause voting.
     Suspend {
-        /// Seals put on.
+        /// Physical seals applied.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
-    /// Voting goes on: after a pause, or, from version 2 of the rules on, in a unit that was closed too early.
+    /// Resume voting after a pause or, from rules version 2, in a unit that was closed too early.
     Resume {
-        /// Seals found.
+        /// Physical seals found.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
-    /// The connection is lost; identifications will be reported later.
+    /// Record that the connection is lost; identifications will be reported later.
     OfflineStart,
-    /// The connection is back.
+    /// Record that the connection is restored.
     OfflineEnd,
-    /// The mobile box goes out.
+    /// Record that the mobile box has left the station.
     BoxOut {
-        /// Seals put on.
+        /// Physical seals applied.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
-    /// The mobile box is back.
+    /// Record that the mobile box has returned.
     BoxIn {
-        /// Seals found.
+        /// Physical seals found.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
-    /// A piece of equipment is replaced.
+    /// Record the replacement of a piece of equipment.
     Replace {
-        /// Serial number of what goes.
+        /// Serial number of the old equipment.
         old: String,
-        /// Serial number of what comes.
+        /// Serial number of the new equipment.
         new: String,
     },
-    /// A running balance.
+    /// Record an interim balance.
     Balance {
         #[command(flatten)]
         counters: CountersArgs,
-        /// Voters on the list.
+        /// Number of voters on the roll.
         #[arg(long)]
         list_total: u32,
     },
-    /// Voting has ended: the final report.
+    /// Close the polls at a unit and record the final report.
     Close {
         #[command(flatten)]
         counters: CountersArgs,
-        /// Voters on the list.
+        /// Number of voters on the roll.
         #[arg(long)]
         list_total: u32,
-        /// The device's digest of the machine protocol that follows after the embargo.
+        /// The device's digest of the machine protocol, which is submitted after the embargo.
         #[arg(long)]
         protocol_digest: Option<Digest>,
     },
-    /// The commission closes a unit whose members cannot; it alone signs (from version 2 of the rules on).
+    /// Close a unit whose members cannot do so. The commission signs alone (from rules version 2).
     CloseUnit {
-        /// Why.
+        /// The reason.
         #[arg(long, value_enum)]
         reason: ClosureName,
     },
-    /// An identified voter got no ballot; two members sign.
+    /// Record that an identified voter received no ballot. Two members sign.
     Void {
-        /// Record of the identification.
+        /// The identification record.
         target: RecordId,
-        /// A ballot was printed, and not given out.
+        /// A ballot was printed but not issued.
         #[arg(long)]
         printed: bool,
     },
-    /// A batch of the scanner's papers, committed and not shown; the scanner's key signs.
+    /// Commit to a batch of scanned ballots without revealing the counts. The scanner's key signs.
     Batch {
-        /// Its number: from 1, without gaps.
+        /// The batch number, counting from 1 without gaps.
         #[arg(long, value_name = "N")]
         number: u32,
-        /// No other batch follows.
+        /// Mark this as the last batch.
         #[arg(long)]
         last: bool,
-        /// The counts of all batches so far: lines of batch, constituency, counts by position.
+        /// A file with the counts of all batches so far. Each line has a batch, a constituency and the counts by
+        /// position.
         #[arg(long, value_name = "FILE")]
         counts: PathBuf,
         /// The unit's seed (tamga record seed).
         #[arg(long, value_name = "FILE")]
         seed: PathBuf,
-        /// What opens the unit's cells: a secret file, begun with the first batch and carried on with each.
+        /// The unit's part: a secret file that opens its cells. It is created with the first batch and updated with
+        /// each later one.
         #[arg(long, value_name = "FILE")]
         part: PathBuf,
     },
-    /// Open the machine's count of the unit's own constituency; members sign. Audits the ledger first.
+    /// Open the machine count of the unit's home constituency. Members sign. Audits the ledger first.
     Opening {
-        /// The unit's part, with the last batch.
+        /// The unit's part, including the last batch.
         #[arg(long, value_name = "FILE")]
         part: PathBuf,
     },
-    /// Open the nation's sum of a constituency's cells that are not shown by themselves; the commission signs. Audits the ledger first.
+    /// Open the national total of a constituency's hidden cells. The commission signs. Audits the ledger first.
     Total {
-        /// Of ballot batches, or of protocols by hand.
+        /// The count to add up: ballot batches or hand protocols.
         #[arg(long, value_enum)]
         basis: TotalBasisName,
         /// The parts of all units.
         #[arg(required = true, value_name = "PART")]
         parts: Vec<PathBuf>,
     },
-    /// The unit's protocol; its hard relations have to hold, unless it is typed in from paper.
+    /// Draft a unit's protocol. Its hard control relations must hold, unless it is transcribed from paper.
     Protocol(ProtocolArgs),
-    /// A new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules version
-    /// 4).
+    /// Draft a new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules
+    /// version 4).
     Proof(ProofArgs),
     /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules
     /// version 4).
     Setup {
-        /// The commission or a territorial key signs the first two, and the members sign the others.
+        /// The fact to record. The commission or a territorial key signs the first two, and the members sign the
+        /// others.
         #[arg(value_enum)]
         setup: SetupName,
     },
-    /// A territory's summary table, added up from the audited ledger (rules version 4).
+    /// Draft a territory's summary table from the audited ledger (rules version 4).
     TerritoryTable {
         /// The territory's number.
         #[arg(long, value_name = "N")]
@@ -271,40 +275,40 @@ pub(crate) enum DayRecord {
         #[arg(long, value_name = "CODE")]
         form: Option<String>,
     },
-    /// What an observer, a member or an organisation says of a protocol.
+    /// Record a statement on a protocol by an observer, a member or an organisation.
     Countersign {
-        /// What was found.
+        /// The signer's finding.
         #[arg(value_enum)]
         finding: FindingName,
         /// The protocol's record.
         #[arg(long, value_name = "RECORD")]
         target: Option<RecordId>,
-        /// A line as it stands on the copy.
+        /// A line as it appears on the copy.
         #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
         lines: Vec<(String, u64)>,
-        /// Own counts by position as they stand on the copy.
+        /// The home constituency's counts by position, as they appear on the copy.
         #[arg(long, value_name = "N,N,…", value_delimiter = ',')]
         counts: Vec<u64>,
         /// A photograph; its BLAKE3 digest is recorded.
         #[arg(long, value_name = "FILE")]
         photo: Option<PathBuf>,
     },
-    /// A summary table of a constituency or of the nation.
+    /// Draft a constituency's or the national summary table.
     Table {
         #[command(flatten)]
         figures: FiguresArgs,
-        /// The protocols, or tables, that it sums.
+        /// The protocols or tables to add up.
         #[arg(long = "source-record", required = true, value_name = "RECORD")]
         sources: Vec<RecordId>,
     },
-    /// An event in the custody of a piece of equipment; two sign.
+    /// Record a custody event for a piece of equipment. Two people sign.
     Custody(CustodyEventArgs),
-    /// The commission ends a stage. Says first what is still missing. Audits the ledger first.
+    /// Seal a stage of the election, as the commission. First audits the ledger and lists what is still missing.
     Seal {
-        /// Which one.
+        /// The stage to seal.
         #[arg(value_enum)]
         stage: StageName,
-        /// Do not ask, even if something stays missing for good.
+        /// Do not ask for confirmation, even if something missing can never be added later.
         #[arg(long)]
         yes: bool,
     },
@@ -312,9 +316,9 @@ pub(crate) enum DayRecord {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum StageName {
-    /// The voters' roll is complete; stations can open.
+    /// The voter roll is complete; stations can open.
     Roll,
-    /// Voting is over everywhere.
+    /// Voting has ended at all stations.
     Voting,
     /// The results are final.
     Results,
@@ -326,26 +330,27 @@ pub(crate) enum StageName {
 pub(crate) struct ProtocolArgs {
     #[command(flatten)]
     pub(crate) figures: FiguresArgs,
-    /// What it rests on.
+    /// The basis of the protocol.
     #[arg(long, value_enum, default_value = "hand")]
     pub(crate) basis: BasisName,
-    /// Counts of another constituency, which are committed and not shown.
+    /// Another constituency's counts, which are committed but stay hidden.
     #[arg(long = "remote", value_name = "CONSTITUENCY=N,N,…", value_parser = parse_remote)]
     pub(crate) remote: Vec<(u32, Vec<u64>)>,
-    /// The unit's seed, from which the commitments' blindings derive: 64 hexadecimal digits. Whoever has it can open them.
+    /// The unit's seed, from which the commitments' blinding factors are derived: 64 hexadecimal digits. Anyone who has
+    /// it can open the commitments.
     #[arg(long, value_name = "FILE")]
     pub(crate) seed: Option<PathBuf>,
-    /// Where to keep what opens the protocol's cells, a secret file: the commission's sum needs it.
+    /// Output file for the secrets that open the protocol's cells. The commission needs it for the total.
     #[arg(long, value_name = "FILE", requires = "seed")]
     pub(crate) part: Option<PathBuf>,
-    /// Seals on the packed papers.
+    /// Physical seals on the packed ballots.
     #[arg(long = "seal")]
     pub(crate) seals: Vec<String>,
-    /// A member who is present: as with --by, or the key's id.
+    /// A member who is present, named as for --by or by key id.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) present: Vec<String>,
-    /// Why it corrects another: 1 arithmetic, 2 a figure in a wrong line, 3 counted again, 4 decided by a commission or a court,
-    /// 5 the paper could not be read, 6 an opening was lost, 7 another reason.
+    /// The reason for a correction: 1 arithmetic error, 2 figure in the wrong line, 3 recount, 4 decision of a
+    /// commission or court, 5 illegible paper, 6 lost opening, 7 other.
     #[arg(long, default_value_t = 0)]
     pub(crate) explanation: u32,
 }
@@ -383,9 +388,9 @@ impl From<SetupName> for Setup {
 pub(crate) enum ClosureName {
     /// The unit has no connection.
     Connection,
-    /// Its equipment failed or is lost.
+    /// The unit's equipment has failed or is lost.
     Equipment,
-    /// Too few members are there, or their keys are lost.
+    /// Too few members are present, or their keys are lost.
     Members,
     /// People were in danger.
     Danger,
@@ -432,31 +437,32 @@ pub(crate) enum FindingName {
 
 #[derive(Debug, Args)]
 pub(crate) struct CustodyEventArgs {
-    /// enter, seal, unseal, store, move, hand-over, check, deploy, take-back, lose, find, retire.
+    /// The event: enter, seal, unseal, store, move, hand-over, check, deploy, take-back, lose, find, retire.
     #[arg(value_parser = parse_event)]
     pub(crate) event: CustodyEvent,
-    /// Its serial number.
+    /// The equipment's serial number.
     #[arg(long)]
     pub(crate) serial: String,
-    /// device, printer, scanner, modem, box, mobile-box, key-carrier, other.
+    /// The kind of equipment: device, printer, scanner, modem, box, mobile-box, key-carrier, other.
     #[arg(long, value_parser = parse_item)]
     pub(crate) item: EquipmentKind,
-    /// Seals put on, or found.
+    /// Physical seals applied or found.
     #[arg(long = "seal")]
     pub(crate) seals: Vec<String>,
-    /// hand-over: who gives; as with --by, or the key's id.
+    /// For hand-over: the person handing over, named as for --by or by key id.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) from: Option<String>,
-    /// hand-over: who receives.
+    /// For hand-over: the recipient.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) to: Option<String>,
-    /// check: a point of the checklist that holds (power, battery, clock, software, connection, paper, reader, counters-zero), or all.
+    /// For check: a checklist item that passed (power, battery, clock, software, connection, paper, reader,
+    /// counters-zero), or all.
     #[arg(long = "holds", value_name = "POINT")]
     pub(crate) holds: Vec<String>,
-    /// Which store.
+    /// The storage site.
     #[arg(long = "store", value_name = "NAME", default_value = "")]
     pub(crate) store: String,
-    /// enter: the device's or scanner's key in it.
+    /// For enter: the key of the device or scanner.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) key: Option<String>,
 }

@@ -34,11 +34,11 @@ fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
         }
         ActEffect::Recount => say!(language, "orders the papers of {place} to be counted again", place),
         ActEffect::Lot { order } => {
-            let drawn = language.say("a lot gives the order");
+            let drawn = language.localize("a lot gives the order");
             format!("{place}: {drawn} {order:?}")
         }
         ActEffect::Extend { until_ms } => {
-            let longer = language.say("voting goes on until");
+            let longer = language.localize("voting goes on until");
             format!("{place}: {longer} {}", time_in_words(*until_ms))
         }
         ActEffect::Elect { positions } => {
@@ -65,7 +65,7 @@ fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
     let which = if act.issuer_number == 0 { String::new() } else { format!(" {}", act.issuer_number) };
     let appeal = match act.final_act {
         1 => language.say_as("act", "final"),
-        _ => language.say("can be appealed against"),
+        _ => language.localize("can be appealed against"),
     };
     let number = &act.number;
     let date = &act.date;
@@ -85,12 +85,12 @@ fn describe_case(scope: Scope, case: &Case, language: Language) -> String {
     };
     let state = match CaseState::from_number(case.state) {
         Some(CaseState::Filed) => language.say_as("act", "filed"),
-        Some(CaseState::Examined) => language.say("examined"),
+        Some(CaseState::Examined) => language.localize("examined"),
         Some(CaseState::Granted) => language.say_as("act", "granted"),
         Some(CaseState::Dismissed) => language.say_as("act", "dismissed"),
         Some(CaseState::Withdrawn) => language.say_as("act", "withdrawn"),
         Some(CaseState::Appealed) => language.say("appealed"),
-        None => language.say("a state that this program does not know"),
+        None => language.localize("a state that this program does not know"),
     };
     let earlier = language.say("case");
     let paper = language.say("document");
@@ -111,7 +111,7 @@ fn rotation_reason_label(reason: u8, language: Language) -> &'static str {
 
 fn describe_revocation(revocation: &KeyRevocation, language: Language) -> String {
     let keys: Vec<String> = revocation.keys.iter().map(ToString::to_string).collect();
-    let what = language.say("these keys sign nothing any more");
+    let what = language.localize("these keys sign nothing any more");
     format!("{what} ({}): {}", rotation_reason_label(revocation.reason, language), keys.join(", "))
 }
 
@@ -119,10 +119,12 @@ fn removal_reason_label(reason: u8, language: Language) -> &'static str {
     match RemovalReason::from_number(reason) {
         Some(RemovalReason::Replaced) => language.say("another node takes its place"),
         Some(RemovalReason::Lost) => language.say("its machine or its disk is lost"),
-        Some(RemovalReason::KeyCompromised) => language.say("a key of it may be in other hands"),
+        Some(RemovalReason::KeyCompromised) => language.localize("a key of it may be in other hands"),
         Some(RemovalReason::Withdrawn) => language.say("its organisation withdraws it"),
-        Some(RemovalReason::Misbehaved) => language.say("it has signed what cannot both be true, or breaks promises"),
-        None => language.say("a reason that this program does not know"),
+        Some(RemovalReason::Misbehaved) => {
+            language.localize("it has signed what cannot both be true, or breaks promises")
+        }
+        None => language.localize("a reason that this program does not know"),
     }
 }
 
@@ -159,8 +161,8 @@ fn describe_decision(decision: &Decision, language: Language) -> String {
         Decision::ClusterEpoch { number, size, sha256, blake3, voters, learners } => {
             let list = |ids: &[u32]| ids.iter().map(u32::to_string).collect::<Vec<_>>().join(", ");
             let head = say!(language, "cluster epoch {number}: the cluster begins anew from size {size}", number, size);
-            let rest =
-                language.say("every other node leaves for good; what was recorded behind that size is submitted again");
+            let rest = language
+                .localize("every other node leaves for good; what was recorded behind that size is submitted again");
             let voting = language.say("voters");
             let learning = language.say("learners");
             let voters = list(voters);
@@ -277,11 +279,11 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
             let seal = VotingSeal::of_record(record).ok()?.seal;
             Some(sealed_in_words(Stage::from_number(seal.stage)?, language))
         }
-        Kind::TotalOpening => Some(language.say("everybody will see these counts")),
+        Kind::TotalOpening => Some(language.localize("everybody will see these counts")),
         Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
         Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
             Decision::NodeRemove { .. } => {
-                Some(language.say("the node leaves for good, and its id and keys are never used again"))
+                Some(language.localize("the node leaves for good, and its id and keys are never used again"))
             }
             _ => None,
         },

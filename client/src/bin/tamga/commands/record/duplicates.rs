@@ -29,8 +29,8 @@ pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, output: &
             for RecordedAct { leaf, id, .. } in copies_left_by(&acts, &act.effect) {
                 let warning = say!(
                     output.language(),
-                    "WARNING: the act that this record sets aside has another copy at leaf {leaf} (record {id}). That \
-                     copy stays in force until a record of its own sets it aside",
+                    "WARNING: the act that this record sets aside has another copy in entry {leaf} (record {id}). \
+                     That copy stays in force until a record of its own sets it aside",
                     leaf,
                     id
                 );

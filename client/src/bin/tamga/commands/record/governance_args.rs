@@ -9,13 +9,13 @@ use tamga_ledger::kinds::{NodeRole, RemovalReason, RotationReason};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum GovernanceCommand {
-    /// Write the text of a trust policy out of the nodes and keys that are registered now.
+    /// Generate a trust policy from the currently registered nodes and keys.
     Policy(PolicyArgs),
-    /// Write a decision that waits for signatures.
+    /// Draft a decision for signing.
     Draft(GovernanceDraftArgs),
-    /// Read a decision and sign it with one organisation's record key. Needs no network.
+    /// Show a decision and sign it with one organisation's record key. Works offline.
     Sign(SignArgs),
-    /// Put the signatures of all signers together.
+    /// Combine the signatures of all signers.
     Merge(MergeArgs),
     /// Submit the signed decision and wait for the verdict.
     Submit(SubmitArgs),
@@ -25,13 +25,13 @@ pub(crate) enum GovernanceCommand {
 pub(crate) struct PolicyArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// How many organisations have to cosign; the smallest number that cannot be split if none is given.
+    /// Number of organisations that must cosign. Default: the smallest number for which any two quorums overlap.
     #[arg(long, value_name = "K")]
     pub(crate) quorum: Option<usize>,
-    /// An organisation that is left out.
+    /// An organisation to leave out of the policy.
     #[arg(long, value_name = "ORGANISATION")]
     pub(crate) without: Vec<String>,
-    /// Where to write the text.
+    /// Output file for the policy.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -49,113 +49,114 @@ pub(crate) struct GovernanceDraftArgs {
 pub(crate) struct DecisionCommonArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// An organisation that will sign; the first is the record's author. Enough for the trust policy's quorum.
+    /// A signing organisation; the first is the record's author. The signers must form a quorum under the trust policy.
     #[arg(long, required = true, value_name = "ORGANISATION")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
     pub(crate) numbering: NumberingArgs,
-    /// Where to write the draft.
+    /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DecisionKind {
-    /// A node joins.
+    /// Add a node.
     Add {
-        /// Its organisation, which has to be among the signers.
+        /// The node's organisation, which must be among the signers.
         #[arg(long)]
         organisation: String,
-        /// What it is to be; learners are promoted later, by another decision.
+        /// The node's role. A learner can be promoted later by another decision.
         #[arg(long)]
         role: NodeRoleName,
-        /// Its public.json.
+        /// The node's public.json.
         #[arg(long, value_name = "FILE")]
         keys: PathBuf,
     },
-    /// A node is promoted or demoted.
+    /// Promote or demote a node.
     Role {
-        /// Which.
+        /// The node's id.
         #[arg(long)]
         node: u32,
-        /// What it is to be.
+        /// The node's new role.
         #[arg(long)]
         role: NodeRoleName,
     },
-    /// A node leaves for good.
+    /// Remove a node permanently.
     Remove {
-        /// Which.
+        /// The node's id.
         #[arg(long)]
         node: u32,
-        /// Why.
+        /// The reason.
         #[arg(long)]
         reason: RemovalReasonName,
     },
-    /// A node gets other keys; its organisation has to be among the signers.
+    /// Replace a node's keys. Its organisation must be among the signers.
     Rotate {
-        /// Its new public.json; keys that stay are repeated.
+        /// The node's new public.json, including any keys that do not change.
         #[arg(long, value_name = "FILE")]
         keys: PathBuf,
-        /// Why.
+        /// The reason.
         #[arg(long)]
         reason: RotationReasonName,
     },
-    /// An organisation gets another record key, another standby key, or both.
+    /// Replace an organisation's record key, standby key or both.
     OrganisationKeys {
-        /// Which.
+        /// The node's id.
         #[arg(long)]
         organisation: String,
-        /// Its record.key from now on: it signs that it is there. Its secret half is read and not sent anywhere.
+        /// The organisation's new record.key, which signs a proof of possession. The secret key is read but never sent
+        /// anywhere.
         #[arg(long, value_name = "FILE")]
         record_key: PathBuf,
         #[command(flatten)]
         passphrase: PassphraseArgs,
-        /// Its standby cosigner's public key, if that changes.
+        /// The public key of the organisation's standby cosigner, if it changes.
         #[arg(long, value_name = "KEY")]
         standby: Option<PublicKey>,
-        /// Why.
+        /// The reason.
         #[arg(long)]
         reason: RotationReasonName,
     },
-    /// Keys of devices, scanners, members or the registry are taken back. The commission alone may sign this too.
+    /// Revoke keys of devices, scanners, members or the registry. The commission may also sign this alone.
     Revoke {
         /// A key id: 32 hexadecimal digits.
         #[arg(long = "key", required = true, value_name = "ID")]
         keys: Vec<KeyId>,
-        /// Why.
+        /// The reason.
         #[arg(long)]
         reason: RotationReasonName,
     },
-    /// The cluster begins anew from the last published size that the source shows, on the nodes named; every other node leaves
-    /// for good. Not submitted: each node named is given the record with `tamga-node recover`.
+    /// Restart the cluster on the listed nodes, from the last published size that the source shows. All other nodes are
+    /// removed permanently. Do not submit this record: give it to each listed node with `tamga-node recover`.
     ClusterEpoch {
-        /// A node that goes on as a voter; its ledger reaches that size.
+        /// A node that continues as a voter. Its ledger must reach the last published size.
         #[arg(long = "voter", required = true, value_name = "ID")]
         voters: Vec<u32>,
-        /// A node that goes on as a learner.
+        /// A node that continues as a learner.
         #[arg(long = "learner", value_name = "ID")]
         learners: Vec<u32>,
     },
-    /// The programs that nodes should run: what nodes state about themselves is held against it. Only in elections founded under
-    /// version 2 of the rules or a later one.
+    /// Approve the release that nodes should run. The nodes' own reports are checked against it. Needs rules version 2
+    /// or later.
     Release {
-        /// Its version, like 2.0.0.
+        /// The release's version, such as 2.0.0.
         version: String,
-        /// An executable of it; its SHA-256 is recorded.
+        /// An executable of the release; its SHA-256 is recorded.
         #[arg(long = "program", value_name = "FILE")]
         programs: Vec<PathBuf>,
-        /// The SHA-256 of one that is not at hand.
+        /// The SHA-256 of an executable that you do not have locally.
         #[arg(long = "digest", value_name = "SHA256", required_unless_present = "programs")]
         digests: Vec<Digest>,
     },
     /// Confirm that the ledger's latest step back in time corrected a clock that was ahead (rules version 4).
     ConfirmClock {
-        /// The leaf whose time stepped back.
+        /// The number of the entry whose time stepped back.
         leaf: u64,
     },
-    /// Another trust policy.
+    /// Replace the trust policy.
     Policy {
-        /// Its text; `tamga record policy` writes one.
+        /// The new policy's text, as generated by `tamga record policy`.
         #[arg(long, value_name = "FILE")]
         file: PathBuf,
     },

@@ -10,11 +10,11 @@ use tamga_ledger::kinds::ACT_NUMBER_BYTES_MAX;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ActCommand {
-    /// Write an act that waits for signatures.
+    /// Draft a legal act for signing.
     Draft(Box<ActDraftArgs>),
-    /// Read an act and sign it with one organisation's record key. Needs no network.
+    /// Show an act and sign it with one organisation's record key. Works offline.
     Sign(SignArgs),
-    /// Put the signatures of all signers together.
+    /// Combine the signatures of all signers.
     Merge(MergeArgs),
     /// Submit the signed act and wait for the verdict.
     Submit(SubmitArgs),
@@ -22,11 +22,11 @@ pub(crate) enum ActCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CaseCommand {
-    /// Write a step of a case that waits for its signature.
+    /// Draft a step in a case for signing.
     Draft(Box<CaseDraftArgs>),
-    /// Read a step and sign it. Needs no network.
+    /// Show a step in a case and sign it. Works offline.
     Sign(SignArgs),
-    /// Put the signature to it.
+    /// Attach the signature to the draft.
     Merge(MergeArgs),
     /// Submit the signed step and wait for the verdict.
     Submit(SubmitArgs),
@@ -50,8 +50,8 @@ pub(crate) struct ActDraftArgs {
 pub(crate) struct ActCommonArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// An organisation that will sign; the first is the author. The commission alone, as without this option, or enough for the
-    /// trust policy's quorum.
+    /// A signing organisation; the first is the author. Either the commission signs alone (the default), or a quorum
+    /// under the trust policy signs.
     #[arg(long, value_name = "ORGANISATION")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]
@@ -60,28 +60,29 @@ pub(crate) struct ActCommonArgs {
     pub(crate) duplicates: DuplicateArgs,
     #[command(flatten)]
     pub(crate) about: ScopeArgs,
-    /// The act's number as its issuer gave it.
+    /// The act's number, as assigned by its issuer.
     #[arg(long, value_parser = parse_act_number)]
     pub(crate) number: String,
-    /// The act's date, 2025-12-05.
+    /// The act's date, such as 2025-12-05.
     #[arg(long, value_parser = tamga_client::author::iso_date)]
     pub(crate) date: String,
-    /// Who issued it.
+    /// The body that issued the act.
     #[arg(long, value_enum)]
     pub(crate) issuer: IssuerName,
-    /// Which one, where there are several.
+    /// The issuer's number, if there are several of its kind.
     #[arg(long, default_value_t = 0)]
     pub(crate) issuer_number: u32,
     /// The act's document; its BLAKE3 digest is recorded.
     #[arg(long, value_name = "FILE")]
     pub(crate) document: PathBuf,
-    /// From when on: 20:45 today, or 2026-12-18 20:45; by the clock of Bishkek. Without it from its own entry on.
+    /// The time at which the act takes effect, in Bishkek time: 20:45 (today) or 2026-12-18 20:45. Default: when it is
+    /// recorded.
     #[arg(long, value_name = "TIME", alias = "effective-ms", value_parser = parse_time_or_zero)]
     pub(crate) effective: Option<TypedTime>,
-    /// No appeal is possible any more.
+    /// Mark the act as final, with no further appeal.
     #[arg(long = "final")]
     pub(crate) final_act: bool,
-    /// Where to write the draft.
+    /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -127,62 +128,61 @@ impl From<IssuerName> for tamga_ledger::kinds::Issuer {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ActKind {
-    /// The vote in the constituency, at the station or in the unit is void.
+    /// Annul the vote in a constituency, station or unit.
     Annul,
-    /// An earlier act has no effect any more.
+    /// Cancel an earlier act.
     Cancel {
-        /// Id of its record.
+        /// The record id of the earlier act.
         act: RecordId,
     },
-    /// An earlier act has no effect until this one is cancelled.
+    /// Suspend an earlier act until this one is cancelled.
     Suspend {
-        /// Id of its record.
+        /// The record id of the earlier act.
         act: RecordId,
     },
-    /// A candidate is struck out: votes for them do not count.
+    /// Remove a candidate; votes for them do not count.
     Strike {
         /// Ballot position.
         position: u32,
     },
-    /// A candidate withdraws, or gives the seat back.
+    /// Record that a candidate withdraws or gives up their seat.
     Withdraw {
         /// Ballot position.
         position: u32,
     },
-    /// The papers of the station or unit are to be counted again.
+    /// Order a recount at a station or unit.
     Recount,
-    /// A lot was drawn between candidates with equally many votes.
+    /// Record the drawing of lots between tied candidates.
     Lot {
         /// Ballot positions in the order drawn.
         #[arg(required = true, num_args = 2..)]
         order: Vec<u32>,
     },
-    /// Voting at the station or unit goes on for longer.
+    /// Extend voting at a station or unit.
     Extend {
-        /// Until when: 20:45 on the station's day of voting, or 2026-12-18 20:45; by the clock of Bishkek.
+        /// The new closing time, in Bishkek time: 20:45 (on the station's election day) or 2026-12-18 20:45.
         #[arg(value_name = "TIME")]
         until: TypedTime,
     },
-    /// These candidates are declared elected.
+    /// Declare candidates elected.
     Elect {
         /// Ballot positions.
         #[arg(required = true, num_args = 1..)]
         positions: Vec<u32>,
     },
-    /// A vacant seat goes to another candidate.
+    /// Give a vacant seat to another candidate.
     Succeed {
-        /// Ballot position of who held it.
+        /// Ballot position of the candidate who held the seat.
         vacated: u32,
-        /// Ballot position of who gets it.
+        /// Ballot position of the candidate who takes the seat.
         successor: u32,
     },
-    /// A unit may have more ballots than the voters it admitted would explain. Two organisations sign (rules version
-    /// 4).
+    /// Allow a unit more ballots than its admitted voters account for. Two organisations sign (rules version 4).
     RaiseCapacity {
         /// The constituency that the ballots belong to.
         #[arg(long = "for", value_name = "CONSTITUENCY")]
         for_constituency: u32,
-        /// The number of ballots that the unit may have for it.
+        /// The number of ballots that the unit may have for that constituency.
         #[arg(long, value_name = "N")]
         ballots: u32,
     },
@@ -192,8 +192,8 @@ pub(crate) enum ActKind {
 pub(crate) struct CaseDraftArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// Who opens or decides it: an organisation's name, a member's or an observer's (the file NAME.request is here), or a
-    /// public key.
+    /// The party that opens or decides the case: an organisation's name, a member's or observer's name (if NAME.request
+    /// is in the current folder) or a public key.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) by: String,
     #[command(flatten)]
@@ -202,28 +202,28 @@ pub(crate) struct CaseDraftArgs {
     pub(crate) duplicates: DuplicateArgs,
     #[command(flatten)]
     pub(crate) about: ScopeArgs,
-    /// What kind of case.
+    /// The kind of case.
     #[arg(long, value_enum, default_value = "complaint")]
     pub(crate) category: CaseCategory,
-    /// The step.
+    /// The step in the case.
     #[arg(long, value_enum)]
     pub(crate) state: CaseStep,
-    /// Id of the record that opened the case; not for filing.
+    /// Id of the record that opened the case; omit it when filing.
     #[arg(long, value_name = "RECORD")]
     pub(crate) opened_by: Option<RecordId>,
-    /// By when it has to be decided: 2026-12-18 20:45, by the clock of Bishkek.
+    /// The deadline for a decision, in Bishkek time, such as 2026-12-18 20:45.
     #[arg(long, value_name = "TIME", alias = "deadline-ms", value_parser = parse_time_or_zero)]
     pub(crate) deadline: Option<TypedTime>,
-    /// Id of the record it is about.
+    /// Id of the record that the case concerns.
     #[arg(long, value_name = "RECORD")]
     pub(crate) target: Option<RecordId>,
-    /// Id of the act that decides it.
+    /// Id of the act that decides the case.
     #[arg(long, value_name = "RECORD")]
     pub(crate) act: Option<RecordId>,
     /// The document or photograph; its BLAKE3 digest is recorded.
     #[arg(long, value_name = "FILE")]
     pub(crate) document: PathBuf,
-    /// Where to write the draft.
+    /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }

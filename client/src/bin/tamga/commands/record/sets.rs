@@ -339,7 +339,7 @@ impl RecordOutcome {
             Some(verdict) => translate_verdict(verdict, language),
             None => language.say("not sent yet").to_owned(),
         };
-        let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "leaf")));
+        let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "entry")));
         format!("{}, {kind}{}: {verdict}", place_in_words(self.scope, language), leaf.unwrap_or_default())
     }
 }
@@ -351,7 +351,7 @@ impl SetOutcome {
         let text = || match (held_until, self.published) {
             (Some(end_ms), _) => {
                 let reason = describe_failure(&embargo_error(end_ms), language);
-                say!(language, "{reason}. Submit the same file again then", reason)
+                say!(language, "{reason}. Then submit the same file again", reason)
             }
             (None, Some(size)) => say!(language, "  published: the checkpoint of size {size} covers them", size),
             (None, None) => format!("  {}", language.say("not published yet")),

@@ -8,17 +8,17 @@ use std::path::PathBuf;
 /// if several people draft at the same time.
 #[derive(Debug, Args)]
 pub(crate) struct NumberingArgs {
-    /// The author's record number, for work without a node: above every number that the author has used.
+    /// The author's record number, for use without a node. It must exceed every number that the author has used.
     #[arg(long, value_name = "N")]
     pub(crate) sequence: Option<u64>,
-    /// The record.key of one who will sign, if it is at hand: signs the request for a number. Requests without a
-    /// signature share a smaller supply, which strangers can use up.
+    /// A signer's record.key, if available, to sign the request for a record number. Unsigned requests draw on a
+    /// smaller shared pool, which anyone can exhaust.
     #[arg(long, value_name = "FILE", conflicts_with = "sequence")]
     pub(crate) reserve_with: Option<PathBuf>,
-    /// The record.key of every signer, if all are at hand: the draft is also signed and submitted.
+    /// The record.key of every signer, to sign and submit the draft immediately.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) submit_with: Vec<PathBuf>,
-    /// With --submit-with: do not ask before what cannot be undone.
+    /// With --submit-with: do not ask for confirmation of an irreversible step.
     #[arg(long)]
     pub(crate) yes: bool,
     #[command(flatten)]
@@ -42,7 +42,7 @@ pub(crate) struct SignArgs {
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// Where to write the signature. Without it beside the draft, where `merge` finds it.
+    /// Output file for the signature. Default: next to the draft, where `merge` finds it.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
@@ -51,29 +51,29 @@ pub(crate) struct SignArgs {
 pub(crate) struct MergeArgs {
     /// The draft.
     pub(crate) draft: PathBuf,
-    /// The signatures of all signers. Without them those beside the draft.
+    /// The signatures of all signers. Default: those next to the draft.
     pub(crate) shares: Vec<PathBuf>,
-    /// Where to write the record. Without it beside the draft, with the ending .record.
+    /// Output file for the record. Default: next to the draft, with the extension .record.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct SubmitArgs {
-    /// The signed record; or a draft, with the key of each signer.
+    /// The signed record, or a draft if you give every signer's key.
     pub(crate) record: PathBuf,
     #[command(flatten)]
     pub(crate) place: SourceArgs,
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
-    /// A draft: the record.key of a signer. Where all keys are at hand, the draft is signed and submitted at once.
+    /// For a draft: a signer's record.key. If all keys are given, the draft is signed and submitted immediately.
     #[arg(long = "key", value_name = "FILE")]
     pub(crate) keys: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
     #[command(flatten)]
     pub(crate) duplicates: DuplicateArgs,
-    /// Do not ask before what cannot be undone.
+    /// Do not ask for confirmation of an irreversible step.
     #[arg(long)]
     pub(crate) yes: bool,
 }

@@ -173,11 +173,11 @@ fn not_signed_error(bytes: &[u8], error: impl Display) -> Failure {
 fn format_verdict(content: &SubmitOutput, language: Language) -> String {
     let SubmitOutput { record, node, leaf, verdict, .. } = content;
     let leaf_in_words = match leaf {
-        Some(leaf) => format!("{} {leaf}", language.say_as("submit", "leaf")),
-        None => language.say("no leaf").to_owned(),
+        Some(leaf) => format!("{} {leaf}", language.say_as("submit", "entry")),
+        None => language.say("no entry number").to_owned(),
     };
     let name = language.say_as("prove", "record");
-    let by = language.say("by the word of node");
+    let by = language.say("according to node");
     let verdict = translate_verdict(verdict, language);
     format!("{name} {record}\n  {leaf_in_words}, {by} {node}: {verdict}")
 }

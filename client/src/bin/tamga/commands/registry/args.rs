@@ -11,22 +11,26 @@ use tamga_tables::read::Format;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RollCommand {
-    /// Turn a table of voters into roll leaves by station. Exit codes: 0 imported, 1 faults and nothing imported, 2 could not.
+    /// Convert a table of voters into a roll for each station. Exit codes: 0 imported, 1 errors found and nothing
+    /// imported, 2 could not run.
     Import(RollImportArgs),
     /// Show an imported roll: voters by station.
     Show {
-        /// What `tamga roll import` wrote.
+        /// The file written by `tamga roll import`.
         roll: PathBuf,
     },
-    /// Submit the records of an imported roll, signed by the registry. Exit codes: 0 all accepted, 1 not all, 2 could not.
+    /// Submit the records of an imported roll, signed by the registry. Exit codes: 0 all accepted, 1 not all, 2 could
+    /// not run.
     Submit(RollSubmitArgs),
-    /// Amend the rolls in the ledger until they are an imported roll. Who is not on it is struck off. Exit codes as
-    /// with `submit`.
+    /// Amend the rolls in the ledger to match an imported roll. Voters who are not on it are removed. Exit codes are
+    /// the same as for `submit`.
     Amend(RollAmendArgs),
-    /// Is a voter on the roll, and where? The personal number is read from the input. Exit codes: 0 yes, 1 no, 2 could not.
+    /// Look up a voter's station in an imported roll. Reads the personal number from standard input. Exit codes: 0
+    /// listed, 1 not listed, 2 could not check.
     Find(RollFindArgs),
-    /// Ask the nodes, signed by the registry, whether a voter is on the roll, where, and admitted already. The personal number is read from
-    /// the input; only the registry's key may ask. Exit codes: 0 listed, 1 not listed, 2 could not.
+    /// Ask the nodes whether a voter is on the roll, at which station, and whether they have been admitted. Reads the
+    /// personal number from standard input. The query must be signed with the registry's key. Exit codes: 0 listed, 1
+    /// not listed, 2 could not check.
     Listed(RollListedArgs),
 }
 
@@ -37,13 +41,13 @@ pub(crate) struct TagKeyArgs {
     /// The registry's half of the tag key: a file from `tamga registry tag-key`, or 64 hexadecimal digits.
     #[arg(long, value_name = "FILE")]
     pub(crate) registry_key: PathBuf,
-    /// The commission's half.
+    /// The commission's half of the tag key.
     #[arg(long, value_name = "FILE")]
     pub(crate) commission_key: PathBuf,
-    /// A file with the passphrase of the registry's half. Without it: TAMGA_PASSPHRASE, or the terminal.
+    /// A file with the passphrase of the registry's half. Default: TAMGA_PASSPHRASE, or a prompt in the terminal.
     #[arg(long, value_name = "FILE")]
     pub(crate) registry_passphrase_file: Option<PathBuf>,
-    /// A file with the passphrase of the commission's half. Without it: TAMGA_PASSPHRASE, or the terminal.
+    /// A file with the passphrase of the commission's half. Default: TAMGA_PASSPHRASE, or a prompt in the terminal.
     #[arg(long, value_name = "FILE")]
     pub(crate) commission_passphrase_file: Option<PathBuf>,
 }
@@ -53,10 +57,10 @@ pub(crate) struct TagKeyArgs {
 pub(crate) struct VoterTableArgs {
     #[command(flatten)]
     sheet: InputSheetArgs,
-    /// Which column has the personal numbers, by its heading or number, in a table with other columns, too.
+    /// The heading or number of the column with personal numbers, if the table has other columns too.
     #[arg(long, value_name = "COLUMN", requires = "station_column")]
     pin_column: Option<String>,
-    /// Which column has the stations' numbers.
+    /// The column with station numbers.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
     station_column: Option<String>,
     /// Confirm that a column which is not read does not matter. Give its heading or number; may be repeated.
@@ -77,38 +81,39 @@ impl VoterTableArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct RollImportArgs {
-    /// The table: CSV, .xlsx or .ods with the columns `pin` and `station`, one voter a row.
+    /// The table: CSV, .xlsx or .ods with the columns `pin` and `station`, one voter per row.
     #[arg(value_name = "TABLE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
     pub(crate) input: VoterTableArgs,
     #[command(flatten)]
     pub(crate) keys: TagKeyArgs,
-    /// What `tamga roll import` wrote from other tables: its voters come first, and nobody may be on two rolls.
+    /// A roll that `tamga roll import` wrote from other tables. Its voters come first, and no voter may be on two
+    /// rolls.
     #[arg(long = "continue", value_name = "FILE")]
     pub(crate) earlier: Option<PathBuf>,
-    /// The election's definition: stations without a roll in it are faults.
+    /// The election definition. A station that has no roll under it is reported as an error.
     #[arg(long, value_name = "DIR|FILE|CODE")]
     pub(crate) definition: Option<PathBuf>,
-    /// Make the two keys, if they are not there. Only for a definition that is a rehearsal: otherwise each of the two holders makes
-    /// one.
+    /// Create the two keys if they are missing. Only for a rehearsal's definition: in a real election, each owner
+    /// creates their own key.
     #[arg(long, requires = "definition")]
     pub(crate) new_keys: bool,
-    /// Where to write the imported roll.
+    /// Output file for the imported roll.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct RollSubmitArgs {
-    /// What `tamga roll import` wrote.
+    /// The file written by `tamga roll import`.
     pub(crate) roll: PathBuf,
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// Version of the list.
+    /// The roll's version.
     #[arg(long, default_value_t = 1, value_name = "N")]
     pub(crate) list_version: u32,
-    /// Do not ask before what cannot be undone.
+    /// Do not ask for confirmation of an irreversible step.
     #[arg(long)]
     pub(crate) yes: bool,
     #[command(flatten)]
@@ -117,24 +122,24 @@ pub(crate) struct RollSubmitArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct RollAmendArgs {
-    /// The roll as it is to be: what `tamga roll import` wrote from the corrected table.
+    /// The corrected roll, written by `tamga roll import` from the corrected table.
     pub(crate) roll: PathBuf,
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// Why.
+    /// The reason.
     #[arg(long, value_enum)]
     pub(crate) basis: AmendmentBasisName,
-    /// The table has only voters to be added: nobody is struck off.
+    /// Only add the voters in the table, and remove nobody.
     #[arg(long)]
     pub(crate) add_only: bool,
-    /// How many voters are struck off in all: has to be repeated where it is more than 0.5 % of a station, and more
-    /// than one.
+    /// Confirm the total number of voters to be removed. Required if a station loses more than one voter and more than
+    /// 0.5 % of its roll.
     #[arg(long, value_name = "N")]
     pub(crate) strikes: Option<usize>,
-    /// Only show what would be struck off and added.
+    /// Only show what would be removed and added.
     #[arg(long)]
     pub(crate) dry_run: bool,
-    /// The document that orders it; its BLAKE3 digest is recorded.
+    /// The document that orders the amendment; its BLAKE3 digest is recorded.
     #[arg(long, value_name = "FILE")]
     pub(crate) document: Option<PathBuf>,
     #[command(flatten)]
@@ -152,7 +157,7 @@ pub(crate) enum AmendmentBasisName {
 
 #[derive(Debug, Args)]
 pub(crate) struct RollFindArgs {
-    /// What `tamga roll import` wrote.
+    /// The file written by `tamga roll import`.
     pub(crate) roll: PathBuf,
     #[command(flatten)]
     pub(crate) keys: TagKeyArgs,
@@ -162,14 +167,15 @@ pub(crate) struct RollFindArgs {
 pub(crate) struct RollListedArgs {
     #[command(flatten)]
     pub(crate) location: VoterStationArgs,
-    /// https://host:port or http://host:port of a node or mirror, or the folder of a copy: who the nodes are is read there.
+    /// https://host:port or http://host:port of a node or mirror, or the folder of a copy, from which to read the list
+    /// of nodes.
     #[arg(value_name = "URL|DIR")]
     pub(crate) source: String,
     #[command(flatten)]
     pub(crate) keys: TagKeyArgs,
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
-    /// The registry's record.key, which signs the question.
+    /// The registry's record.key, which signs the query.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
@@ -179,19 +185,19 @@ pub(crate) struct RollListedArgs {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 pub(crate) struct VoterStationArgs {
-    /// What `tamga roll import` wrote: the voter's station is found in it.
+    /// The file written by `tamga roll import`, used to find the voter's station.
     #[arg(long, value_name = "FILE")]
     pub(crate) roll: Option<PathBuf>,
-    /// The station on whose roll the voter is looked for.
+    /// The station whose roll to search.
     #[arg(long, value_name = "N")]
     pub(crate) station: Option<u32>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RegistryCommand {
-    /// Seal a station's own voters for its device, so that it can identify them without a line.
+    /// Create a station's offline voter list, encrypted for its device.
     Pack(Box<RegistryPackArgs>),
-    /// Attest voters to the stations' devices (docs/REGISTRY.md).
+    /// Serve voter attestations to the stations' devices (docs/guides/registry.md).
     Serve(Box<RegistryServeArgs>),
     /// Create one half of the tag key, encrypted with a passphrase.
     TagKey(RegistryTagKeyArgs),
@@ -204,7 +210,7 @@ pub(crate) struct RegistryTagKeyArgs {
     pub(crate) from: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// Where to write the key. An existing file is never replaced.
+    /// Output file for the key. An existing file is never replaced.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -218,25 +224,26 @@ pub(crate) struct RegistryPackArgs {
     pub(crate) input: VoterTableArgs,
     #[command(flatten)]
     pub(crate) keys: TagKeyArgs,
-    /// The device's card (tamga station card).
+    /// The device's key card (tamga station card).
     #[arg(long, value_name = "FILE")]
     pub(crate) card: PathBuf,
-    /// A table with the columns `pin` and `name`, so that the station can print its voters' list.
+    /// A table with the columns `pin` and `name`, so that the station can print its voter list.
     #[arg(long, value_name = "FILE")]
     pub(crate) names: Option<PathBuf>,
-    /// The registry's record.key, which signs the pack. Without it the pack is unsigned, as older stations need it.
+    /// The registry's record.key, which signs the offline voter list. Omit it for older stations, which need an
+    /// unsigned list.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// Where to write the pack.
+    /// Output file for the offline voter list.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct RegistryServeArgs {
-    /// What `tamga roll import` wrote.
+    /// The file written by `tamga roll import`.
     pub(crate) roll: PathBuf,
     /// A pinned election's name, the address of a node or mirror, or the folder of a copy. Keys, revocations and roll
     /// amendments are read from it while the server runs.
@@ -255,16 +262,16 @@ pub(crate) struct RegistryServeArgs {
     /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
-    /// Where the server keeps its TLS key. Made if it is not there.
+    /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
-    /// Where it listens.
+    /// The address to listen on.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
     pub(crate) listen: SocketAddr,
     /// A loopback address for /healthz, /readyz and /metrics.
     #[arg(long, value_name = "ADDRESS:PORT")]
     pub(crate) admin: Option<SocketAddr>,
-    /// Refuse unsigned requests in a rehearsal with --card. In all other cases they are always refused.
+    /// Reject unsigned requests in a rehearsal with --card. In all other cases they are always rejected.
     #[arg(long)]
     pub(crate) require_signatures: bool,
     /// How many voters one device may look up per minute.

@@ -52,7 +52,9 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
         None => {
             write_file(disk, out, &encrypted)?;
             output.print_notice(
-                output.language().say("Warning: the pack is not signed. Add --key with the registry's record.key."),
+                output
+                    .language()
+                    .say("Warning: the offline voter list is not signed. Add --key with the registry's record.key."),
             );
         }
     }
@@ -72,7 +74,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
         let file = out.display();
         say!(
             output.language(),
-            "{voters} voters of station {station}, sealed for its device: {file}",
+            "Offline voter list of station {station}, encrypted for its device (voters: {voters}): {file}",
             voters,
             station,
             file

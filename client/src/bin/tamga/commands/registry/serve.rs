@@ -214,7 +214,7 @@ impl ServiceInfo {
                 registry
             )
         } else {
-            say!(language, "Attests voters of a rehearsal. Stations use: --registry {registry}", registry)
+            say!(language, "Attesting voters for a rehearsal. Stations use: --registry {registry}", registry)
         };
         if let Some(admin) = &self.admin {
             text += &format!("\nhttp://{admin}/readyz\nhttp://{admin}/metrics");

@@ -51,14 +51,14 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
 /// Builds a table with a row for each anomalous entry, followed by a row for each incomplete unit.
 fn build_table(anomalies: &Anomalies, definition: &Definition, language: Language) -> Table {
     let columns = [
-        Column::from(language.say("Title of the station")).name(),
-        Column::from(language.say("What")).name(),
+        Column::from(language.say("Station name")).name(),
+        Column::from(language.say("Description")).name(),
         Column::from(language.say("Station")),
         Column::from(language.say("Unit")),
         Column::from(language.say("Time")),
         Column::from(language.say("Code")),
         Column::from(language.say("Entry")).proof(),
-        Column::from(language.say("Explained by the entries")).proof(),
+        Column::from(language.say("Explained by entries")).proof(),
     ];
     let mut sheet = Table::new(language.say("Anomalies"), language, columns);
     let title = |station: Option<u32>| {
@@ -105,7 +105,7 @@ fn format_detail(one: &AnomalyFinding) -> String {
 const fn incomplete_units(anomalies: &Anomalies, language: Language) -> [(&'static str, &Vec<String>); 4] {
     [
         (language.say("never opened"), &anomalies.never_opened),
-        (language.say("opened and not closed"), &anomalies.never_closed),
+        (language.say("opened but not closed"), &anomalies.never_closed),
         (language.say("without a hand protocol"), &anomalies.without_hand_protocol),
         (language.say("still offline"), &anomalies.still_offline),
     ]
@@ -128,7 +128,7 @@ fn format_anomalies(content: &AnomaliesOutput, language: Language) -> String {
                 [] => String::new(),
                 leaves => format!("; {}", describe_explanation(leaves, language)),
             };
-            let leaf = language.say("leaf");
+            let leaf = language.say("entry");
             let _ = writeln!(text, "  {leaf} {:>9}  {place}  {}{detail}{explained}", one.leaf, one.code);
         }
         let shown = group.findings.len() as u64;
@@ -140,9 +140,9 @@ fn format_anomalies(content: &AnomaliesOutput, language: Language) -> String {
         let _ = writeln!(text, "{} {what}: {} ({})", language.say("Units"), units.len(), units.join(", "));
     }
     if !anomalies.on_two_rolls.is_empty() {
-        let what = language.say("Voters on two rolls (leaf: stations)");
+        let what = language.say("Voters on two rolls (roll value: stations)");
         let _ = writeln!(text, "{what}: {}", anomalies.on_two_rolls.join("; "));
     }
-    text += language.say("\nNobody is accused by this: each line names the entry to look at.");
+    text += language.say("\nThis list accuses nobody: each line only points to an entry worth checking.");
     text
 }

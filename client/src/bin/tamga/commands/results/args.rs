@@ -9,7 +9,7 @@ use tamga_client::author::TypedTime;
 pub(crate) struct CustodyArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// Only this piece, from its first event on. Exit code 1 if nothing is known of it.
+    /// Show the full history of this piece of equipment only. Exit code 1 if it is unknown.
     #[arg(long)]
     pub(crate) serial: Option<String>,
 }
@@ -20,13 +20,13 @@ pub(crate) struct ResultsArgs {
     pub(crate) place: SourceArgs,
     #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
-    /// What the ledger said when it had so many entries.
+    /// Show the state of the ledger when it had this many entries.
     #[arg(long, value_name = "N", conflicts_with = "before")]
     pub(crate) size: Option<u64>,
-    /// What the ledger said before the entry at this leaf, for example before a court's decision.
+    /// Show the state of the ledger just before this entry, for example before a court decision.
     #[arg(long, value_name = "LEAF")]
     pub(crate) before: Option<u64>,
-    /// What has changed since this time, and by which acts: `21:00`, or with a date.
+    /// Show the changes since this time, and the acts that caused them: `21:00`, optionally with a date.
     #[arg(long, value_name = "TIME", conflicts_with_all = ["size", "before", "out"])]
     pub(crate) since: Option<TypedTime>,
     /// Only this constituency, with its stations and units.
@@ -35,7 +35,7 @@ pub(crate) struct ResultsArgs {
     /// Only this region or district: its turnout, its shown counts and its units.
     #[arg(long, value_name = "N", conflicts_with = "since")]
     pub(crate) territory: Option<u32>,
-    /// List so many of the largest differences between machine and hand.
+    /// List this many of the largest differences between the machine and hand counts.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub(crate) differences: usize,
     #[command(flatten)]
@@ -51,7 +51,7 @@ pub(crate) struct UnitArgs {
     /// The station.
     #[arg(long, value_name = "N")]
     pub(crate) station: u32,
-    /// Its unit: 1 the hall, mobile boxes follow.
+    /// The station's unit: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,
 }
@@ -72,7 +72,7 @@ pub(crate) struct AnomaliesArgs {
     pub(crate) place: SourceArgs,
     #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
-    /// How many entries of each kind are listed; all are counted, and all stand in the table of --out.
+    /// How many entries of each kind to list. All are counted, and all are written to the --out table.
     #[arg(long, value_name = "N", default_value_t = 20)]
     pub(crate) listed: usize,
     #[command(flatten)]
@@ -88,8 +88,8 @@ pub(crate) struct ExportArgs {
     /// The folder to write into.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: PathBuf,
-    /// Write tables that a double click opens rightly on Kyrgyz and Russian computers: semicolons between the columns, and a
-    /// mark in front that says UTF-8. Without it they are plain CSV, for programs.
+    /// Write CSV for spreadsheet programs with Kyrgyz or Russian regional settings: semicolon separators and a UTF-8
+    /// byte order mark. Default: plain CSV.
     #[arg(long)]
     pub(crate) spreadsheet: bool,
 }

@@ -56,7 +56,7 @@ const fn status_label(stand: CustodyStatus, language: Language) -> &'static str 
     match stand {
         CustodyStatus::Held => language.say("held"),
         CustodyStatus::Stored => language.say_as("custody", "stored"),
-        CustodyStatus::Moving => language.say("on its way"),
+        CustodyStatus::Moving => language.say("in transit"),
         CustodyStatus::Deployed => language.say_as("custody", "deployed"),
         CustodyStatus::Lost => language.say("lost"),
         CustodyStatus::Retired => language.say_as("custody", "retired"),
@@ -89,10 +89,10 @@ fn format_inventory(checkpoint: &CheckpointView, content: &Inventory, language: 
             let _ = writeln!(text, "! {what}: {}", serials.join(", "));
         }
     };
-    warn(language.say("lost, and the key is still valid"), content.lost_and_valid.clone());
-    warn(language.say("deployed, and not in use there"), content.unused.clone());
+    warn(language.say("lost, but its key is still valid"), content.lost_and_valid.clone());
+    warn(language.say("deployed, but not in use there"), content.unused.clone());
     warn(
-        language.say("in use, and not deployed there"),
+        language.say("in use, but not recorded as deployed there"),
         content.unknown.iter().map(|(unit, serial)| format!("{serial} ({unit})")).collect(),
     );
     text
@@ -116,7 +116,7 @@ fn format_history(checkpoint: &CheckpointView, content: &EquipmentHistory, langu
         let _ = writeln!(text, "{}", if flags.is_empty() { String::new() } else { format!("  ! {flags}") });
     }
     if content.events.is_empty() {
-        text += language.say("  nothing is known of it\n");
+        text += language.say("  nothing is known about it\n");
     }
     text
 }

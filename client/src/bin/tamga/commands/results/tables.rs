@@ -82,9 +82,9 @@ pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output)
 fn build_table(content: &TablesOutput, language: Language) -> Table {
     let columns = [
         Column::from(language.say("Constituency")).name(),
-        Column::from(language.say("What does not hold")).name(),
+        Column::from(language.say("Discrepancy")).name(),
         Column::from(language.say("In the table")),
-        Column::from(language.say("By its sources")),
+        Column::from(language.say("From its sources")),
         Column::from(language.say("Entry")).proof(),
     ];
     let mut sheet = Table::new(language.say("Summary table"), language, columns);
@@ -102,7 +102,11 @@ fn build_table(content: &TablesOutput, language: Language) -> Table {
             add(format!("{} {position}", language.say_as("unit", "position")).into(), Some(*stated), Some(*due));
         }
         for source in &table.check.void_sources {
-            add(format!("{}: {source}", language.say("not in force, not its own, or twice")).into(), None, None);
+            add(
+                format!("{}: {source}", language.say("not in force, out of scope, or listed twice")).into(),
+                None,
+                None,
+            );
         }
         for unit in &table.check.uncovered {
             add(format!("{}: {unit}", language.say("units not covered")).into(), None, None);
@@ -113,20 +117,20 @@ fn build_table(content: &TablesOutput, language: Language) -> Table {
 
 fn format_tables(content: &TablesOutput, language: Language) -> String {
     let mut text = format!("{}\n  {}\n\n", headline(true, language), content.checkpoint.describe(language));
-    let give = language.say("the sources give");
+    let give = language.say("the sources add up to");
     let place =
         |table: &TableReport| place_in_words(table.constituency.map_or(Scope::Election, Scope::Constituency), language);
     let territorial = content.territorial_tables.iter().map(|one| (one.place(language), &one.table));
     for (place, table) in content.tables.iter().map(|table| (place(table), table)).chain(territorial) {
         let holds = match table.holds {
-            true => language.say("holds"),
-            false => language.say("DOES NOT HOLD"),
+            true => language.say("matches"),
+            false => language.say("DOES NOT MATCH"),
         };
         let _ = writeln!(
             text,
             "{}, {place}, {} {}, {} {}: {holds}",
             language.say("Summary table"),
-            language.say("leaf"),
+            language.say("entry"),
             table.leaf,
             language.say("sources"),
             table.sources
@@ -138,7 +142,7 @@ fn format_tables(content: &TablesOutput, language: Language) -> String {
             let _ = writeln!(text, "  {} {position}: {said}, {give} {due}", language.say_as("unit", "position"));
         }
         for source in &table.check.void_sources {
-            let what = language.say("not in force, not its own, or twice");
+            let what = language.say("not in force, out of scope, or listed twice");
             let _ = writeln!(text, "  {what}: {source}");
         }
         if !table.check.uncovered.is_empty() {

@@ -76,8 +76,8 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         "  {}",
         say!(
             language,
-            "identified {local} with the own ballot, {remote} with another; {without} of them without a ballot; \
-             papers in batches {papers}",
+            "identified: {local} for the home constituency, {remote} for others, of whom {without} received no \
+             ballot; ballots in batches: {papers}",
             local,
             remote,
             without,
@@ -96,12 +96,12 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         let reported: Vec<String> = reported.iter().map(|(what, figure)| format!("{what} {figure}")).collect();
         let _ = writeln!(text, "  {}: {}", language.say("reported"), reported.join(", "));
         if report.discrepancies.is_empty() {
-            let _ = writeln!(text, "  {}", language.say("the balance holds"));
+            let _ = writeln!(text, "  {}", language.say("the balance adds up"));
         }
     }
     for one in &report.discrepancies {
         let stated = language.say_as("unit", "reported");
-        let due = language.say("due");
+        let due = language.say("expected");
         let figures = format!("{}: {stated} {}, {due} {}", term_label(one.term, language), one.reported, one.due);
         let _ = match report.explained.get(&one.term) {
             Some(leaves) => writeln!(text, "  {figures}; {}", describe_explanation(leaves, language)),
@@ -109,7 +109,7 @@ fn format_unit(content: &UnitOutput, language: Language) -> String {
         };
     }
     report.collisions.iter().for_each(|one| text += &format_collision(one, language));
-    let leaf = language.say("leaf");
+    let leaf = language.say("entry");
     for phase in &report.phases {
         let _ = write!(text, "  {leaf} {:>9}  {}", phase.leaf, phase_word(phase.phase, language));
         let seals = language.say_as("unit", "seals");
@@ -151,7 +151,7 @@ fn format_collision(one: &Collision, language: Language) -> String {
     let leaf = one.leaf;
     say!(
         language,
-        "  one voter was identified twice: at {first} (leaf {first_leaf}), then offline at {second} (leaf {leaf})\n",
+        "  one voter was identified twice: at {first} (entry {first_leaf}), then offline at {second} (entry {leaf})\n",
         first,
         first_leaf,
         second,
@@ -160,7 +160,7 @@ fn format_collision(one: &Collision, language: Language) -> String {
 }
 
 fn format_protocol(version: &Version, language: Language) -> String {
-    let leaf = language.say("leaf");
+    let leaf = language.say("entry");
     let basis = version.basis.map(|basis| basis_label(basis, language)).unwrap_or_default();
     let standing = match version.in_force {
         true => language.say("in force"),
@@ -179,7 +179,7 @@ fn format_protocol(version: &Version, language: Language) -> String {
         format_flags(&version.flags, language)
     );
     if let Some(replaces) = version.replaces {
-        let what = language.say("replaces leaf");
+        let what = language.say("replaces entry");
         let why = language.say("reason");
         let _ =
             writeln!(text, "  {what} {replaces}; {why}: {}", correction_reason_label(version.explanation, language));
@@ -204,7 +204,7 @@ fn figure_label(figure: &ProtocolFigure, language: Language) -> String {
         ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),
         ProtocolFigure::Position(place) => format!("{} {place}", language.say_as("unit", "position")),
         ProtocolFigure::Papers(constituency) => {
-            let what = language.say("papers for constituency");
+            let what = language.say("ballots for constituency");
             format!("{what} {constituency}")
         }
     }

@@ -54,9 +54,9 @@ impl UnitCountingDetails {
 
     pub(crate) fn text(&self, language: Language) -> String {
         let facts = [
-            (!self.has_scanner, language.say("has no ballot scanner, and counts by hand only")),
+            (!self.has_scanner, language.say("has no ballot scanner and counts by hand only")),
             (self.scanner_failed, language.say("its ballot scanner has failed")),
-            (self.is_unused, language.say("was not used, and has no ballots")),
+            (self.is_unused, language.say("was not used and has no ballots")),
         ];
         let mut lines: Vec<String> =
             facts.iter().filter(|(applies, _)| *applies).map(|(_, text)| (*text).to_owned()).collect();

@@ -6,16 +6,16 @@ use std::path::PathBuf;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
-    /// Make the device's card for the registry. Nothing on it is secret.
+    /// Create the device's key card for the registry. It contains no secrets.
     Card(StationCardArgs),
-    /// Identify voters and report the unit's day, in a browser on this machine.
+    /// Identify voters and report the unit's events, in a browser on this machine.
     Run(Box<StationRunArgs>),
 }
 
 /// The device: its folder and its key.
 #[derive(Debug, Args)]
 pub(crate) struct StationDeviceArgs {
-    /// The device's folder: what is not sent yet, and the station's book. Made if it is not there.
+    /// The device's folder, which holds unsent records and the station journal. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
     /// The device's record.key, which the commission has registered.
@@ -23,10 +23,10 @@ pub(crate) struct StationDeviceArgs {
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// Number of the station.
+    /// The station number.
     #[arg(long, value_name = "N")]
     pub(crate) station: u32,
-    /// Number of the unit.
+    /// The unit number.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,
 }
@@ -35,7 +35,7 @@ pub(crate) struct StationDeviceArgs {
 pub(crate) struct StationCardArgs {
     #[command(flatten)]
     pub(crate) device: StationDeviceArgs,
-    /// Where to write the card.
+    /// Output file for the key card.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -48,24 +48,24 @@ pub(crate) struct StationRunArgs {
     pub(crate) device: StationDeviceArgs,
     #[command(flatten)]
     pub(crate) nodes: NodeArgs,
-    /// A member who signs the unit's reports here: the name, and the record.key. The chair first, then the secretary.
+    /// A member who signs the unit's reports here: their name and record.key. Give the chair first, then the secretary.
     #[arg(long = "member", value_name = "NAME=FILE", value_parser = parse_member)]
     pub(crate) members: Vec<(String, PathBuf)>,
     /// The registry's address and the SHA-256 of its key, as tamga registry serve prints them. Repeat it for each
     /// instance.
     #[arg(long, value_name = "HOST:PORT#KEY")]
     pub(crate) registry: Vec<String>,
-    /// The station's own voters, for work without a line (tamga registry pack).
+    /// The station's offline voter list (tamga registry pack).
     #[arg(long, value_name = "FILE")]
     pub(crate) pack: Option<PathBuf>,
-    /// Refuse a pack that the registry has not signed.
+    /// Reject an offline voter list that the registry has not signed.
     #[arg(long)]
     pub(crate) require_signed_pack: bool,
-    /// https://host of the ledger's site, which stands as a QR code on the printed protocol. Without it, the node that the station
+    /// https://host of the ledger's site, printed as a QR code on the protocol. Default: the node that the station
     /// starts from.
     #[arg(long, value_name = "URL")]
     pub(crate) site: Option<String>,
-    /// The port on this machine; 0 for a free one.
+    /// The port on this machine; 0 picks a free one.
     #[arg(long, value_name = "PORT", default_value_t = 0)]
     pub(crate) port: u16,
 }

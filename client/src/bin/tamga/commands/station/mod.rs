@@ -74,7 +74,7 @@ fn write_card(arguments: &StationCardArgs, disk: &Arc<dyn Disk>, output: &Output
     let content = CardOutput { unit: device.unit().to_string(), file: out };
     output.print(NAME, "written", &content, || {
         let file = out.display();
-        say!(output.language(), "written to {file}; hand it to the registry", file)
+        say!(output.language(), "written to {file}; give it to the registry", file)
     });
     Ok(())
 }
@@ -174,7 +174,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
             let address = &info.address;
             say!(
                 output.language(),
-                "Open this address in the browser of this machine, and show it to nobody:\n{address}",
+                "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
                 address
             )
         });

@@ -227,7 +227,8 @@ fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, out
         ));
     } else if has_saved {
         output.print_notice(language.say(
-            "A new pack has to be checked against the ledger. Restore the connection, or start with the previous pack.",
+            "A new offline voter list must be checked against the ledger. Restore the connection, or start with the \
+             previous list.",
         ));
     } else if error.is_out_of_reach() {
         output.print_notice(language.say(

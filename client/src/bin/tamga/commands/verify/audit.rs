@@ -122,8 +122,8 @@ fn format_audit(
         format!("{}  {}: {}", audit_headline(report, language), language.say("entries"), report.entries),
         content.checkpoint.describe(language),
     ];
-    let fit = language.say("published checkpoints that fit");
-    let looked_at = language.say("of the archive looked at");
+    let fit = language.say("published checkpoints that match");
+    let looked_at = language.say("checked in the archive");
     lines.push(match report.checkpoints_archived {
         0 => format!("{fit}: {}", report.checkpoints_confirmed),
         all => format!("{fit}: {}; {looked_at}: {all}", report.checkpoints_confirmed),
@@ -132,18 +132,16 @@ fn format_audit(
     lines.extend(finding_lines(report, listed, language));
     lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
     if report.verdicts_not_rederived > 0 {
-        let what = language.say(
-            "verdicts on identifications that were taken as stated, because their confidential bodies are not public \
-             (yet)",
-        );
+        let what = language
+            .say("verdicts on identifications taken on trust, because their confidential bodies are not public (yet)");
         lines.push(format!("{what}: {}", report.verdicts_not_rederived));
     }
     if report.stubs > 0 {
-        let what = language.say("refused records whose content may not be shown");
+        let what = language.say("rejected records whose content must not be shown");
         lines.push(format!("{what}: {}", report.stubs));
     }
     if !content.programs.is_empty() {
-        let what = language.say("with what program the nodes judge (as they state it)");
+        let what = language.say("software that the nodes run (as they report it)");
         lines.push(format!("{what}:"));
         lines.extend(content.programs.iter().map(|program| {
             let description = program_word(program, language);
@@ -155,7 +153,7 @@ fn format_audit(
         lines.push(format!("{}:", language.say("Result")));
         lines.extend(result.iter().map(|line| format!("  {line}")));
     }
-    lines.push(format!("{}:", language.say("not proven by this")));
+    lines.push(format!("{}:", language.say("this audit does not prove")));
     lines.extend(report.not_proven.iter().map(|what| format!("  - {}", not_proven(*what, language))));
     lines.join("\n  ")
 }

@@ -79,7 +79,7 @@ fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
     let digest = &content.checkpoint.election;
     let counts = say!(
         language,
-        "{asked} entries about it, {beside} beside them, {bodies} confidential bodies",
+        "requested entries: {asked}, supporting entries: {beside}, confidential bodies: {bodies}",
         asked,
         beside,
         bodies

@@ -154,7 +154,7 @@ fn format_checkpoint(content: &CheckpointOutput, opened: &VerifiedSource<'_>, la
     let mut lines = vec![
         format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en)),
         checkpoint.describe(language),
-        format!("{} {}", language.say("confirmed to"), iso_utc(content.sequenced_ms)),
+        format!("{} {}", language.say("confirmed up to"), iso_utc(content.sequenced_ms)),
         format!("origin   {}", checkpoint.origin),
         format!("SHA-256  {}", checkpoint.sha256),
         format!("BLAKE3   {}", checkpoint.blake3),
@@ -175,7 +175,7 @@ fn format_checkpoint(content: &CheckpointOutput, opened: &VerifiedSource<'_>, la
     }
     lines.push(match content.age_s {
         Some(age_s) => say!(language, "the latest cosignature is {age_s} s old", age_s),
-        None => language.say("the latest cosignature lies in the future: compare this machine's clock").to_owned(),
+        None => language.say("the latest cosignature is dated in the future: check this machine's clock").to_owned(),
     });
     lines.join("\n  ")
 }

@@ -135,7 +135,7 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, ou
         nodes: trust.nodes().len(),
     };
     let text = |language: Language| {
-        let what = language.say("this is the genesis record whose digest the gazette has printed");
+        let what = language.say("this is the genesis record whose digest was printed in the gazette");
         let founded = language.say("founded by");
         format!("{what}: {}\n  {founded}: {}", content.election, content.organisations.join(", "))
     };
@@ -146,7 +146,7 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, ou
     output.print_verified("verify", &content, || {
         let language = output.language();
         let rehearsal = match content.rehearsal {
-            true => format!("\n  {}", language.say("REHEARSAL, no real election")),
+            true => format!("\n  {}", language.say("REHEARSAL, not a real election")),
             false => String::new(),
         };
         format!("{}  {}{rehearsal}\n  {}", headline(true, language), content.title, text(language))
@@ -273,12 +273,12 @@ fn format_receipt(content: &ReceiptOutput, verified: &VerifiedReceipt, trust: &T
 /// Describes the changes made in transit that had to be undone before a file could be read.
 fn describe_repairs(changes: &[TransitChange], language: Language) -> String {
     let what = |change: &TransitChange| match change {
-        TransitChange::Mark => language.say("a mark in front"),
-        TransitChange::LineEnds => language.say("line ends"),
+        TransitChange::Mark => language.say("a byte order mark"),
+        TransitChange::LineEnds => language.say("line endings"),
         TransitChange::Base64 => language.say("base64 text"),
         _ => language.say("another change"),
     };
     let list: Vec<&str> = changes.iter().map(what).collect();
-    let prefix = language.say("the file had been changed on its way and was put right here");
+    let prefix = language.say("the file was altered in transit and has been restored");
     format!("{prefix}: {}", list.join(", "))
 }

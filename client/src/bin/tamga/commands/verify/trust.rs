@@ -131,7 +131,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     let file = pins.write(&**disk)?;
     output.print_verified("trust", &PinOutput { name, pin: &pin, file: file.clone(), seen }, || {
         let pinned = language.say("PINNED");
-        let next = language.say("from now on");
+        let next = language.say("from now on, use");
         let source = pin.address_lines();
         let next_command =
             if pin.source.is_some() { format!("tamga audit {name}") } else { format!("--genesis {name}") };
@@ -157,7 +157,7 @@ fn probe_all(
             Ok(ids) => voters = Some(ids),
             Err(error) if error.is_out_of_reach() => output.print_notice(&say!(
                 language,
-                "the address does not answer now; the election is pinned all the same: {why}",
+                "the address is not responding, but the election was pinned anyway: {why}",
                 why = describe_verify_error(&error, language)
             )),
             // Either the digest is mistyped or the address serves another election, so do not pin it.

@@ -68,7 +68,8 @@ pub(crate) fn report_unknown_certificates(output: &Output) {
         let name = server.name();
         output.print_notice(&say!(
             output.language(),
-            "nobody known here vouches for the certificate of {name}. What is read is verified by signatures; to pin the server: {name}#{key}",
+            "the certificate of {name} is not from an authority that this machine trusts. The data is still verified \
+             by its signatures; to pin the server, use {name}#{key}",
             name,
             key
         ));

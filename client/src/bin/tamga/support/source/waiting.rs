@@ -49,7 +49,7 @@ impl Source for WaitingSource {
                 let seconds = patience.as_secs();
                 output.print_notice(&say!(
                     output.language(),
-                    "{place} has no checkpoint yet: waiting for the organisations to sign the first one, at most \
+                    "{place} has no checkpoint yet: waiting for the organisations to sign the first one, for up to \
                      {seconds} s (--wait)",
                     place,
                     seconds

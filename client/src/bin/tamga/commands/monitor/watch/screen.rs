@@ -113,7 +113,7 @@ fn paint(frame: &mut Frame<'_>, view: &RoundView<'_>, lines: &VecDeque<(bool, St
     frame.render_widget(summary_widget(view), *head);
     frame.render_widget(sources_table(round, language), *table);
     let text: Vec<Line<'_>> = lines.iter().map(|(bad, text)| coloured(*bad, text)).collect();
-    let title = language.say(" what happened (q ends) ");
+    let title = language.say(" events (press q to quit) ");
     let block = Block::bordered().title(title);
     frame.render_widget(Paragraph::new(text).wrap(Wrap { trim: false }).block(block), *history);
 }
@@ -136,7 +136,7 @@ fn summary_widget<'a>(view: &RoundView<'a>) -> Paragraph<'a> {
     let judged = round.followed;
     let published = say!(
         language,
-        "{size} entries, confirmed by {signed} of {of} organisations ({who}){cosigned}; {judged} judged here",
+        "{size} entries, confirmed by {signed} of {of} organisations ({who}){cosigned}; {judged} verified locally",
         size,
         signed,
         of,
@@ -145,7 +145,7 @@ fn summary_widget<'a>(view: &RoundView<'a>) -> Paragraph<'a> {
         judged
     );
     let (colour, state) = if standing.is_empty() {
-        (Color::Green, language.say("nothing is wrong").to_owned())
+        (Color::Green, language.say("no problems").to_owned())
     } else {
         (Color::Yellow, standing.join("; "))
     };
@@ -182,7 +182,7 @@ pub(super) fn format_event(event: &Event, language: Language) -> String {
         Event::Over { kind, about, at_ms } => match language {
             Language::En => format!("{} over  {} ({about})", format_utc(*at_ms), kind.slug()),
             _ => {
-                let over = language.say("over");
+                let over = language.say("cleared");
                 format!("{} {over}: {} ({about})", format_utc(*at_ms), alarm_label(*kind, language))
             }
         },

@@ -9,7 +9,8 @@ use tamga_ledger::ids::ElectionId;
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct CeremonyArgs {
-    /// The folder that goes round among the organisations: the definition as `election`, cards, draft, signatures.
+    /// The ceremony folder that the organisations pass around. It holds the definition (`election`), the key cards, the
+    /// draft and the signatures.
     #[arg(default_value = ".", value_name = "DIR")]
     pub(crate) folder: PathBuf,
     #[command(subcommand)]
@@ -18,15 +19,16 @@ pub(crate) struct CeremonyArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CeremonyStep {
-    /// Make this organisation's card: its public keys and its nodes', with proofs that they are at hand.
+    /// Create this organisation's key card: its own and its nodes' public keys, with proofs of possession.
     Card(CeremonyCardArgs),
-    /// Assemble a draft of the genesis record from everybody's cards and the election's definition. Needs no secret.
+    /// Draft the genesis record from all key cards and the election definition. Needs no secret keys.
     Draft(CeremonyDraftArgs),
-    /// Read a draft against the cards and parts you hold yourself, and say in plain words what it founds.
+    /// Check a draft against your own copies of the key cards and definition parts, and summarise the election that it
+    /// creates.
     Show(CeremonyFilesArgs),
-    /// The same, and sign it with this organisation's record key.
+    /// Check a draft as `show` does, then sign it with this organisation's record key.
     Sign(CeremonySignArgs),
-    /// Put everybody's signatures under the draft.
+    /// Combine the draft and all signatures into the genesis record.
     Merge(CeremonyMergeArgs),
     /// Check a finished genesis record against the id that was read aloud.
     Check(CeremonyCheckArgs),
@@ -37,24 +39,24 @@ pub(crate) struct CeremonyCardArgs {
     /// Short name: letters, digits, hyphens.
     #[arg(long)]
     pub(crate) name: String,
-    /// What it is called in Kyrgyz,
+    /// The organisation's name in Kyrgyz.
     #[arg(long)]
     pub(crate) title_ky: String,
-    /// in Russian,
+    /// The organisation's name in Russian.
     #[arg(long)]
     pub(crate) title_ru: String,
-    /// and in English.
+    /// The organisation's name in English.
     #[arg(long)]
     pub(crate) title_en: String,
-    /// Folder of record.key and standby.key (tamga-node keygen-organisation).
+    /// The folder with record.key and standby.key (tamga-node keygen-organisation).
     #[arg(long, value_name = "DIR")]
     pub(crate) keys: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// A card of each of its nodes (tamga-node card).
+    /// The key card of each of the organisation's nodes (tamga-node card).
     #[arg(long = "node", value_name = "FILE", required = true)]
     pub(crate) nodes: Vec<PathBuf>,
-    /// Where to write the card.
+    /// Output file for the key card.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }
@@ -62,18 +64,18 @@ pub(crate) struct CeremonyCardArgs {
 /// A genesis draft, and the reviewer's own copies of the files that it must match.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct CeremonyFilesArgs {
-    /// The folder that goes round, with everything in it; or the draft alone, and each paper by an option.
+    /// The ceremony folder, or just the draft if the other files are given as options.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) draft: PathBuf,
-    /// The card of each organisation, as it was handed over; the first is the commission. In a folder it is the one with the lowest
-    /// node id.
+    /// Each organisation's key card, as received, starting with the commission's. In a ceremony folder, the commission
+    /// is the organisation with the lowest node id.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
-    /// The election's definition: its folder, its main file, or the code of one that comes with the program. The parts are made from
-    /// it, and every figure of the draft is compared with it.
+    /// The election definition: its folder, its main file, or the code of a built-in one. The parts are built from it,
+    /// and every value in the draft is checked against it.
     #[arg(long, value_name = "DIR|FILE|CODE")]
     pub(crate) election: Option<PathBuf>,
-    /// Each definition part, in order, where the definition itself is not at hand.
+    /// The definition parts, in order, if you do not have the definition itself.
     #[arg(long = "part", value_name = "FILE")]
     pub(crate) parts: Vec<PathBuf>,
 }
@@ -82,10 +84,12 @@ pub(crate) struct CeremonyFilesArgs {
 pub(crate) struct CeremonyDraftArgs {
     #[command(flatten)]
     pub(crate) papers: CeremonyFilesArgs,
-    /// What the definition does not say: `quorum`, `cluster_epoch`. Without --election it has to say everything (docs/CEREMONY.md).
+    /// Settings that are not in the definition: `quorum`, `cluster_epoch`. Without --election, this file must contain
+    /// all settings (docs/guides/founding.md).
     #[arg(long, value_name = "TOML")]
     pub(crate) plan: Option<PathBuf>,
-    /// The rules version, which can never change (docs/RULES.md). Default: the version in the definition, or else 3.
+    /// The rules version, which can never change (docs/reference/RULES.md). Default: the version in the definition, or
+    /// else 3.
     #[arg(long, value_name = "VERSION")]
     pub(crate) rules: Option<u32>,
 }
@@ -94,27 +98,29 @@ pub(crate) struct CeremonyDraftArgs {
 pub(crate) struct CeremonySignArgs {
     #[command(flatten)]
     pub(crate) papers: CeremonyFilesArgs,
-    /// The id that everybody has read aloud: 64 hexadecimal digits; in groups of four it needs quotation marks around it.
+    /// The election id that everyone read aloud: 64 hexadecimal digits. Put it in quotes if it is written in groups of
+    /// four.
     #[arg(long, env = "TAMGA_GENESIS")]
     pub(crate) id: ElectionId,
-    /// The organisation's record.key. In a rehearsal one person may sign for several organisations: name each key.
+    /// The organisation's record.key. In a rehearsal one person may sign for several organisations: give each key.
     #[arg(long = "key", value_name = "FILE", required = true, num_args = 1..)]
     pub(crate) keys: Vec<PathBuf>,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseArgs,
-    /// Where to write the signature. In a folder: NAME.share.json; the last signature also makes genesis.cbor.
+    /// Output file for the signature. Default in a ceremony folder: NAME.share.json; the last signature also creates
+    /// genesis.cbor.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct CeremonyMergeArgs {
-    /// The folder that goes round; or the draft.
+    /// The ceremony folder or the draft.
     #[arg(value_name = "DIR|FILE")]
     pub(crate) draft: PathBuf,
-    /// The signatures of all organisations. In a folder: those that lie there.
+    /// The signatures of all organisations. Default: those in the ceremony folder.
     pub(crate) shares: Vec<PathBuf>,
-    /// Where to write the genesis record. In a folder: genesis.cbor.
+    /// Output file for the genesis record. Default in a ceremony folder: genesis.cbor.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
 }
@@ -123,7 +129,7 @@ pub(crate) struct CeremonyMergeArgs {
 pub(crate) struct CeremonyCheckArgs {
     /// The genesis record.
     pub(crate) genesis_file: PathBuf,
-    /// The id that everybody has read aloud.
+    /// The election id that everyone read aloud.
     #[arg(long, env = "TAMGA_GENESIS")]
     pub(crate) id: ElectionId,
 }

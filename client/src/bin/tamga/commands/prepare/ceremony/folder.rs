@@ -143,12 +143,13 @@ pub(super) fn resolve_files(
     };
     if files.cards.is_empty() {
         return lacks(&|language| {
-            language.say("there are no cards of organisations: put them into this folder, or name them with --card")
+            language
+                .localize("there are no cards of organisations: put them into this folder, or name them with --card")
         });
     }
     if files.election.is_none() && files.parts.is_empty() {
         return lacks(&|language| {
-            language.say(
+            language.localize(
                 "there is no definition of the election: put it into this folder as election, or name it with \
                  --election",
             )
@@ -162,7 +163,7 @@ pub(super) fn format_after_signing(missing: &[String], out: &Path, language: Lan
     let out = out.display();
     let names = missing.join(", ");
     match missing.is_empty() {
-        true => say!(language, "everybody has signed: {out} is every node's genesis file", out),
+        true => say!(language, "everyone has signed: {out} is the genesis file for every node", out),
         false => say!(language, "signed: {out}; still to sign: {names}", out, names),
     }
 }

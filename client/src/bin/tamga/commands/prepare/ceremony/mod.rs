@@ -97,7 +97,7 @@ fn write_card(arguments: &CeremonyCardArgs, disk: &Arc<dyn Disk>, output: &Outpu
         let fingerprint = language.say("fingerprint");
         let next = say!(
             language,
-            "written to {out}: hand it to all other organisations, and read the fingerprint to them",
+            "written to {out}: give it to all other organisations, and read the fingerprint aloud to them",
             out
         );
         format!("{}\n{fingerprint}  {}\n{next}", written.text, written.fingerprint)
@@ -123,7 +123,7 @@ fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -
     write_file(disk, &files.draft, draft.draft().bytes())?;
     let out = files.draft.display();
     let read = arguments.papers.draft.display();
-    let next = say!(language, "written to {out}; everybody runs: tamga ceremony show {read}", out, read);
+    let next = say!(language, "written to {out}; everyone runs: tamga ceremony show {read}", out, read);
     print_review(output, &review, &next, language);
     Ok(())
 }
@@ -135,9 +135,9 @@ fn print_review(output: &Output, review: &Review, next: &str, language: Language
         format!(
             "{}\n\n{}:\n{}\n\n{}:\n  {}\n\n{next}",
             review.lines_in(language).join("\n"),
-            language.say("cards, to be read aloud by each organisation itself"),
+            language.say("key cards; each organisation reads its own aloud"),
             fingerprints.join("\n"),
-            language.say("THE ELECTION'S ID, to be read aloud by everybody"),
+            language.say("THE ELECTION'S ID, to be read aloud by everyone"),
             review.read_aloud
         )
     });
@@ -166,7 +166,7 @@ fn report_mismatch(output: &Output, error: &CeremonyError, language: Language) -
 fn show(files: &CeremonyFilesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let (_, review, _) = read_and_review(disk, files, output)?;
     let language = output.language();
-    let next = language.say("if all of this is right and everybody reads the same: tamga ceremony sign");
+    let next = language.say("if all of this is correct and everyone reads out the same id: tamga ceremony sign");
     print_review(output, &review, next, language);
     Ok(())
 }
@@ -178,7 +178,7 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
         let found = &review.read_aloud;
         return Err(library_error(say!(
             language,
-            "this draft has the id {found}, not the one that was read aloud: nothing is signed",
+            "this draft has the id {found}, not the one that was read aloud: nothing was signed",
             found
         )));
     }
@@ -212,7 +212,7 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
         }
         None => {
             let out = out.display();
-            say!(language, "signed; hand {out} to whoever merges", out)
+            say!(language, "signed; give {out} to the person who merges the signatures", out)
         }
     };
     print_review(output, &review, &next, language);
@@ -277,8 +277,8 @@ fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -
     output.print_verified(NAME, &founded, || {
         say!(
             language,
-            "all organisations have signed\nelection {id}\nwritten to {out}: every node's genesis file; everybody \
-             runs: tamga ceremony check",
+            "all organisations have signed\nelection {id}\nwritten to {out}: the genesis file for every node; \
+             everyone runs: tamga ceremony check",
             id,
             out
         )

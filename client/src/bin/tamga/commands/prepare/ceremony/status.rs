@@ -115,15 +115,19 @@ impl CeremonyStatus {
             card.check().map_err(|error| invalid_file(file, error))?;
             let nodes: Vec<String> = card.nodes.iter().map(|node| node.id.to_string()).collect();
             let detail = format!("{} {}, {}", language.say("node"), nodes.join(", "), card.fingerprint());
-            self.add_line("✓", &format!("{} {}", language.say("card"), card.name), &detail);
+            self.add_line("✓", &format!("{} {}", language.say("key card"), card.name), &detail);
         }
         if !folder.cards.is_empty() {
             return Ok(true);
         }
         self.stage = CeremonyStage::Cards;
-        self.add_line("–", language.say("cards"), language.say("none"));
+        self.add_line("–", language.say("key cards"), language.say("none"));
         for node in &folder.nodes {
-            self.add_line("✓", &node.display().to_string(), language.say("goes onto its organisation's card"));
+            self.add_line(
+                "✓",
+                &node.display().to_string(),
+                language.say("will be included in its organisation's key card"),
+            );
         }
         self.who = language.say("each organisation");
         self.next = format!(
@@ -147,7 +151,7 @@ impl CeremonyStatus {
         let draft_command = format!("tamga ceremony draft {}", shell_quote(&folder.path));
         if !folder.has_draft {
             self.stage = CeremonyStage::Draft;
-            self.add_line("–", label, language.say("none; it is made when the cards of all organisations are here"));
+            self.add_line("–", label, language.say("none; create it once all organisations' key cards are here"));
             self.next = draft_command;
             return Ok(None);
         }
@@ -159,7 +163,7 @@ impl CeremonyStatus {
         let inputs = CeremonyInputs::read(disk, &folder.complete_files(&files), output)?;
         if let Err(error) = inputs.review(&draft) {
             // A card or the definition changed after drafting, so everyone must review a new draft.
-            let advice = language.say("if the definition or a card was changed on purpose, make the draft anew");
+            let advice = language.say("if the definition or a card was changed on purpose, create the draft again");
             output.print_notice(&format!("{advice}: {draft_command}"));
             return Err(report_mismatch(output, &error, language));
         }

@@ -82,7 +82,7 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
         let main = main.display();
         say!(
             output.language(),
-            "{main} is the definition; change it, then check it: tamga election check {out}",
+            "{main} is the definition; edit it, then check it: tamga election check {out}",
             main,
             out = out.display()
         )

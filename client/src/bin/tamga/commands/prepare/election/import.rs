@@ -142,8 +142,8 @@ impl ElectionImportOutput {
             } else {
                 say!(
                     language,
-                    "{constituencies} constituencies, {candidates} candidates on the ballots, {not_on_ballot} names \
-                     on none; from {first} to {last}\n",
+                    "constituencies: {constituencies}, candidates on the ballots: {candidates}, not on any ballot: \
+                     {not_on_ballot}; from {first} to {last}\n",
                     constituencies,
                     candidates,
                     not_on_ballot,
@@ -154,7 +154,7 @@ impl ElectionImportOutput {
             if *one_language > 0 {
                 text += &say!(
                     language,
-                    "{names} names stand in the table in one language, and now in both\n",
+                    "names given in only one language, and now used for both: {names}\n",
                     names = one_language
                 );
             }
@@ -172,7 +172,7 @@ impl ElectionImportOutput {
         }
         match &self.territories {
             Some(TerritoryImport { regions: 0, .. }) => {
-                text += language.say("The table names no territories, so those of the definition were removed.\n");
+                text += language.say("The table has no territories, so they were removed from the definition.\n");
             }
             Some(TerritoryImport { regions, districts, .. }) => {
                 let _ = writeln!(
@@ -184,15 +184,15 @@ impl ElectionImportOutput {
             None => {}
         }
         if self.files.is_empty() {
-            text += language.say("the definition said the same already\n");
+            text += language.say("the definition was already up to date\n");
         } else {
             let _ = writeln!(text, "{}: {}", language.say("written"), self.files.join(", "));
         }
         if !self.problems.is_empty() {
             let problems = language.translate_error(&self.problems.to_string());
             let total = self.problems.total;
-            text += language.say("The definition is not sound yet:\n");
-            text += &say!(language, "{problems}\nFaults: {total}", problems, total);
+            text += language.say("The definition still has errors:\n");
+            text += &say!(language, "{problems}\nErrors: {total}", problems, total);
         }
         text
     }
@@ -211,8 +211,8 @@ fn format_inherited_rows(lines: &[u64], language: Language) -> String {
     let rows = groups.collect::<Vec<_>>().join(", ");
     say!(
         language,
-        "no constituency stands in rows {rows}: they got that of the row above, as merged cells mean it. If a cell was \
-         forgotten there, fill it in and import the table again\n",
+        "rows {rows} have no constituency, so it was taken from the row above, as for merged cells. If a cell was \
+         left empty by mistake, fill it in and import the table again\n",
         rows
     )
 }

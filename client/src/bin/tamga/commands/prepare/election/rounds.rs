@@ -93,7 +93,8 @@ pub(super) fn verify_second_round(
         if !content.revoked_since.is_empty() {
             text += &say!(
                 language,
-                "\nCarried keys revoked since then: {keys}. After the founding, run tamga election copy-revocations",
+                "\nCarried keys revoked since then: {keys}. After founding the election, run tamga election \
+                 copy-revocations",
                 keys = content.revoked_since.len()
             );
         }
@@ -154,7 +155,7 @@ fn print_uncopied(uncopied: &[UncopiedRevocation], output: &Output) -> CliResult
         let line = |UncopiedRevocation { key, leaf }: &UncopiedRevocation| {
             say!(
                 language,
-                "Key {key} was revoked at leaf {leaf} of the first round but is valid in the second.\n",
+                "Key {key} was revoked in entry {leaf} of the first round but is valid in the second.\n",
                 key,
                 leaf
             )

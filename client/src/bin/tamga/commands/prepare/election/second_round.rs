@@ -75,7 +75,7 @@ fn format_second_round(
         text += language.say("\nThe first round's result is not sealed yet: it may still change");
     }
     if result.fewer_stations {
-        text += language.say("\nSome stations do not vote again: take their voters out of the table");
+        text += language.say("\nSome stations are not in the second round: remove their voters from the table");
     }
     text += language.say("\n\nNext:");
     text += &format!(
@@ -93,6 +93,6 @@ fn format_second_round(
                 out
             );
     }
-    text += &say!(language, "\n  {out}/keys.csv: the holders of {keys} keys ask for registration again", out, keys);
+    text += &say!(language, "\n  {out}/keys.csv: keys whose owners must request registration again: {keys}", out, keys);
     text
 }

@@ -92,8 +92,11 @@ impl<'a> DefinitionSummary<'a> {
     }
 
     pub(super) fn text(&self, language: Language) -> String {
-        let standing =
-            if self.rehearsal { language.say("REHEARSAL, no real election") } else { language.say("A REAL ELECTION") };
+        let standing = if self.rehearsal {
+            language.say("REHEARSAL, not a real election")
+        } else {
+            language.say("A REAL ELECTION")
+        };
         let Self { title, origin, constituencies, seats, candidates, women, stations, .. } = self;
         let Self { stations_ordinary: ordinary, stations_remote: remote, stations_abroad: abroad, .. } = self;
         let Self { units, mobile_units: mobile, forms, parts, .. } = self;
@@ -128,10 +131,10 @@ impl<'a> DefinitionSummary<'a> {
         if self.law.is_some() {
             text += &say!(language, "\n  rules version {version}", version = self.rules_version);
         } else if self.majority {
-            text += language.say("\n  a seat needs more than half of the votes of all who take part");
+            text += language.say("\n  winning a seat requires the votes of more than half of those who take part");
         }
         if let Some(Follows { election, .. }) = &self.follows {
-            let what = language.say("a second round; the first one is");
+            let what = language.say("a second round; the first round is");
             let _ = write!(text, "\n  {what} {election}");
         }
         for line in describe_extras(self.definition, language) {
@@ -231,7 +234,7 @@ impl<'a> DefinitionDetails<'a> {
             "{}",
             say!(
                 language,
-                "Embargo until {embargo}; turnout at {hours}\nMember quorum {members}; smallest cell {cell} papers",
+                "Embargo until {embargo}; turnout at {hours}\nMember quorum {members}; minimum ballots per cell {cell}",
                 embargo,
                 hours,
                 members,
@@ -240,8 +243,7 @@ impl<'a> DefinitionDetails<'a> {
         );
         if self.same_sex_max > 0 {
             let most = self.same_sex_max;
-            let _ =
-                writeln!(text, "{}", say!(language, "At most {most} of one sex are elected in a constituency", most));
+            let _ = writeln!(text, "{}", say!(language, "A constituency elects at most {most} of the same sex", most));
         }
         for PollingHours { opens_ms, closes_ms, offset_minutes: ahead, stations } in self.hours {
             let opens = format_local_time(*opens_ms, BISHKEK_OFFSET_MINUTES);
@@ -259,8 +261,8 @@ impl<'a> DefinitionDetails<'a> {
                 let offset = format!("{sign}{:02}:{:02}", ahead.abs() / 60, ahead.abs() % 60);
                 say!(
                     language,
-                    "Voting {there_opens} to {there_closes} by the clock there (UTC{offset}), which is {opens} to \
-                     {closes} in Bishkek: {stations} stations",
+                    "Voting {there_opens} to {there_closes} local time (UTC{offset}), which is {opens} to {closes} \
+                     in Bishkek: {stations} stations",
                     there_opens = format_local_time(*opens_ms, *ahead),
                     there_closes = format_local_time(*closes_ms, *ahead),
                     offset,
@@ -276,7 +278,7 @@ impl<'a> DefinitionDetails<'a> {
             let title = join_translations([language.select(ky, ru, en), ky, ru, en]);
             let _ = writeln!(text, "\n{title} ({}: {})", language.say("seats"), one.seats);
             for candidate in &one.candidates {
-                let sex = if candidate.sex == 1 { language.say("w") } else { language.say("m") };
+                let sex = if candidate.sex == 1 { language.say("f") } else { language.say("m") };
                 let _ = writeln!(text, "  {:>3} {sex}  {}", candidate.position, candidate_name(candidate, language));
             }
             for other in self.not_on_ballot.iter().filter(|other| other.constituency == one.number) {

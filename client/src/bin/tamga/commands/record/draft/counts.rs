@@ -267,9 +267,9 @@ pub(super) fn open_total(
             "tamga: {}",
             say!(
                 output.language(),
-                "WARNING: constituency {number} has papers that are in one of its two totals only, by machine or by hand \
-                 ({papers}): both totals together show how these were filled in. The one by machine is preliminary, and can \
-                 stay closed",
+                "WARNING: in constituency {number}, some ballots ({papers}) are in only one of the two totals, \
+                 machine or hand. Together, the totals would reveal how those ballots were marked. The machine total \
+                 is preliminary and can stay unopened",
                 number,
                 papers
             )

@@ -90,7 +90,7 @@ enum RequestProblem {
 impl InvalidRequest {
     fn line(&self, language: Language) -> String {
         let why = match &self.why {
-            RequestProblem::Place => language.say("a holder of this class has no key for this place").to_owned(),
+            RequestProblem::Place => language.say("a key of this class cannot have this scope").to_owned(),
             RequestProblem::Possession => {
                 language.say("the request was made for another election, or is damaged").to_owned()
             }

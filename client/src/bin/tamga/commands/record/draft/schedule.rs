@@ -31,8 +31,8 @@ pub(super) fn warn_of_early_counts(until_ms: u64, opened: &VerifiedSource<'_>, l
             "tamga: {}",
             say!(
                 language,
-                "WARNING: voting would go on until {until}, and counts may be shown from {embargo} on: open none \
-                 before voting has ended",
+                "WARNING: voting would continue until {until}, but counts may be shown from {embargo}: do not open \
+                 any before voting has ended",
                 until,
                 embargo
             )
@@ -51,9 +51,9 @@ pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, lan
     }
     let closes = time_in_words(closes_ms);
     let after = if opened.trust.election().rules_version >= 2 {
-        language.say("Until then the unit can go on again (resume).")
+        language.say("Until then, the unit can resume voting (resume).")
     } else {
-        language.say("A closed unit cannot open again.")
+        language.say("A closed unit cannot be reopened.")
     };
     eprintln!(
         "tamga: {}",

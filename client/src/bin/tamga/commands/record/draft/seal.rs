@@ -81,7 +81,7 @@ pub(super) fn draft_seal(
         eprintln!("tamga: {}", describe_surviving_copy(survivor, language));
     }
     if !lost.is_empty() {
-        let prefix = language.say("WARNING: after the seal this can no longer be added");
+        let prefix = language.localize("WARNING: after the seal this can no longer be added");
         eprintln!("tamga: {prefix}:{}", format_prerequisites(&lost, language));
     }
     if !lost.is_empty() || !survivors.is_empty() {
@@ -167,7 +167,7 @@ fn describe_prerequisite(lack: &Lack, language: Language) -> String {
             say!(language, "the {seal} comes first", seal)
         }
         Lack::RollParts { stations } => {
-            let what = language.say("stations whose roll lacks parts").to_owned();
+            let what = language.localize("stations whose roll lacks parts").to_owned();
             format!("{what}: {}", abbreviate_list(stations))
         }
         Lack::Hours { until_ms } => {
@@ -188,14 +188,14 @@ fn describe_prerequisite(lack: &Lack, language: Language) -> String {
             format!("{}: {}", language.say("units that never opened").to_owned(), abbreviate_list(units))
         }
         Lack::Protocols { units } => {
-            let what = language.say("units without a protocol of the count by hand").to_owned();
+            let what = language.localize("units without a protocol of the count by hand").to_owned();
             format!("{what}: {}", abbreviate_list(units))
         }
         Lack::Recounts { units } => {
-            format!("{}: {}", language.say("units that wait for a recount").to_owned(), abbreviate_list(units))
+            format!("{}: {}", language.localize("units that wait for a recount").to_owned(), abbreviate_list(units))
         }
         Lack::Totals { constituencies } => {
-            let what = language.say("constituencies whose votes cast elsewhere are not opened").to_owned();
+            let what = language.localize("constituencies whose votes cast elsewhere are not opened").to_owned();
             format!("{what}: {}", abbreviate_list(constituencies))
         }
         Lack::Cases { open } => {

@@ -110,7 +110,7 @@ impl AmendmentPreview {
             let mark = if one.needs_confirmation() { "! " } else { "  " };
             say!(
                 language,
-                "{mark}station {number}, {before} on the roll: {struck} struck off, {added} added",
+                "{mark}station {number}, {before} on the roll: {struck} removed, {added} added",
                 mark,
                 number,
                 before,
@@ -120,7 +120,7 @@ impl AmendmentPreview {
         };
         let mut lines: Vec<String> = self.stations.iter().map(line).collect();
         let Self { struck, added, .. } = self;
-        lines.push(say!(language, "In all: {struck} struck off, {added} added", struck, added));
+        lines.push(say!(language, "Total: {struck} removed, {added} added", struck, added));
         lines.join("\n")
     }
 }
@@ -132,7 +132,7 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, languag
     }
     let struck = preview.struck;
     if repeated.is_none() && io::stdin().is_terminal() {
-        let question = language.say("To go on, type how many are struck off:");
+        let question = language.say("To continue, type the number of voters to be removed:");
         eprint!("{question} ");
         let mut line = String::new();
         io::stdin().lock().read_line(&mut line).map_err(library_error)?;
@@ -163,14 +163,14 @@ fn check_after_roll_seal(
     let language = output.language();
     let why = if additions {
         language.say(
-            "The rolls are sealed: voters can only be added now (--add-only, --basis left-out or court). Who has \
-             moved votes at the old station, or remotely; who should be struck off stays on the roll, and tamga record \
-             draft act records the decision.",
+            "The rolls are sealed: voters can now only be added (--add-only, --basis left-out or court). A voter who \
+             has moved votes at the old station or remotely. A voter who should be removed stays on the roll; record \
+             the decision with tamga record draft act.",
         )
     } else {
         language.say(
-            "The rolls are sealed: nobody can be added or struck off. tamga record draft act records a decision, tamga \
-             record draft case a complaint.",
+            "The rolls are sealed: voters cannot be added or removed. Record a decision with tamga record draft act, \
+             or a complaint with tamga record draft case.",
         )
     };
     eprintln!("{why}");

@@ -189,7 +189,7 @@ fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Fail
             0 => String::new(),
             more => format!("\n{} {more}", language.say("and more:")),
         };
-        say!(language, "{listed}{more}\nFaults: {total}; nothing was imported", listed, more, total)
+        say!(language, "{listed}{more}\nErrors: {total}; nothing was imported", listed, more, total)
     });
     Failure::Reported(FailureKind::Refuted)
 }

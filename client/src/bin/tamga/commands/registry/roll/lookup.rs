@@ -111,7 +111,7 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
 impl InquiryOutput {
     fn text(&self, language: Language) -> String {
         let Some(station) = self.station else {
-            return language.say("not on the imported roll; no node was asked").to_owned();
+            return language.say("not on the imported roll; no node was queried").to_owned();
         };
         let there = if self.listed {
             language.say("is on the roll of station")
@@ -122,7 +122,7 @@ impl InquiryOutput {
         if self.listed {
             text += "\n";
             text += &match self.admitted {
-                Some(leaf) => format!("{} {leaf}", language.say("has been identified, leaf")),
+                Some(leaf) => format!("{} {leaf}", language.say("has been identified, entry")),
                 None => language.say("has not been identified yet").to_owned(),
             };
         }
@@ -151,7 +151,7 @@ pub(super) fn find_voter(arguments: &RollFindArgs, disk: &dyn Disk, output: &Out
             let on = language.say("on the roll of station");
             format!("{on} {station}")
         }
-        None => language.say("on no roll").to_owned(),
+        None => language.say("not on any roll").to_owned(),
     });
     if found.listed { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }

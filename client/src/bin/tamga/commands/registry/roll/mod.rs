@@ -156,8 +156,8 @@ fn confirm_empty_rolls(stations: &[u32], yes: bool, language: Language) -> CliRe
     let stations = abbreviate_list(stations);
     let what = say!(
         language,
-        "{count} stations get a roll without voters ({stations}): if their voters are in another table, import it \
-         first, with --continue",
+        "stations that would get an empty roll: {count} ({stations}). If their voters are in another table, import \
+         it first, with --continue",
         count,
         stations
     );

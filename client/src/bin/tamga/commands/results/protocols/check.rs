@@ -154,7 +154,7 @@ impl FindingsFile {
                 language.say("Constituency"),
                 language.say("Region"),
             ];
-            let others = [language.say("What"), language.say("Column"), language.say("Row")].map(Column::from);
+            let others = [language.say("Description"), language.say("Column"), language.say("Row")].map(Column::from);
             let columns = names.map(|name| Column::from(name).name()).into_iter().chain(others);
             return Ok(Self::Sheet(Table::new(language.say("Findings"), language, columns), language));
         }
@@ -204,7 +204,7 @@ fn workbook_row(form: &FormFile, finding: &TableFinding, language: Language) -> 
         TableFinding::Fault(fault) => (&fault.place, fault.what.in_words(language), fault.column.as_deref()),
         TableFinding::Broken(Broken { place, relation, left, right }) => {
             let relation = form.relations.get(*relation).map_or("", |named| &named.expression);
-            (place, format!("{relation}: {left} {} {right}", language.say("against")), None)
+            (place, format!("{relation}: {left} {} {right}", language.say("versus")), None)
         }
     };
     let text = |text: &Option<String>| Cell::from(text.as_deref().unwrap_or_default());

@@ -93,13 +93,13 @@ impl MatchingProtocol {
         match self.basis {
             ProtocolBasis::Machine => say!(
                 language,
-                "the machine's protocol has the figures of the copy: entry {leaf}. Is the paper one of the machine?",
+                "the copy's figures match the machine protocol in entry {leaf}. Was this copy printed by the scanner?",
                 leaf
             ),
             _ => say!(
                 language,
-                "entry {leaf} had the figures of the copy, and was replaced by a newer protocol: tamga unit shows what was \
-                 changed, and why",
+                "the copy's figures match entry {leaf}, which was replaced by a newer protocol: tamga unit shows \
+                 what changed and why",
                 leaf
             ),
         }
@@ -263,7 +263,7 @@ fn figure_label(
                 None => language.say("invalid").to_owned(),
             }
         }
-        ProtocolFigure::Papers(_) => language.say("all papers of the constituency").to_owned(),
+        ProtocolFigure::Papers(_) => language.say("all ballots of the constituency").to_owned(),
     }
 }
 
@@ -278,7 +278,7 @@ impl ComparisonOutput {
             let votes = self.with_votes;
             let what = say!(
                 language,
-                "with votes: {votes} of them. In the others NO VOTES were read, and only lines of the form compared",
+                "with votes: {votes}. In the others, NO VOTES were read and only the form's lines were compared",
                 votes
             );
             let _ = writeln!(text, "{what}");
@@ -287,7 +287,7 @@ impl ComparisonOutput {
             let row = language.say("row");
             let one = |(line, fault): &(u64, RowFault)| format!("{row} {line}: {}", language.translate_error(&fault));
             let figures = abbreviate_list(&self.illegible.iter().map(one).collect::<Vec<_>>());
-            let what = say!(language, "figures that cannot be read, and were NOT compared: {figures}", figures);
+            let what = say!(language, "unreadable figures that were NOT compared: {figures}", figures);
             let _ = writeln!(text, "{what}");
         }
         for one in self.differing.iter().take(UNITS_SHOWN_MAX) {
@@ -318,7 +318,7 @@ impl ComparisonOutput {
     /// Builds a table with one row for each figure that differs.
     fn table(&self, definition: &Definition, form: &Form, language: Language) -> Table {
         let columns = [
-            Column::from(language.say("Title of the station")).name(),
+            Column::from(language.say("Station name")).name(),
             Column::from(language.say("Figure")).name(),
             Column::from(language.say("Station")),
             Column::from(language.say("Unit")),

@@ -39,11 +39,11 @@ impl SkippedRows {
         let listed = |rows: &[u64]| rows.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
         if !self.blank.is_empty() {
             let rows = listed(&self.blank);
-            let _ = writeln!(text, "{}", say!(language, "rows without a figure: {rows}", rows));
+            let _ = writeln!(text, "{}", say!(language, "rows with no figures: {rows}", rows));
         }
         if !self.sums.is_empty() {
             let rows = listed(&self.sums);
-            let _ = writeln!(text, "{}", say!(language, "rows that are sums: {rows}", rows));
+            let _ = writeln!(text, "{}", say!(language, "rows of totals, left out: {rows}", rows));
         }
         text + &self.omitted.text(language)
     }

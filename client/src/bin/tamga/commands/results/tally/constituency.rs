@@ -63,7 +63,7 @@ impl ConstituencySection<'_> {
         let mut lines = vec![turnout_line(&certain.turnout, language)];
         if matches!(certain.shares, Shares::Shown { .. }) {
             let base = words::base(certain.base.kind.slug(), language);
-            lines.push(format!("{} ({base}): {}", language.say("Base of the shares"), certain.base.value));
+            lines.push(format!("{} ({base}): {}", language.say("Percentage base"), certain.base.value));
         }
         let rows = self.count_lines(&certain.shares, &certain.elected);
         match definition.needs_majority() && certain.base.value > 0 {
@@ -121,7 +121,7 @@ impl ConstituencySection<'_> {
         let line = |(place, name): (usize, &str)| {
             let position = place as u32 + 1;
             let is_struck = row.standing.struck.contains(&position);
-            let struck = if is_struck { language.say("  struck out: votes do not count") } else { "" };
+            let struck = if is_struck { language.say("  removed: votes do not count") } else { "" };
             let mark = if elected.iter().any(|one| one.position == position) { "*" } else { " " };
             let hand = row.hand.counts.get(place).copied().unwrap_or(0);
             let machine = row.machine.counts.get(place).copied().unwrap_or(0);
@@ -139,27 +139,27 @@ fn format_seats(row: &ConstituencyResult, view: &ConstituencyView, seats: u32, l
     match &row.seats {
         _ if !recounts.is_empty() => {
             let units = abbreviate_list(&recounts);
-            say!(language, "seats: papers are being counted again in {units}, nobody can be named yet", units)
+            say!(language, "seats: a recount is under way in {units}, so no winners can be named yet", units)
         }
         _ if row.standing.second_round.is_some() => {
-            language.say("the seat is not given: a second round is needed").to_owned()
+            language.say("the seat is not filled: a second round is needed").to_owned()
         }
         Seats::Filled { elected } => {
             let given = elected.len();
-            let description = say!(language, "{given} of {seats} seats given (*)", given, seats);
+            let description = say!(language, "seats filled (*): {given} of {seats}", given, seats);
             description + &format_closest_margin(view, language)
         }
-        Seats::Incomplete => language.say("seats: counts are missing, nobody can be named yet").to_owned(),
-        Seats::Annulled => language.say("ANNULLED: an act in force says that the vote here is void").to_owned(),
+        Seats::Incomplete => language.say("seats: some counts are missing, so no winners can be named yet").to_owned(),
+        Seats::Annulled => language.say("ANNULLED: an act in force declares the vote here void").to_owned(),
         Seats::Uncertain { papers } => say!(
             language,
-            "seats: withheld. {papers} papers of annulled units cannot be taken out of the nationwide total without \
-             opening them, and might decide",
+            "seats: withheld. Ballots of annulled units ({papers}) cannot be removed from the national total without \
+             opening them, and could change the outcome",
             papers
         ),
         Seats::NeedsLot { tied, .. } => {
             let tied = join_list(tied.iter());
-            say!(language, "a tie between positions {tied} decides a seat: a lot is due", tied)
+            say!(language, "positions {tied} are tied for a seat: to be decided by lot", tied)
         }
     }
 }
@@ -174,7 +174,7 @@ fn format_seat_holders(
     let mut text = String::new();
     if let Some(declared) = &row.standing.declared {
         let fits = if declared.as_computed { language.say("as computed") } else { language.say("NOT as computed") };
-        let what = language.say("declared elected by the act at leaf");
+        let what = language.say("declared elected by the act in entry");
         let _ = writeln!(text, "  {what} {}: {} ({fits})", declared.leaf, join_list(declared.positions.iter()));
     }
     if row.elected().is_some_and(|elected| elected != row.standing.seated) {
@@ -182,7 +182,7 @@ fn format_seat_holders(
         let _ = writeln!(text, "  {what}: {}", join_list(row.standing.seated.iter()));
     }
     if !row.standing.vacant.is_empty() {
-        let what = language.say("given back, no successor yet");
+        let what = language.say("seat vacated, no successor yet");
         let _ = writeln!(text, "  {what}: {}", join_list(row.standing.vacant.iter()));
     }
     if certain.advisory && row.hand.remote_uncertain > 0 {
@@ -190,19 +190,23 @@ fn format_seat_holders(
         let _ = writeln!(
             text,
             "  {}",
-            say!(language, "papers cast elsewhere still hold, or lack, {papers} of annulled units", papers)
+            say!(
+                language,
+                "remote ballots of annulled units that are still wrongly included or missing: {papers}",
+                papers
+            )
         );
     }
     if !view.flips.is_empty() {
         let station = language.say("station");
-        let back = language.say("reinstated");
+        let back = language.say("if reinstated");
         let describe_flip = |flip: &Flip| {
             let place = flip
                 .unit
                 .map_or_else(|| format!("{station} {}", flip.station), |unit| format!("{}/{unit}", flip.station));
             if flip.annulled_now { format!("{place} ({back})") } else { place }
         };
-        let what = language.say("without one of these the outcome is another");
+        let what = language.say("the outcome would differ without any one of these");
         let _ = writeln!(text, "  {what}: {}", join_list(view.flips.iter().map(describe_flip)));
     }
     if !text.is_empty() {
@@ -219,7 +223,7 @@ fn format_closest_margin(view: &ConstituencyView, language: Language) -> String 
     let Some((votes, position)) = least else { return String::new() };
     say!(
         language,
-        "; the closest is position {position}: {votes} votes fewer, and the seat is lost or a lot decides",
+        "; the closest is position {position}: it would lose the seat or be tied if its votes fell by {votes}",
         position,
         votes
     )
@@ -251,9 +255,9 @@ pub(super) fn format_share(shares: &Shares, place: usize, language: Language) ->
 }
 
 fn format_basis(result: &BasisResult, language: Language) -> String {
-    let remote = if result.remote_opened { language.say("in") } else { language.say("not yet in") };
+    let remote = if result.remote_opened { language.say("included") } else { language.say("not yet included") };
     let units = language.say("units");
-    let cast = language.say("papers cast elsewhere");
+    let cast = language.say("remote ballots");
     format!("{units} {}, {cast} {remote}", format_coverage(result.coverage))
 }
 

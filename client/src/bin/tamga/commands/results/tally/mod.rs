@@ -163,11 +163,7 @@ fn format_results(
     let final_or_not = if results.sealed { language.say("final (Results seal)") } else { language.say("PRELIMINARY") };
     let mut text = format!("{}  {final_or_not}\n  {}\n", headline(true, language), checkpoint.describe(language));
     if *size != checkpoint.size {
-        let _ = writeln!(
-            text,
-            "  {}",
-            say!(language, "AS IT WAS after {size} entries, before the entry at leaf {size}", size)
-        );
+        let _ = writeln!(text, "  {}", say!(language, "AS OF ledger size {size}, before entry {size}", size));
     }
     if let Some(number) = arguments.territory {
         let details = format_territory(&certain.territories, number, definition, language);
@@ -175,11 +171,11 @@ fn format_results(
     }
     let on_roll = language.say("voters on the roll");
     let _ = writeln!(text, "\n{} ({on_roll}: {})", language.say("Turnout"), results.roll);
-    let remotely = language.say("of them remotely");
+    let remotely = language.say("of which remote");
     for hour in results.turnout.iter().filter(|hour| !hour.to_come) {
         let voted = hour.local + hour.remote;
         let share = hour.hundredths.map_or_else(String::new, |share| language.share(share));
-        let label = if hour.label == "final" { language.say("all") } else { &hour.label };
+        let label = if hour.label == "final" { language.say("total") } else { &hour.label };
         let _ = writeln!(text, "  {label:>6}  {voted:>9}  {remotely} {:>8}  {share:>7}", hour.remote);
     }
     let again = results.second_attempts;
@@ -190,7 +186,7 @@ fn format_results(
         "  {}",
         say!(
             language,
-            "refused: {again} second attempts, {elsewhere} at a wrong station; {collided} offline collisions\n",
+            "rejected: {again} second attempts, {elsewhere} at the wrong station; {collided} offline conflicts\n",
             again,
             elsewhere,
             collided
@@ -234,7 +230,7 @@ fn format_legal(results: &ResultsView, survivors: &[SurvivingCopy], language: La
     for act in &results.acts {
         let standing = match (act.in_force, act.final_act) {
             (false, _) => language.say("not in force"),
-            (true, false) => language.say("in force, can be appealed against"),
+            (true, false) => language.say("in force, open to appeal"),
             (true, true) => language.say("in force, final"),
         };
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
@@ -243,18 +239,18 @@ fn format_legal(results: &ResultsView, survivors: &[SurvivingCopy], language: La
         let date = &act.date;
         let about = about_word(act.about, language);
         let effect = effect_word(act.effect, language);
-        let head = language.say("Act at leaf");
+        let head = language.say("Act in entry");
         let _ = writeln!(text, "{head} {leaf}: {number}, {date} ({issuer}), {effect}: {about}; {standing}");
     }
     for survivor in survivors {
         let _ = writeln!(text, "{}", describe_surviving_copy(survivor, language));
     }
     if !tally.annulled.is_empty() {
-        let what = language.say("Annulled units, in no sum");
+        let what = language.say("Annulled units, excluded from all totals");
         let _ = writeln!(text, "{what}: {}", join_list(tally.annulled.iter()));
     }
     if !tally.awaiting_recount.is_empty() {
-        let what = language.say("Waiting for a recount");
+        let what = language.say("Awaiting a recount");
         let _ = writeln!(text, "{what}: {}", join_list(tally.awaiting_recount.iter()));
     }
     if tally.open_cases > 0 {
@@ -274,7 +270,7 @@ fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
 /// Formats each unit's counts for its own constituency.
 fn format_units(results: &ResultsView, certain: &CertainView, language: Language) -> String {
     let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
-    let own = language.say("Units (own papers)");
+    let own = language.say("Units (home constituency's ballots)");
     let mut text = format!("{own}\n");
     let by_hand = language.say("hand");
     let by_machine = language.say("machine");
@@ -305,7 +301,7 @@ fn format_differences(results: &ResultsView, definition: &Definition, most: usiz
     } else {
         say!(
             language,
-            "Machine against hand: {differ} of {n} units that could be compared differ ({all} have an own constituency)\n",
+            "Machine versus hand count: {differ} of {n} comparable units differ ({all} have a home constituency)\n",
             differ,
             n,
             all

@@ -101,11 +101,11 @@ fn format_changes(changes: &ChangesOutput, definition: &Definition, language: La
         let issuer = act.issuer.map_or(language.say("unknown"), |issuer| issuer_word(issuer, language));
         let effect = effect_word(act.effect, language);
         let about = about_word(act.about, language);
-        let head = language.say("Act at leaf");
+        let head = language.say("Act in entry");
         let _ = writeln!(text, "{head} {}: {}, {} ({issuer}), {effect}: {about}", act.leaf, act.number, act.date);
     }
     if changes.constituencies.is_empty() {
-        let _ = writeln!(text, "{}", language.say("No constituency has other figures."));
+        let _ = writeln!(text, "{}", language.say("No constituency's figures have changed."));
     }
     for ConstituencyChange { before, after } in &changes.constituencies {
         let Some(constituency) = definition.constituency(after.constituency) else { continue };

@@ -46,7 +46,7 @@ pub(super) fn format_territory(
     let Some((result, known)) = result.zip(definition.territory(number)) else { return String::new() };
     let mut text = format!("{} {number} {}\n", language.say("Territory"), territory_title(known, language));
     let _ = writeln!(text, "  {}", turnout_line(&result.turnout, language));
-    let _ = writeln!(text, "  {}: {}", language.say("Protocols of the hand count"), format_coverage(result.protocols));
+    let _ = writeln!(text, "  {}: {}", language.say("Hand count protocols"), format_coverage(result.protocols));
     for shown in &result.constituencies {
         text += &format_counts(shown, definition, language);
     }
@@ -65,7 +65,7 @@ fn format_counts(shown: &TerritoryCounts, definition: &Definition, language: Lan
         let _ = writeln!(text, "  {} {}", language.say("Constituency"), shown.constituency);
     }
     let base = words::base(shown.base.kind.slug(), language);
-    let _ = writeln!(text, "  {} ({base}): {}", language.say("Base of the shares"), shown.base.value);
+    let _ = writeln!(text, "  {} ({base}): {}", language.say("Percentage base"), shown.base.value);
     for (place, (name, votes)) in position_labels(defined, language).into_iter().zip(&shown.counts).enumerate() {
         let share = format_share(&shown.shares, place, language);
         let _ = writeln!(text, "    {:>3}  {name:<32}  {votes:>8} {share:>8}", place + 1);

@@ -28,15 +28,15 @@ pub(super) fn format_check(content: &CheckOutput, language: Language) -> String 
     if content.malformed_and_broken > 0 {
         count(content.malformed_and_broken, language.say("  of them also break a relation"));
     }
-    count(content.accepted, language.say("accepted, of them"));
-    count(holding, language.say("  hold every relation that could be tested"));
+    count(content.accepted, language.say("accepted, of which"));
+    count(holding, language.say("  satisfy every relation that could be tested"));
     count(content.broken_hard, language.say("  break a hard relation"));
     count(content.broken_soft_only, language.say("  break only soft ones"));
     if content.skipped > 0 {
         count(content.skipped, language.say("rows skipped, as the mapping says"));
     }
     if content.sums > 0 {
-        count(content.sums, language.say("sums of other rows, left out"));
+        count(content.sums, language.say("totals of other rows, left out"));
     }
     if content.empty > 0 {
         count(content.empty, language.say("empty rows"));
@@ -54,7 +54,7 @@ pub(super) fn format_check(content: &CheckOutput, language: Language) -> String 
         text += &format_malformed_rows(content, language);
     }
     if !content.notices.is_empty() {
-        let _ = writeln!(text, "\n{}", language.say("Possible, but unlikely: look at the paper"));
+        let _ = writeln!(text, "\n{}", language.say("Possible, but unlikely: check the paper original"));
         content.notices.iter().for_each(|notice| text += &format_notice(notice, language));
     }
     if !content.unused_columns.is_empty() {
@@ -65,8 +65,8 @@ pub(super) fn format_check(content: &CheckOutput, language: Language) -> String 
         text,
         "\n{}",
         language.say(
-            "No relation sees votes that stand in a neighbour's column, for the sums are the same. Comparing the count \
-             by hand with the machine's does: tamga results"
+            "Control relations cannot detect votes entered in a neighbouring column, because the sums stay the same. \
+             To find them, compare the hand count with the machine count: tamga results"
         )
     );
     if content.not_listed > 0 {
@@ -74,7 +74,7 @@ pub(super) fn format_check(content: &CheckOutput, language: Language) -> String 
         let _ = writeln!(
             text,
             "\n{}",
-            say!(language, "{number} findings are counted and not listed: see --list and --out", number)
+            say!(language, "Findings counted but not listed: {number}; see --list and --out", number)
         );
     }
     text
@@ -91,7 +91,7 @@ fn format_relation(relation: &RelationOutput, rows: u64, language: Language) -> 
     let broken = report.broken;
     let tested = report.tested;
     if tested == 0 {
-        let _ = writeln!(text, "  {}: {}", language.say("NOT TESTED"), language.say("no row has the figures for it"));
+        let _ = writeln!(text, "  {}: {}", language.say("NOT TESTED"), language.say("no row has the required figures"));
         return text;
     }
     text += "  ";
@@ -104,7 +104,7 @@ fn format_relation(relation: &RelationOutput, rows: u64, language: Language) -> 
     }
     text.push('\n');
     for broken in relation.places.iter().take(ROWS_SHOWN_MAX) {
-        let against = language.say("against");
+        let against = language.say("versus");
         let _ = writeln!(
             text,
             "       {}: {} {against} {}",
@@ -129,17 +129,17 @@ fn format_notice(notice: &Notice, language: Language) -> String {
 /// Returns the human-readable name of a kind of error. Programs use its code instead.
 const fn error_kind_label(kind: FaultKind, language: Language) -> &'static str {
     match kind {
-        FaultKind::Width => language.say("another number of cells"),
+        FaultKind::Width => language.say("wrong number of cells"),
         FaultKind::TooLong => language.say("too long"),
-        FaultKind::Undecodable => language.say("not in the encoding"),
+        FaultKind::Undecodable => language.say("invalid encoding"),
         FaultKind::Empty => language.say_as("text", "a figure is missing"),
-        FaultKind::Blank => language.say("a protocol without a figure above zero"),
-        FaultKind::Negative => language.say("below zero"),
+        FaultKind::Blank => language.say("a protocol with no figure above zero"),
+        FaultKind::Negative => language.say("negative number"),
         FaultKind::NotANumber => language.say("not a whole number"),
         FaultKind::TooLarge => language.say("too large"),
         FaultKind::Hidden => language.say("hidden or struck through"),
         FaultKind::NoPrecinct => language.say("no polling station"),
-        FaultKind::DuplicatePrecinct => language.say("a polling station for the second time"),
+        FaultKind::DuplicatePrecinct => language.say("duplicate polling station"),
     }
 }
 
