@@ -178,7 +178,7 @@ fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     let (code, text) = run_to_end(&["run", "--config", &config]);
     assert!(code == Some(1) && text.contains("--passphrase-file"), "{text}");
     let (code, text) = run_to_end(&["run", "--config", &config, "--passphrase-file", &wrong]);
-    assert!(code == Some(1) && text.contains("the passphrase does not open it"), "{text}");
+    assert!(code == Some(1) && text.contains("wrong passphrase"), "{text}");
     assert!(!text.contains("surely"), "{text}");
     // Pass the passphrase in a file, through a descriptor, and in the environment.
     let by_file = program(&["run", "--config", &config, "--passphrase-file", &right]);
@@ -381,7 +381,7 @@ fn a_device_has_its_own_short_pin() {
 
     // A wrong passphrase fails before the device is asked, so it costs none of the device's tries.
     let error = run(node, "show-keys keys --passphrase-file second", false);
-    assert!(error.contains("cosigner.key") && error.contains("the passphrase does not open it"), "{error}");
+    assert!(error.contains("cosigner.key") && error.contains("wrong passphrase"), "{error}");
     run(node, "protect-keys keys --passphrase-file first --new-passphrase-file second --pin-file new-pin", false);
     assert_eq!(std::fs::read_to_string(folder.join("keys/cosigner.key")).unwrap(), key_file, "a wrong PIN was stored");
 

@@ -264,8 +264,8 @@ await open({}, async (page) => {
     return verdict(page);
   };
   let [found, text] = await judge({ receipt: plan.receipt, election: plan.election });
-  expect(found === "verified" && text.includes("the one with the id you gave") && text.includes("3 of 3"), `good receipt: ${text}`);
-  expect(text.includes("Proven: protocol of the count by hand, station 1"), `what a receipt proves: ${text}`);
+  expect(found === "verified" && text.includes("matches the id you entered") && text.includes("3 of 3"), `good receipt: ${text}`);
+  expect(text.includes("Proven: hand count protocol, station 1"), `what a receipt proves: ${text}`);
   expect(!text.includes("only if the election id"), `the id was given: ${text}`);
   await page.screenshot({ path: `${out}/en-receipt-good.png`, fullPage: true });
   for (const [name, forged] of Object.entries(plan.forged)) {
@@ -331,8 +331,8 @@ for (const language of LANGUAGES) {
       expect(text.includes("tamga verify") && text.includes("3"), `${language}: bundle (${name}) says what was not checked: ${text}`);
       expect(!/\bcourt[A-Z]|\bat[A-Z]|\{\d\}|undefined/.test(text), `${language}: bundle (${name}): a sentence is missing: ${text}`);
       if (language === "en" && name === "station") {
-        expect(/about station 1\./.test(text) && text.includes("decision 7 of 2025-12-05") && /confidential parts of \d+ records/.test(text), `bundle: ${text}`);
-        expect(/Record \d+: .*, station 1, part 1, time/.test(text), `bundle: its entries are listed: ${text}`);
+        expect(/about station 1\./.test(text) && text.includes("decision 7 of 2025-12-05") && /confidential bodies of records \(\d+\)/.test(text), `bundle: ${text}`);
+        expect(/Record \d+: .*, station 1, unit 1, time/.test(text), `bundle: its entries are listed: ${text}`);
       }
     }
     await page.screenshot({ path: `${out}/${language}-court.png`, fullPage: true });
@@ -350,9 +350,9 @@ await open({}, async (page) => {
   };
   const reasons = {
     "one bit of an entry": "not part of the published ledger", "one bit of the genesis record": "another election", "a shared hash": "not part of the published ledger",
-    "a shared BLAKE3 hash": "not part of the published ledger", "the way between checkpoints": "do not continue", "a checkpoint's root": "signature is wrong",
-    "a mark": "marked wrongly", "an entry left out": "not part of the published ledger", "the order left out": "without a court's order",
-    "half a file": "no court's bundle", "other people's entries": "has no place here", "another ledger's": "another election",
+    "a shared BLAKE3 hash": "not part of the published ledger", "the way between checkpoints": "not consistent with each other", "a checkpoint's root": "signature is invalid",
+    "a mark": "wrongly marks", "an entry left out": "not part of the published ledger", "the order left out": "without a court order",
+    "half a file": "not a court bundle in a supported version", "other people's entries": "does not belong in the bundle", "another ledger's": "another election",
   };
   for (const [name, file] of Object.entries(plan.court.wrong)) {
     const [found, text] = await judge(file);
@@ -361,10 +361,10 @@ await open({}, async (page) => {
   }
   await page.screenshot({ path: `${out}/en-court-forged.png`, fullPage: true });
   let [found, text] = await judge(plan.court.wrong["another ledger's"], "");
-  expect(text.includes("stated by") || found !== "verified", `another ledger's without an id: ${found}: ${text}`);
+  expect(text.includes("came from the server") || found !== "verified", `another ledger's without an id: ${found}: ${text}`);
   expect(found !== "verified", `another ledger's beside this node: ${found}: ${text}`);
   [found, text] = await judge(plan.court.neither);
-  expect(found === "unchecked" && text.includes("neither a receipt nor a court's bundle"), `a file that is neither: ${found}: ${text}`);
+  expect(found === "unchecked" && text.includes("not a receipt or a court bundle"), `a file that is neither: ${found}: ${text}`);
 });
 
 // Nodes that do not show the same: one behind, one that cannot be reached, one whose signed text was changed, one that shows another
@@ -372,12 +372,12 @@ await open({}, async (page) => {
 const atThird = (path, body) => async (page) => page.route(`${plan.nodes[2]}${path}`, (route) => route.fulfill({ body, headers: { "Access-Control-Allow-Origin": "*" } }));
 const changedRoot = plan.checkpoint.split("\n").map((line, at) => (at === 2 ? btoa("x".repeat(32)) : line)).join("\n");
 for (const [name, meddle, verdicts, sentence] of [
-  ["behind", atThird("/checkpoint", plan.older), "verified", "entries behind"],
-  ["silent", async (page) => page.route(`${plan.nodes[2]}/**`, (route) => route.abort()), "verified", "does not answer"],
+  ["behind", atThird("/checkpoint", plan.older), "verified", "but is behind"],
+  ["silent", async (page) => page.route(`${plan.nodes[2]}/**`, (route) => route.abort()), "verified", "is not responding"],
   // What one node shows is in order, but nothing was compared.
   ["alone", async (page) => {
     for (const silent of plan.nodes.slice(1)) await page.route(`${silent}/**`, (route) => route.abort());
-  }, "unchecked", "does not answer"],
+  }, "unchecked", "is not responding"],
   ["changed", atThird("/checkpoint", changedRoot), "refuted", plan.nodes[2]],
   ["another tree", async (page) => {
     await atThird("/checkpoint", plan.older)(page);

@@ -157,7 +157,7 @@ await reads("This is an earlier answer");
 await picture("earlier-answer");
 await to("button.quiet");
 await go();
-await reads("The ballot is still due");
+await reads("The ballot has not been handed out yet");
 await secondTab.close();
 await identify("remote", "still-due");
 await identify("own 2", "had-ballot");
@@ -177,7 +177,7 @@ world.line(false);
 await identify("own 3", "no-line");
 await open("/day");
 await report(4);
-await reads("signed and kept", ".notice");
+await reads("signed and saved", ".notice");
 await open("");
 await identify("remote", "only-own");
 await identify("own 3", "ballot");
@@ -190,7 +190,7 @@ await identify("own 3", "had-ballot");
 world.line(true);
 await open("/day");
 await report(5);
-await reads("The line is back: recorded", ".notice");
+await reads("Connection restored: recorded", ".notice");
 
 // All organisations publish again.
 await world.startNode();
@@ -205,7 +205,7 @@ const other = page;
 page = await window();
 await page.goto(await world.spare());
 await open("/day");
-await reads("with commands or on another machine. This machine goes on from there.");
+await reads("from the command line or on another computer. This computer continues from there.");
 const proposed = await Promise.all(["own", "other"].map((field) => page.inputValue(`#${field}-10`)));
 expect(proposed.join() === "5,1", `the ledger's voters: ${proposed}`);
 await picture("takes-over");
@@ -227,13 +227,13 @@ page = other;
 
 // Voters outside the station; then the balance, with a slip of the pen.
 await report(8, { seals: "B1" });
-await reads("The mobile box leaves: recorded", ".notice");
+await reads("Mobile box taken out: recorded", ".notice");
 await open("");
 await identify("own 5", "ballot");
 await go();
 await open("/day");
 await report(9, { seals: "B1" });
-await reads("The mobile box is back: recorded.", ".notice");
+await reads("Mobile box returned: recorded.", ".notice");
 const figures = { printed_own: "6", printed_other: "1", spoiled: "0", slips: "7", signatures: "7", scanned: "7" };
 await report(6, { ...figures, slips: "5" });
 await reads("Slips kept: 5; voters admitted: 7.", ".notice");
@@ -253,7 +253,7 @@ for (const slip of [false, true]) {
     expect(await page.evaluate((wanted) => document.activeElement?.id === wanted, id), `Enter leads to ${id}`);
     await type(slip && id === "f0-9" ? "7" : counted[id] ?? "0");
     if (slip && id === "f1-4") {
-      await page.waitForFunction(() => document.querySelector("output[data-about='f0-9']")?.textContent?.includes("Both have to be equal"));
+      await page.waitForFunction(() => document.querySelector("output[data-about='f0-9']")?.textContent?.includes("The two must be equal"));
       await picture("protocol");
     }
     await (place + 1 < empty.length ? page.keyboard.press("Enter") : go());
@@ -262,7 +262,7 @@ for (const slip of [false, true]) {
 await reads("different figures");
 await type("5");
 await go();
-await reads("Both members have typed the same");
+await reads("Both members typed the same figures. Check them");
 await to("form button");
 await go();
 for (const _ of ["chair", "secretary", "member"]) await go();

@@ -198,7 +198,7 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
     http(&host, "POST /en", &own, "number=").await;
     http(&host, "POST /en", &own, "number=10000000000001").await;
     let (_, page) = http(&host, "GET /en", &cookie, "").await;
-    assert!(page.contains("and got the ballot"), "{page}");
+    assert!(page.contains("and received a ballot"), "{page}");
 
     // A third-party device needs its own token, which a page in a browser cannot obtain.
     let json = format!("{named}Content-Type: application/json\r\n");
@@ -337,10 +337,10 @@ async fn a_machine_whose_clock_is_hours_fast_says_so_and_does_not_close_early_un
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
     let page = browser.post("/en/day", &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
-    assert!(page.contains("Opening: recorded.") && page.contains("The clock of this machine is wrong"), "{page}");
+    assert!(page.contains("Opening: recorded.") && page.contains("This computer's clock is wrong"), "{page}");
     let figures = "printed_own=0&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0";
     let page = browser.post("/en/day", &format!("phase=7&{figures}{SIGNED}")).await;
-    assert!(page.contains("The hour has not come. Nothing was signed."), "{page}");
+    assert!(page.contains("It is not closing time yet. Nothing was signed."), "{page}");
 }
 
 #[tokio::test]
@@ -409,20 +409,20 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
 
     let page = browser.post(PAGE, &format!("step=type&by=chair{}&f1-0=1", lines(4, 2))).await;
     assert!(
-        page.contains("No number stands at “2. К2”") && page.contains(r#"value="4""#),
+        page.contains("Enter a number for “2. К2”") && page.contains(r#"value="4""#),
         "what was typed stays: {page}"
     );
     let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(7, 2))).await;
     assert!(page.contains("chair has typed") && !page.contains(r#"value="7""#), "the second does not see it: {page}");
     let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(4, 2))).await;
-    assert!(page.contains("has to be another member"), "{page}");
+    assert!(page.contains("A different member must type"), "{page}");
     let page = browser.post(PAGE, &format!("step=type&by=secretary{}{votes}", lines(4, 2))).await;
     assert!(page.contains("different figures") && page.contains("chair: 7") && page.contains("secretary: 4"), "{page}");
     // Both members typed the same figures, but a relation fails, so the page does not offer signing.
     let page = browser.post(PAGE, "step=settle&f0-2=5").await;
-    assert!(page.contains("it does not add up"), "{page}");
+    assert!(page.contains("they do not add up"), "{page}");
     let page = browser.post(PAGE, "step=settle&f0-2=4&f0-1=4").await;
-    assert!(page.contains("Both members have typed the same"), "{page}");
+    assert!(page.contains("Both members typed the same figures. Check them"), "{page}");
 
     let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes").await;
     assert!(page.contains("At least 2 members"), "{page}");
@@ -432,7 +432,7 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
     browser.post(PAGE, &members[0]).await;
     assert!(browser.get("/en/protocol/print").await.is_empty(), "nothing to print before everybody has signed");
     let page = browser.post(PAGE, &members[1]).await;
-    assert!(page.contains("It is sent by itself when counts may be shown"), "{page}");
+    assert!(page.contains("It will be sent automatically once counts may be published"), "{page}");
     assert!(page.contains("1 not sent yet"), "{page}");
 
     // The embargo ends.
@@ -461,7 +461,7 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
 
     // A correction names the protocol that it replaces.
     let page = browser.post(PAGE, "step=correct&reason=2").await;
-    assert!(page.contains("Two members type the protocol"), "{page}");
+    assert!(page.contains("Two members each type in the paper protocol"), "{page}");
     for member in ["chair", "secretary"] {
         browser
             .post(
@@ -493,20 +493,20 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     browser.post("/en", "number=").await;
 
     let page = browser.post(DAY, &format!("phase=8&seals=B1,+B2{SIGNED}")).await;
-    assert!(page.contains("The mobile box leaves: recorded."), "{page}");
+    assert!(page.contains("Mobile box taken out: recorded."), "{page}");
     // A typing mistake does not count as a different seal.
     let page = browser.post(DAY, &format!("phase=9&seals=B1{SIGNED}")).await;
-    assert!(page.contains("Named before: B1, B2. Nothing was signed."), "{page}");
+    assert!(page.contains("Previously reported: B1, B2. Nothing was signed."), "{page}");
     let page = browser.post(DAY, &format!("phase=9&seals=B2+B1{SIGNED}")).await;
-    assert!(page.contains("The mobile box is back: recorded."), "{page}");
+    assert!(page.contains("Mobile box returned: recorded."), "{page}");
     browser.post(DAY, &format!("phase=8&seals=B1+B2{SIGNED}")).await;
     let page = browser.post(DAY, &format!("phase=9&seals=B1&different=yes{SIGNED}")).await;
-    assert!(page.contains("The mobile box is back: recorded, with a remark"), "{page}");
+    assert!(page.contains("Mobile box returned: recorded with a flag"), "{page}");
     let page = browser.post(DAY, &format!("phase=2&seals=P1{SIGNED}")).await;
-    assert!(page.contains("interrupted") && page.contains("Voting goes on"), "{page}");
+    assert!(page.contains("suspended") && page.contains("Resume voting"), "{page}");
     browser.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
     let page = browser.post(DAY, &format!("phase=10&old=KEG1&new=KEG-2{SIGNED}")).await;
-    assert!(page.contains("Named before: KEG-1. Nothing was signed."), "{page}");
+    assert!(page.contains("Previously reported: KEG-1. Nothing was signed."), "{page}");
     let page = browser.post(DAY, &format!("phase=10&old=KEG-1&new=KEG-2{SIGNED}")).await;
     assert!(page.contains("Replacement: recorded."), "{page}");
 
@@ -516,7 +516,7 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     let page = browser.post(DAY, &format!("phase=6&slips=1&{figures}{SIGNED}")).await;
     assert!(page.contains("Balance: recorded."), "{page}");
     let page = browser.post(DAY, &format!("phase=7&slips=1&{figures}{SIGNED}")).await;
-    assert!(page.contains("The hour has not come. Nothing was signed."), "{page}");
+    assert!(page.contains("It is not closing time yet. Nothing was signed."), "{page}");
 
     let list = browser.get("/en/paper/voters").await;
     let [first, second] = ["Айгүл", "Бакыт"].map(|name| list.split(name).nth(1).unwrap());
@@ -530,8 +530,8 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     let (host, _folder) = pages(town.another_desk()).await;
     let browser = Browser::open(&host).await;
     let page = browser.post(DAY, &format!("phase=10&list_total=4&own=1&other=0&old=KEG-2&new=KEG-3{SIGNED}")).await;
-    assert!(page.contains("Replacement: recorded.") && page.contains("Close the unit"), "{page}");
-    assert!(page.contains("Voters of this station admitted</td><td class=\"n\">1</td>"), "{page}");
+    assert!(page.contains("Replacement: recorded.") && page.contains("Close the polls"), "{page}");
+    assert!(page.contains("Voters admitted from this station</td><td class=\"n\">1</td>"), "{page}");
 }
 
 #[tokio::test]
@@ -603,7 +603,7 @@ async fn a_voter_who_leaves_without_a_ballot_costs_the_unit_no_remark() {
     // The closing form names both voters. Before it is signed, one of them comes back for the ballot.
     let left = page.split(r#"name="left" value=""#).nth(1).unwrap().split('"').next().unwrap().replace(' ', "+");
     let page = browser.post("/en", "number=10000000000002").await;
-    assert!(page.contains("The ballot is still due."), "{page}");
+    assert!(page.contains("has not received a ballot yet."), "{page}");
     browser.post("/en", "number=").await;
     let figures = "printed_own=2&printed_other=0&spoiled=0&slips=2&signatures=2&scanned=0";
     let page = browser.post(DAY, &format!("phase=7&early=yes&left={left}&{figures}{SIGNED}")).await;

@@ -204,7 +204,7 @@ fn a_station_says_that_the_time_and_place_of_identifications_are_public() {
 fn a_count_that_is_in_no_sum_says_so_in_lists_and_tables() {
     let (site, latest) = site_for(&counted());
     let list = read(&site, Arc::clone(&latest), "stations");
-    assert_eq!(list.matches("the count by hand is in no sum").count(), 1, "{list}");
+    assert_eq!(list.matches("the hand count is not included in the totals").count(), 1, "{list}");
     let table = read(&site, latest, "tables/stations.csv");
     // The columns are: hand count, machine count, annulled, excluded from sums.
     assert!(table.contains(";12;;no;yes;") && table.contains(";12;;no;no;"), "{table}");
@@ -254,7 +254,7 @@ fn a_station_says_until_when_voting_goes_on() {
     assert!(page(&world).contains("2025-11-30 14:15 (UTC+6)"));
     assert!(world.act(1, "7", ActEffect::Extend { until_ms: NOON_MS + 3_600_000 }).is_accepted());
     let longer = page(&world);
-    assert!(longer.contains("2025-11-30 15:00 (UTC+6). Voting goes on for longer: "), "{longer}");
+    assert!(longer.contains("2025-11-30 15:00 (UTC+6). Voting extended: "), "{longer}");
 }
 
 #[test]
@@ -285,7 +285,7 @@ fn votes_of_a_candidate_who_is_struck_out_are_marked_wherever_they_stand() {
     let strike = LegalAct { effect: ActEffect::Strike { position: 1 }, ..annulment() };
     assert!(world.record(Scope::Constituency(1), &[&record_key(1)], &strike).is_accepted());
     let (site, latest) = site_for(&world);
-    let mark = "struck out: votes do not count";
+    let mark = "struck off: votes do not count";
     let marked = |address: &str| read(&site, Arc::clone(&latest), address).matches(mark).count();
     assert_eq!(marked("chart/1.svg"), 1);
     // The mark appears in the ranking and in the comparison with the machine count.
@@ -307,7 +307,7 @@ fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
     let (site, latest) = build_site(&election_under(3), &world, &Views::default());
     let page = read(&site, Arc::clone(&latest), "constituencies/1");
     let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
-    assert!(own.contains("Ahead so far") && !own.contains('✓') && !own.contains("No hand protocol"), "{own}");
+    assert!(own.contains("Leading in the") && !own.contains('✓') && !own.contains("No hand protocol"), "{own}");
     assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");
 
     let mut supplement = (*site.supplement(&latest)).clone();

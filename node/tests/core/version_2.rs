@@ -105,8 +105,8 @@ async fn a_roll_that_is_not_sealed_in_time_is_shown_until_it_is() {
     };
     let shown = [
         ("/readyz", "roll not sealed"),
-        ("/ky/", "тизмесине али мөөр басыла элек"),
-        ("/ru/", "ещё не закрыт печатью"),
+        ("/ky/", "«Тизме» этабы али жабыла элек"),
+        ("/ru/", "Этап «Список» ещё не закрыт"),
         ("/en/", "roll has not been sealed"),
         ("/en/how", "roll has not been sealed"),
         ("/en/stations/99999", "roll has not been sealed"),

@@ -39,7 +39,7 @@ async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
 
     // Enter in the first tab does not confirm the second voter's ballot.
     browser.post("/en", &format!("number=&{}", answer_field(&first_tab))).await;
-    assert!(browser.get("/en/day").await.contains("Ballots still due</td><td class=\"n\">1<"));
+    assert!(browser.get("/en/day").await.contains("Ballots not yet handed out</td><td class=\"n\">1<"));
     browser.post("/en/kept", &answer_field(&first_tab)).await;
     assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="still-due""#));
     assert!(browser.post("/en", SECOND).await.contains(r#"data-answer="had-ballot""#));

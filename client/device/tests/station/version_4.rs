@@ -259,7 +259,7 @@ async fn in_a_presidential_election_visitors_join_the_shown_counts_as_soon_as_th
     let (host, _folder) = pages(desk).await;
     let browser = Browser::open(&host).await;
     let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
-    assert!(day.contains("Voters of other stations admitted") && day.contains("Closing: recorded."), "{day}");
+    assert!(day.contains("Voters admitted from other stations") && day.contains("Closing: recorded."), "{day}");
 
     set_time(&town, CLOSES_MS + 60_000);
     let page = browser.protocol("&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=3&f1-0=1&f1-1=1&f1-2=1&f1-3=0&f1-4=1").await;

@@ -152,14 +152,14 @@ fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
     assert!(election.world.file_proof(4, &proof).is_accepted());
     election.assert_page("stations/4", &["Proven: no hidden"], &["without a proof"]);
     election.assert_page("constituencies/1", &["The holders open the total."], &[]);
-    election.assert_page("", &[], &["All votes are counted"]);
-    election.assert_page("totals", &["2 of 3", "key test passed", "waiting for their total"], &["The total is open"]);
+    election.assert_page("", &[], &["All votes have been counted"]);
+    election.assert_page("totals", &["2 of 3", "key test passed", "waiting for their total"], &["The total has been opened"]);
 
     assert_eq!(election.world.release_totals(&[1, 3]), [1]);
-    election.assert_page("totals", &["The total is open", "Sums received from holders 1, 3."], &[]);
+    election.assert_page("totals", &["The total has been opened", "Sums received from holders 1, 3."], &[]);
     election.assert_page("constituencies/1", &["<td class=\"n\">12</td>"], &["Uncounted ballots", "Not all seats"]);
     assert_eq!(election.page("constituencies/1").matches("✓").count(), 2);
-    election.assert_page("", &["All votes are counted"], &[]);
+    election.assert_page("", &["All votes have been counted"], &[]);
     // The opened total stays out of every territory.
     election.assert_page("territories/1", &["<td class=\"n\">3</td>", "Hidden ballots are left out"], &[">12<", "✓"]);
     election.assert_page("territories/4", &["counted only in the national total: 10"], &[">9<"]);
@@ -194,7 +194,7 @@ fn the_home_page_shows_the_half_line_and_then_the_winner() {
     election.save_pages("president-counting");
     count(&mut election, 2, [16, 2, 1, 0, 1]);
     count(&mut election, 3, [16, 2, 1, 0, 1]);
-    election.assert_page("", &["Winner", "✓ elected", "cannot change the outcome"], &["All votes are counted"]);
+    election.assert_page("", &["Winner", "✓ elected", "cannot change the outcome"], &["All votes have been counted"]);
     election.assert_page("results", &["Uncounted ballots cannot change this outcome", "№ 4"], &["Remedy"]);
     election.save_pages("president-winner");
 
@@ -212,8 +212,8 @@ fn two_go_on_to_the_second_round_unless_the_election_fails() {
     let mut election = presidential_evening(presidential_plan());
     (1..=3).for_each(|station| count(&mut election, station, [9, 8, 2, 0, 1]));
     count(&mut election, 4, [5, 4, 1, 0, 0]);
-    election.assert_page("", &["Go on to a second round"], &["Winner", "✓"]);
-    assert_eq!(election.page("").matches("goes on to the second round").count(), 2);
+    election.assert_page("", &["Advance to the second round"], &["Winner", "✓"]);
+    assert_eq!(election.page("").matches("advances to the second round").count(), 2);
     // Station 4 has no constituency of its own, but it shows the ballot that everybody has.
     election.assert_page("stations/4", &["Most votes here"], &[]);
     election.save_pages("president-second-round");
@@ -232,7 +232,7 @@ fn shares_and_turnout_use_the_bases_that_the_definition_names() {
     plan.choices().turnout_base = Base::ValidBallots;
     let mut election = presidential_evening(plan);
     count(&mut election, 1, [18, 0, 0, 0, 2]);
-    let present = ["20.00 %", "voters on the roll (90)", "Turnout by the protocols: 20.00 % (18 of 90)"];
+    let present = ["20.00 %", "voters on the roll (90)", "Turnout according to the protocols: 20.00 % (18 of 90)"];
     election.assert_page("", &present, &["90.00 %"]);
     election.assert_page("tables/candidates.csv", &["Share of the voters on the roll"], &[]);
 }
@@ -270,7 +270,7 @@ fn results_appear_as_stations_close_and_an_announced_code_says_when() {
     let extended_ms = CLOSES_MS + 3_600_000;
     assert!(election.world.act(2, "1", ActEffect::Extend { until_ms: extended_ms }).is_accepted());
     count(&mut election, 1, [16, 2, 1, 0, 1]);
-    election.assert_page("", &["80.00 %", "Nobody can be named before the voting is sealed"], &["Winner"]);
+    election.assert_page("", &["80.00 %", "No winner can be named until voting is sealed"], &["Winner"]);
     election.assert_page("stations/1", &["Most votes here"], &["embargo"]);
 
     let [chair, secretary] = members(2);
