@@ -425,7 +425,7 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
     assert!(page.contains("Both members typed the same figures. Check them"), "{page}");
 
     let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes").await;
-    assert!(page.contains("At least 2 members"), "{page}");
+    assert!(page.contains("At least 2 members must sign."), "{page}");
     let page = browser.post(PAGE, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await;
     let members = signatures(&page);
     assert_eq!(members.len(), 2, "{page}");
@@ -503,7 +503,7 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     let page = browser.post(DAY, &format!("phase=9&seals=B1&different=yes{SIGNED}")).await;
     assert!(page.contains("Mobile box returned: recorded with a flag"), "{page}");
     let page = browser.post(DAY, &format!("phase=2&seals=P1{SIGNED}")).await;
-    assert!(page.contains("suspended") && page.contains("Resume voting"), "{page}");
+    assert!(page.contains("· suspended") && page.contains("Resume voting"), "{page}");
     browser.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
     let page = browser.post(DAY, &format!("phase=10&old=KEG1&new=KEG-2{SIGNED}")).await;
     assert!(page.contains("Previously reported: KEG-1. Nothing was signed."), "{page}");

@@ -153,7 +153,11 @@ fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
     election.assert_page("stations/4", &["Proven: no hidden"], &["without a proof"]);
     election.assert_page("constituencies/1", &["The holders open the total."], &[]);
     election.assert_page("", &[], &["All votes have been counted"]);
-    election.assert_page("totals", &["2 of 3", "key test passed", "waiting for their total"], &["The total has been opened"]);
+    election.assert_page(
+        "totals",
+        &["2 of 3", "key test passed", "waiting for their total"],
+        &["The total has been opened"],
+    );
 
     assert_eq!(election.world.release_totals(&[1, 3]), [1]);
     election.assert_page("totals", &["The total has been opened", "Sums received from holders 1, 3."], &[]);
