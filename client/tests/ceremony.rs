@@ -105,7 +105,7 @@ fn a_plan_may_not_say_anything_else_than_the_definition() {
     desk.write("plan.toml", PLAN);
     desk.write("decree.txt", " \n");
     let refused = with_plan(&parts);
-    assert!(refused.code == 2 && refused.err.contains("digest of nothing"), "{refused:?}");
+    assert!(refused.code == 2 && refused.err.contains("digest of an empty"), "{refused:?}");
     // A plan only needs the values that no definition has.
     desk.write("plan.toml", "quorum = 3\n");
     let drafted = with_plan(&["--election", "election"]);
@@ -190,7 +190,7 @@ fn a_folder_says_what_it_has_and_which_command_comes_next() {
     assert_eq!(drafted["missing"], json!(cards::ORGANISATIONS));
     let id = drafted["election_id"].as_str().unwrap();
     let signed = fine(&["ceremony", "sign", "round", "--id", id, "--key", &keys[0], &keys[1], &keys[2]]);
-    assert!(signed.out.contains("everybody has signed: round/genesis.cbor"), "{signed:?}");
+    assert!(signed.out.contains("everyone has signed: round/genesis.cbor"), "{signed:?}");
     step("founded", "tamga-node join round/genesis.cbor");
     fine(&["ceremony", "check", "round/genesis.cbor", "--id", id]);
 }

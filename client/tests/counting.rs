@@ -121,9 +121,9 @@ fn a_damaged_part_keeps_no_other_shut() {
     desk.write("whole.sealed", &sealed);
     let sealed = ["damaged.sealed", "whole.sealed"];
     let output = run(1, &[&["unlock"], &sealed[..], &["--key", &keys[0], "--out", "first.unlock"]].concat());
-    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 open"), "{output}");
+    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 can be decrypted"), "{output}");
     let output = run(1, &[&["open"], &sealed[..], &["--with", "first.unlock", "--key", &keys[1]]].concat());
-    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 open"), "{output}");
+    assert!(output.contains("! damaged.sealed: ") && output.contains("1 of 2 can be decrypted"), "{output}");
     // If nothing can be decrypted, nothing is written.
     run(2, &["unlock", "damaged.sealed", "--key", &keys[0], "--out", "none.unlock"]);
     assert!(!desk.path("none.unlock").exists());

@@ -401,7 +401,7 @@ fn the_page_says_whose_count_a_figure_is() {
     let bundle = bundle(copy, Subject::Constituency(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
     // One sum is opened from the machine counts, and again from the hand counts.
-    for count in ["constituency 1, the reading boxes", "constituency 1, the count by hand"] {
+    for count in ["constituency 1, the ballot scanners", "constituency 1, the hand count"] {
         assert!(page.contains(count), "{count}: {page}");
     }
 }
@@ -445,12 +445,12 @@ fn of_a_record_without_its_content_no_signature_is_claimed() {
     let hidden = world.ids[world.ids.len() - 1];
     let shown = world.ids[world.ids.len() - 2];
     let copy = MemoryCopy::new(&world, &published);
-    for (id, signed) in [(hidden, "Each record whose content is here was"), (shown, "Each record was")] {
+    for (id, signed) in [(hidden, "Each record whose content is included was"), (shown, "Each record was")] {
         let bundle = bundle(&copy, Subject::Records(vec![id]), "");
         let verified = bundle.verify(&copy.election).unwrap();
         let text = describe_court_bundle(&bundle, &verified, Language::En);
         let page = court_page(&bundle, &verified);
-        let signed = format!("{signed} signed by those whom it names");
+        let signed = format!("{signed} signed by the signers it names");
         assert!(text.contains(&signed) && page.contains(&signed), "{text}");
         // A stub does not name its place either.
         assert_eq!(text.contains("a record without its content · –"), id == hidden, "{text}");
@@ -488,13 +488,13 @@ fn a_court_is_told_whose_keys_were_revoked_and_why() {
         world.accept(revocation);
     }
     let copy = MemoryCopy::new(&world, &published);
-    let why = "a key may be in other hands";
-    let doubt = "the holder of a revoked key signed with it";
+    let why = "a key may be compromised";
+    let doubt = "a revoked key was used by its owner";
     for (station, output) in [(1, [true, true, true]), (2, [true, false, false]), (3, [false; 3])] {
         let bundle = bundle(&copy, Subject::Station(station), "");
         let verified = bundle.verify(&copy.election).unwrap();
         for text in [describe_court_bundle(&bundle, &verified, Language::En), court_page(&bundle, &verified)] {
-            let words = ["Keys of those who signed that were revoked", why, doubt];
+            let words = ["Signers' keys that were revoked", why, doubt];
             assert_eq!(words.map(|words| text.contains(words)), output, "station {station}: {text}");
         }
     }

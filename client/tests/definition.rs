@@ -229,7 +229,7 @@ fn candidates_and_stations_come_out_of_tables() {
         "Сыноов Байкоо (withdrawn)",
         // Values that the table does not mention are unchanged.
         "Constituency No 1 North / № 1 Түндүк округу / Округ № 1 Северный (seats: 2)",
-        "Voting 2026-05-17 08:00 to 2026-05-17 19:30 by the clock there (UTC+09:00), which is 2026-05-17 05:00 to 2026-05-17 16:30 in Bishkek: 1",
+        "Voting 2026-05-17 08:00 to 2026-05-17 19:30 local time (UTC+09:00), which is 2026-05-17 05:00 to 2026-05-17 16:30 in Bishkek: 1",
         "Voting 2026-05-17 08:00 to 2026-05-17 20:00 (Bishkek time): 2 stations",
     ] {
         assert!(shown.contains(due), "{due}\n{shown}");
@@ -296,7 +296,7 @@ fn stations_that_got_the_constituency_of_the_row_above_are_named() {
     let (code, taken) = json_of(&["import", &election, "--stations", &table]);
     assert_eq!((code, &taken["stations"]["from_above"]), (0, &json!([3, 4, 7])), "{taken:#}");
     let shown = String::from_utf8(tamga(&["election", "import", &election, "--stations", &table]).stdout).unwrap();
-    assert!(shown.contains("in rows 3-4, 7: they got that of the row above"), "{shown}");
+    assert!(shown.contains("rows 3-4, 7 have no constituency, so it was taken from the row above"), "{shown}");
     // If two rows have the same value, no cells were merged, so the empty ones were forgotten.
     std::fs::write(&table, "УИК,Округ\n1,1\n2,1\n3,\n4,2\n").unwrap();
     let (code, printed) = json_of(&["import", &election, "--stations", &table]);

@@ -101,7 +101,7 @@ const FIGURES: &str = "&also=2&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&
 async fn what_was_typed_stays_when_it_could_not_be_signed() {
     let evening = StationBrowser::start().await;
     let page = evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
-    assert!(page.contains("Opening: signed and kept"), "{page}");
+    assert!(page.contains("Opening: signed and saved"), "{page}");
     // The chair is away, and one figure is not a number.
     let figures = "printed_own=x&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0&different=yes";
     let page = evening.post(DAY, &format!("phase=6&{figures}&signs1=yes&signs2=yes&passphrase1=&passphrase2=")).await;
@@ -112,7 +112,7 @@ async fn what_was_typed_stays_when_it_could_not_be_signed() {
 
     // Nothing tells this machine that the unit has closed, and a figure is missing.
     let page = evening.post(PROTOCOL, "step=type&closed=yes&by=secretary&f0-0=17&f0-1=").await;
-    assert!(page.contains("No number stands at") && page.contains(r#"value="17""#), "{page}");
+    assert!(page.contains("Enter a number for") && page.contains(r#"value="17""#), "{page}");
     assert!(page.contains(r#"name="closed" value="yes""#), "{page}");
     // Ballots for constituency 2 turn up, and one more figure was typed in the meantime.
     let page = evening.post(PROTOCOL, "step=show&closed=yes&also=2&by=secretary&f0-0=17&f0-1=16").await;
@@ -135,20 +135,20 @@ async fn a_member_who_has_gone_home_costs_no_typed_protocol() {
         evening.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
     }
     let page = evening.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes&signs2=yes").await;
-    assert!(page.contains("Passphrase of member"), "{page}");
+    assert!(page.contains("Passphrase for member"), "{page}");
     let page = evening.post(PROTOCOL, "step=signers").await;
-    assert!(page.contains("Both members have typed the same"), "{page}");
+    assert!(page.contains("Both members typed the same figures"), "{page}");
     let page = evening.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
-    assert!(page.contains("Passphrase of chair") && !page.contains("Passphrase of member"), "{page}");
+    assert!(page.contains("Passphrase for chair") && !page.contains("Passphrase for member"), "{page}");
 
     // Everyone signed before the embargo ended. An observer who gets the printed protocol finds nothing at its URL yet.
     let mut signed = String::new();
     for member in signatures(&page) {
         signed = evening.post(PROTOCOL, &member).await;
     }
-    assert!(signed.contains("It is sent by itself") && signed.contains("If a figure is wrong"), "{signed}");
+    assert!(signed.contains("It will be sent automatically") && signed.contains("If a figure is wrong"), "{signed}");
     let paper = evening.get("/en/protocol/print").await;
-    assert!(paper.contains("https://ledger.example/p/") && paper.contains("not in the ledger yet"), "{paper}");
+    assert!(paper.contains("https://ledger.example/p/") && paper.contains("before the protocol was in the ledger"), "{paper}");
 }
 
 #[tokio::test]
@@ -161,7 +161,7 @@ async fn members_sign_the_figures_that_they_see() {
         evening.post(PROTOCOL, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await
     };
     let page = draft(FIGURES).await;
-    assert!(page.contains("1. К1</td><td class=\"n\">1</td>") && page.contains("papers: S1 S2"), "{page}");
+    assert!(page.contains("1. К1</td><td class=\"n\">1</td>") && page.contains("ballots: S1 S2"), "{page}");
     // In another window two votes are found to be for the first candidate.
     evening.post(PROTOCOL, "step=again").await;
     draft(&FIGURES.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0")).await;
@@ -178,32 +178,32 @@ async fn a_unit_that_was_closed_too_early_goes_on_only_with_a_line() {
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.get(DAY).await;
-    assert!(page.contains("After the hour a closed unit cannot go on."), "voters may wait in line: {page}");
+    assert!(page.contains("After closing time, the polls cannot be reopened."), "voters may wait in line: {page}");
     let page = evening.post(DAY, &format!("phase=7&early=yes&{ZEROS}{SIGNED}")).await;
-    assert!(page.contains("Closing: signed and kept") && page.contains("can go on until its hour"), "{page}");
+    assert!(page.contains("Closing: signed and saved") && page.contains("can resume voting until closing time"), "{page}");
     let page = evening.post("/en", "number=10000000000001").await;
-    assert!(page.contains("This unit is closed") && page.contains("Voting here has ended."), "{page}");
+    assert!(page.contains("The polls are closed") && page.contains("Voting here has ended."), "{page}");
 
     // If the report were spooled, it would reach the ledger too late, and the second closing would be refused with it.
     let page = evening.post(DAY, &format!("phase=3&seals={SIGNED}")).await;
-    assert!(page.contains("Not possible without a line") && !page.contains("Close the unit"), "{page}");
+    assert!(page.contains("Not possible offline") && !page.contains("Close the polls"), "{page}");
 
     evening.clock.set(CLOSES_MS);
-    assert!(!evening.get(DAY).await.contains("can go on until its hour"));
+    assert!(!evening.get(DAY).await.contains("can resume voting until closing time"));
 }
 
 #[tokio::test]
 async fn the_line_is_back_only_where_the_ledger_takes_it() {
-    const BUTTON: &str = "<button>The line is back</button>";
+    const BUTTON: &str = "<button>Connection restored</button>";
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     let page = evening.post(DAY, &format!("phase=4{SIGNED}")).await;
     assert!(page.contains(BUTTON), "{page}");
     let page = evening.post(DAY, &format!("phase=2&seals=P1{SIGNED}")).await;
-    assert!(page.contains("interrupted") && !page.contains(BUTTON), "{page}");
+    assert!(page.contains("suspended") && !page.contains(BUTTON), "{page}");
     // A page from before the interruption.
     let page = evening.post(DAY, &format!("phase=5{SIGNED}")).await;
-    assert!(page.contains("Nothing was signed.") && !page.contains("<td>The line is back</td>"), "{page}");
+    assert!(page.contains("Nothing was signed.") && !page.contains("<td>Connection restored</td>"), "{page}");
     let page = evening.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
     assert!(page.contains(BUTTON), "{page}");
 }
@@ -221,10 +221,10 @@ async fn members_say_that_a_voter_had_the_ballot_before_the_power_went() {
     evening.post("/en/day/ballot", &format!("identification={identification}")).await;
     assert!(!evening.get(DAY).await.contains("Was the ballot handed out?"));
     let page = evening.post("/en", "number=10000000000001").await;
-    assert!(page.contains("and got the ballot"), "{page}");
+    assert!(page.contains("and received a ballot"), "{page}");
     // A list that was printed in the morning does not know who came at noon.
     let list = evening.get("/en/paper/voters").await;
-    assert!(list.contains("Айгүл") && list.contains("no signature in any list"), "{list}");
+    assert!(list.contains("Айгүл") && list.contains("no signature on any list"), "{list}");
 }
 
 #[tokio::test]
@@ -232,7 +232,7 @@ async fn a_page_from_before_a_restart_says_in_each_language_what_to_open() {
     let evening = StationBrowser::start().await;
     let (head, page) = http(&evening.host, "GET /ru/day", &format!("Host: {}\r\n", evening.host), "").await;
     assert!(head.starts_with("HTTP/1.1 403"), "{head}");
-    assert!(page.contains("после каждого запуска") && page.contains("after each start"), "{page}");
+    assert!(page.contains("при каждом запуске") && page.contains("each time the program starts"), "{page}");
 }
 
 #[tokio::test]
@@ -241,14 +241,14 @@ async fn a_button_that_is_pressed_twice_counts_once() {
     let opening = format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}");
     evening.post(DAY, &opening).await;
     let page = evening.post(DAY, &opening).await;
-    assert!(page.contains("This was reported already."), "{page}");
+    assert!(page.contains("This has already been reported."), "{page}");
     assert_eq!(page.matches("<td>Opening</td>").count(), 1, "{page}");
 
     // Nor does the second member see what the first one has typed.
     let typed = format!("step=type&by=chair{FIGURES}");
     evening.post(PROTOCOL, &typed).await;
     let page = evening.post(PROTOCOL, &typed).await;
-    assert!(page.contains("chair has typed the protocol") && !page.contains(r#"value="4""#), "{page}");
+    assert!(page.contains("chair has typed in the protocol") && !page.contains(r#"value="4""#), "{page}");
 }
 
 #[tokio::test]
@@ -264,17 +264,17 @@ async fn a_key_pressed_once_too_often_and_a_jammed_printer_cost_no_voter_the_bal
     assert!(page.contains("Ballot of constituency 1: handed out.") && page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
     let page = evening.post("/en", first).await;
-    assert!(page.contains("The ballot is still due."), "{page}");
+    assert!(page.contains("and has not received a ballot yet."), "{page}");
 
     evening.clock.advance(5 * 60_000);
     let page = evening.post("/en", first).await;
-    assert!(page.contains("and got the ballot") && page.contains(BUTTON), "{page}");
+    assert!(page.contains("and received a ballot") && page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
     let page = evening.post("/en", first).await;
-    assert!(page.contains("The ballot is still due."), "{page}");
+    assert!(page.contains("and has not received a ballot yet."), "{page}");
 
     // The next voter's arrival makes it final.
     evening.post("/en", second).await;
     let page = evening.post("/en", first).await;
-    assert!(page.contains("and got the ballot") && !page.contains(BUTTON), "{page}");
+    assert!(page.contains("and received a ballot") && !page.contains(BUTTON), "{page}");
 }

@@ -35,8 +35,8 @@ fn who_confirmed_a_place_that_another_record_has_is_not_called_dishonest() {
     let verified = file.verify(&file.trust(&election).unwrap()).unwrap();
     assert_eq!(verified.kind(), EvidenceKind::FalsePromise);
     let text = describe_evidence(&verified, Language::En);
-    assert!(text.contains("has signed what contradicts the published ledger: organisation university"), "{text}");
-    assert!(text.contains("a recovery") && !text.contains("no honest holder"), "{text}");
+    assert!(text.contains("signed something that contradicts the published ledger: organisation university"), "{text}");
+    assert!(text.contains("a recovery") && !text.contains("no honest key owner"), "{text}");
     let signed = |line: &&str| line.contains("cosigner key") && line.contains(", 1970-01-01T00:00:0");
     assert_eq!(text.lines().filter(signed).count(), ORGANISATIONS.len(), "each says when it was made: {text}");
 }

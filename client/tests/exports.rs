@@ -185,8 +185,8 @@ fn votes_of_some_units_are_not_shown_as_the_result() {
     let counted = &people[0];
     let uncounted = &people[3];
     assert_eq!((&counted["Votes counted by hand"][..], &counted["Share of the valid votes"][..]), ("2", "66,67%"));
-    assert_eq!((&counted["Units counted by hand"][..], &counted["Units in all"][..]), ("1", "2"));
-    for open in ["Elected", "Has the seat", "In the second round"] {
+    assert_eq!((&counted["Units counted by hand"][..], &counted["Total units"][..]), ("1", "2"));
+    for open in ["Elected", "Holds the seat", "In the second round"] {
         assert_eq!(counted[open], "", "{open}");
     }
     assert_eq!((&uncounted["Constituency"][..], &uncounted["Votes counted by hand"][..]), ("2", ""));
@@ -224,6 +224,6 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
     let printed = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
     let printed = String::from_utf8(printed.stdout).unwrap();
-    assert!(printed.contains("counted again in 1/1, nobody can be named yet") && !printed.contains("* "), "{printed}");
+    assert!(printed.contains("a recount is under way in 1/1, so no winners can be named yet") && !printed.contains("* "), "{printed}");
     assert!(printed.contains("shares are of the valid votes counted by hand, including against all: 6"), "{printed}");
 }

@@ -63,7 +63,7 @@ fn organisations_name_the_programs_that_nodes_should_run() {
     assert!(refused.code == 2 && refused.err.contains("content-invalid"), "{refused:?}");
     assert!(refused.err.contains("Check this field: version."), "{refused:?}");
     let refused = GovernanceDesk::new(1).draft(&["release", "2.0.0", "--digest", &known]);
-    assert!(refused.code == 2 && refused.err.contains("version 1 of the rules"), "{refused:?}");
+    assert!(refused.code == 2 && refused.err.contains("founded under rules version 1"), "{refused:?}");
 }
 
 /// A unit makes many drafts during the day, and the same people sign each of them.

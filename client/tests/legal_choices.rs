@@ -124,7 +124,7 @@ fn founders_read_names_local_times_and_choices() {
     let desk = Desk::new();
     let words = [
         "2. Бекова Айгүл / Бекова Айгуль (order of registration: 3)",
-        "the last one closes 2027-01-24 21:00 (UTC+6)",
+        "the last closes at 2027-01-24 21:00 (UTC+6)",
         "Every voter may vote at any station [not confirmed]",
         "A winner needs more than half of: line 4 of the protocols [article 55(4), 37(3), not confirmed]",
         "rules version 4",
@@ -165,7 +165,7 @@ fn an_import_reads_territories_scanners_and_the_order_of_registration() {
     assert_eq!(definition.territory_of(1).unwrap().title.en, "Lenin district");
     assert_ne!(definition.territory_of(2), definition.territory_of(3), "two regions have a district of this name");
     assert_eq!(definition.region_of(4).unwrap().title.en, "Abroad");
-    assert_prints(&desk.tamga(&import), 0, &["the same already"]);
+    assert_prints(&desk.tamga(&import), 0, &["already up to date"]);
 
     desk.write("stations.csv", &stations.replace("Нарынская", "").replace(";нет;", ";сломан;"));
     assert_prints(&desk.tamga(&import), 1, &["row 3: “сломан”", "row 4: the station has no territory"]);

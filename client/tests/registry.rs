@@ -275,7 +275,7 @@ mod import {
         for grouped in ["1 0000 0000 00002\n", "1-0000-0000-00002\r\n"] {
             assert_eq!(find(grouped).0, Some(0), "{grouped:?} is taken by the import, too");
         }
-        assert_eq!(find("10000000000008\n"), (Some(1), "on no roll\n".to_owned()));
+        assert_eq!(find("10000000000008\n"), (Some(1), "not on any roll\n".to_owned()));
         assert_eq!(find("nonsense\n").0, Some(2));
         // Anyone with both keys can find out whether and where each voter has voted.
         for (mode, printed) in [(0o644, true), (0o600, false)] {

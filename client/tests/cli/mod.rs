@@ -150,7 +150,7 @@ fn what_is_waited_for_is_said_beside_the_json_document() {
     let printed = String::from_utf8(output.stderr).unwrap();
     let document: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {printed}"));
     assert_eq!(document["outcome"], "verified", "{document:#}");
-    assert!(printed.contains("waiting for the organisations") && printed.contains("at most 30 s"), "{printed}");
+    assert!(printed.contains("waiting for the organisations") && printed.contains("for up to 30 s"), "{printed}");
     // Without waiting, the output is still a JSON document.
     let node = starting_node(ledger().folder.path().to_owned(), usize::MAX);
     let output = tamga(&["--json", "--wait", "0", "checkpoint", &node, "--genesis", &genesis]);
@@ -165,8 +165,8 @@ fn results_tables_and_anomalies_open_by_a_double_click() {
     let file = |name: &str| files.path().join(name).display().to_string();
     for (command, heading, row) in [
         ("results", "Название округа;ФИО по-кыргызски;", "\r\nNo 1;К1;К1;1;1;3;"),
-        ("anomalies", "Название участка;Что;Участок;Единица;Время;Код;", ""),
-        ("tables", "Округ;Что не сходится;В таблице;По её источникам;Запись\r\n", ""),
+        ("anomalies", "Название участка;Что;Участок;Пункт;Время;Код;", ""),
+        ("tables", "Округ;Расхождение;В таблице;По источникам;Запись\r\n", ""),
     ] {
         let csv = file("table.csv");
         let book = file("table.xlsx");
@@ -203,7 +203,7 @@ fn an_audit_leaves_a_memory_and_a_page() {
     std::fs::write(&path, bytes).unwrap();
     let genesis = ledger().world.scribe.election().to_string();
     let source = copy.path().display().to_string();
-    for (lang, words) in [("ky", "№ 100 жазуу"), ("ru", "Запись № 100"), ("en", "Entry 100")] {
+    for (lang, words) in [("ky", "№100 жазуу"), ("ru", "Запись № 100"), ("en", "Entry 100")] {
         let output = tamga(&["audit", &source, "--genesis", &genesis, "--lang", lang, "--html", &html]);
         let text = String::from_utf8(output.stdout).unwrap();
         assert!(output.status.code() == Some(1) && text.contains(words), "{text}");
@@ -234,7 +234,7 @@ fn a_courts_bundle_is_made_and_verified_offline() {
     for (lang, first, words) in [
         ("ky", "ТАСТЫКТАЛДЫ", "Сот үчүн"),
         ("ru", "ПОДТВЕРЖДЕНО", "Пакет для суда"),
-        ("en", "VERIFIED", "Bundle for a court"),
+        ("en", "VERIFIED", "Court bundle"),
     ] {
         let output = tamga(&["verify", &out, "--genesis", &genesis, "--lang", lang]);
         let text = String::from_utf8(output.stdout).unwrap();
@@ -321,9 +321,9 @@ fn people_get_tables() {
     let folder = ledger().folder.path().display().to_string();
     for (command, words) in [
         ("results", "Constituency 1"),
-        ("audit", "not proven"),
+        ("audit", "this audit does not prove"),
         ("checkpoint", "3 of 3"),
-        ("anomalies", "Nobody is accused"),
+        ("anomalies", "This list accuses nobody"),
     ] {
         let output = tamga(&[command, &folder, "--genesis", &genesis]);
         let text = String::from_utf8(output.stdout).unwrap();
@@ -537,6 +537,8 @@ fn nothing_but_names_is_english_where_another_language_is_asked_for() {
                 "Unit",
                 "table ",
                 "final",
+                "ballots",
+                "rejected",
             ] {
                 // Technical details are indented below each finding.
                 let printed: String = text.lines().filter(|line| !line.starts_with("    ")).collect();

@@ -76,8 +76,8 @@ fn an_election_is_pinned_once_and_questions_go_on_from_its_audit() {
     let tables = home.0.path().join("tables");
     asked(&["export", "kg-2025", "--out", tables.to_str().unwrap(), "--spreadsheet"]);
     let table = std::fs::read_to_string(tables.join("candidates.csv")).unwrap();
-    let names = "\u{feff}Title of the constituency;Name in Kyrgyz;Name in Russian;";
-    let proofs = ";Root of the checkpoint;Rehearsal\r\n";
+    let names = "\u{feff}Constituency name;Name in Kyrgyz;Name in Russian;";
+    let proofs = ";Checkpoint root;Rehearsal\r\n";
     assert!(table.starts_with(names) && table.contains(proofs), "{table}");
 }
 

@@ -112,7 +112,7 @@ fn units_that_lost_their_machine_keep_no_sum_shut() {
 #[test]
 fn totals_that_show_a_single_paper_together_are_warned_of() {
     let (mut world, parts) = without_two_machines();
-    assert!(!Desk::new(&world, &parts).sums().1.contains("both totals together"));
+    assert!(!Desk::new(&world, &parts).sums().1.contains("Together, the totals"));
     for station in 1..=4 {
         let [chair, secretary] = World::members(station);
         let (body, _) = protocol(&world, station, Basis::Hand);
@@ -120,7 +120,8 @@ fn totals_that_show_a_single_paper_together_are_warned_of() {
         assert!(world.submit(signed).is_accepted());
     }
     let (_, output) = Desk::new(&world, &parts).sums();
-    assert!(output.contains("by machine or by hand (1): both totals together show"), "{output}");
+    let warning = "some ballots (1) are in only one of the two totals, machine or hand. Together, the totals would reveal";
+    assert!(output.contains(warning), "{output}");
 }
 
 /// Parts come from thousands of units, and each run audits the whole ledger first.
@@ -136,8 +137,8 @@ fn all_parts_that_do_not_open_are_named_at_once() {
     std::fs::write(&third, "damaged").unwrap();
     let sum = ["total", &copy, "--constituency", "1", "--basis", "machine"];
     let (is_made, output) = desk.asks(&[&sum[..1], &[&second, &third], &sum[1..]].concat());
-    assert!(!is_made && output.contains("3.part: this is not the part of a unit"), "{output}");
-    assert!(output.contains("2.part: it does not open what the ledger holds of constituency 1"), "{output}");
+    assert!(!is_made && output.contains("3.part: this is not a unit's part"), "{output}");
+    assert!(output.contains("2.part: the file does not open the ledger's commitments for constituency 1"), "{output}");
 
     // The unit hands in its part again, while the first one is still there.
     std::fs::write(&again, whole).unwrap();
