@@ -105,7 +105,7 @@ fn a_plan_may_not_say_anything_else_than_the_definition() {
     desk.write("plan.toml", PLAN);
     desk.write("decree.txt", " \n");
     let refused = with_plan(&parts);
-    assert!(refused.code == 2 && refused.err.contains("digest of an empty"), "{refused:?}");
+    assert!(refused.code == 2 && refused.err.contains("digest of an empty file"), "{refused:?}");
     // A plan only needs the values that no definition has.
     desk.write("plan.toml", "quorum = 3\n");
     let drafted = with_plan(&["--election", "election"]);

@@ -148,7 +148,10 @@ async fn a_member_who_has_gone_home_costs_no_typed_protocol() {
     }
     assert!(signed.contains("It will be sent automatically") && signed.contains("If a figure is wrong"), "{signed}");
     let paper = evening.get("/en/protocol/print").await;
-    assert!(paper.contains("https://ledger.example/p/") && paper.contains("before the protocol was in the ledger"), "{paper}");
+    assert!(
+        paper.contains("https://ledger.example/p/") && paper.contains("before the protocol was in the ledger"),
+        "{paper}"
+    );
 }
 
 #[tokio::test]
@@ -180,7 +183,10 @@ async fn a_unit_that_was_closed_too_early_goes_on_only_with_a_line() {
     let page = evening.get(DAY).await;
     assert!(page.contains("After closing time, the polls cannot be reopened."), "voters may wait in line: {page}");
     let page = evening.post(DAY, &format!("phase=7&early=yes&{ZEROS}{SIGNED}")).await;
-    assert!(page.contains("Closing: signed and saved") && page.contains("can resume voting until closing time"), "{page}");
+    assert!(
+        page.contains("Closing: signed and saved") && page.contains("can resume voting until closing time"),
+        "{page}"
+    );
     let page = evening.post("/en", "number=10000000000001").await;
     assert!(page.contains("The polls are closed") && page.contains("Voting here has ended."), "{page}");
 

@@ -224,6 +224,9 @@ fn nobody_is_elected_while_papers_are_counted_again() {
     let asked = ["results", copy, "--genesis", &genesis, "--constituency", "1"];
     let printed = Command::new(env!("CARGO_BIN_EXE_tamga")).args(asked).output().unwrap();
     let printed = String::from_utf8(printed.stdout).unwrap();
-    assert!(printed.contains("a recount is under way in 1/1, so no winners can be named yet") && !printed.contains("* "), "{printed}");
+    assert!(
+        printed.contains("a recount is under way in 1/1, so no winners can be named yet") && !printed.contains("* "),
+        "{printed}"
+    );
     assert!(printed.contains("shares are of the valid votes counted by hand, including against all: 6"), "{printed}");
 }

@@ -54,8 +54,7 @@ fn a_definition_is_told_in_the_language() {
         "hard ",
         "soft ",
     ];
-    for (lang, first, seats) in [("ky", "МАШЫГУУ", "мандат"), ("ru", "РЕПЕТИЦИЯ", "мандатов")]
-    {
+    for (lang, first, seats) in [("ky", "МАШЫГУУ", "мандат"), ("ru", "УЧЕНИЯ", "мандатов")] {
         for step in ["check", "show"] {
             let (text, code) = run_for_text(&["election", step, "example-small", "--lang", lang]);
             assert!(text.starts_with(first) && text.contains(seats) && code == Some(0), "{text}");
@@ -68,7 +67,7 @@ fn a_definition_is_told_in_the_language() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("election.toml");
     std::fs::write(&file, "rehearsal = 3\n").unwrap();
-    for (lang, faults) in [("ky", "Ката: "), ("ru", "Ошибок: "), ("en", "Faults: ")] {
+    for (lang, faults) in [("ky", "Ката: "), ("ru", "Ошибок: "), ("en", "Errors: ")] {
         let (text, code) = run_for_text(&["election", "check", file.to_str().unwrap(), "--lang", lang]);
         assert!(text.contains(faults) && code == Some(1), "{text}");
     }
@@ -90,7 +89,7 @@ fn a_table_of_protocols_is_told_in_the_language() {
         "holds in",
         "broken",
         "line ",
-        "against",
+        "versus",
     ];
     let (english, code) = run_for_text(&check);
     assert!(words.iter().filter(|word| english.contains(**word)).count() > 7, "{english}");
@@ -100,7 +99,7 @@ fn a_table_of_protocols_is_told_in_the_language() {
         assert_eq!(same, code);
         assert!(text.contains(sample), "{text}");
         no_english(&text, &words);
-        no_english(&text, &["cells", "whole number", "below zero", "missing", "same polling", "is not", "larger"]);
+        no_english(&text, &["cells", "whole number", "negative", "missing", "same polling", "is not", "larger"]);
         assert_eq!(text.lines().count(), english.lines().count());
     }
 }
@@ -127,13 +126,38 @@ fn the_monitor_speaks_the_language() {
         let (text, code) = run_for_text(&[&look[..], &[&path("copy"), &path("nothing")]].concat());
         assert!(text.contains(silent) && code == Some(2), "{text}");
         if lang != "en" {
-            no_english(&text, &["published", "alarm", "over  "]);
+            no_english(&text, &["published", "alarm", "over  ", "cleared"]);
         }
     }
 }
 
 /// English fragments that appear in no Kyrgyz or Russian message.
-const ENGLISH: [&str; 8] = ["cannot", "could", "there is", "does not", "is not", "missing", "lists", "give "];
+const ENGLISH: [&str; 11] = [
+    "cannot",
+    "could",
+    "there is",
+    "does not",
+    "is not",
+    "missing",
+    "lists",
+    "give ",
+    "built in",
+    "must have",
+    "exists",
+];
+
+/// A command that cannot use its input, and how it must report that.
+struct FailureCase<'a> {
+    command: &'a [&'a str],
+    /// A part of the text output in Kyrgyz, Russian and English.
+    shown: [&'a str; 3],
+    /// The JSON field `code`.
+    code: &'a str,
+    /// A part of the JSON field `error`, which keeps its original wording because programs compare it.
+    error: &'a str,
+    /// A part of the JSON field `message`, which has the current wording.
+    message: &'a str,
+}
 
 #[test]
 fn what_cannot_be_used_is_said_in_the_language_and_to_programs_always_in_english() {
@@ -145,32 +169,69 @@ fn what_cannot_be_used_is_said_in_the_language_and_to_programs_always_in_english
     let out = path("out");
     let keys = ["--registry-key", &path("key"), "--commission-key", &nowhere];
     let import = [&["roll", "import", &nowhere, "--genesis", &digest, "--out", &out], &keys[..]].concat();
-    let commands: [(&[&str], &str, &str, &str); 6] = [
-        (&["audit", &nowhere, "--genesis", &digest], "мүмкүн болбоду", "не удалось", "could not check"),
-        (&["verify", &nowhere, "--genesis", &digest], "окулбайт", "не читается", "could not check"),
-        (&["election", "check", &nowhere], "программа менен", "с программой", "those that come"),
-        (
-            &["protocols", "check", &nowhere, "--form", "no-form", "--mapping", &nowhere],
-            "программа менен",
-            "с программой",
-            "those that come",
-        ),
-        (&import, "64 белги", "64 шестнадцатеричных", "64 hexadecimal"),
-        (&["day", "seed", "--out", &path("key")], "буга чейин", "уже есть", "is there already"),
+    let key = path("key");
+    let not_found = "No such file or directory (os error 2)";
+    let cases = [
+        FailureCase {
+            command: &["audit", &nowhere, "--genesis", &digest],
+            shown: ["мүмкүн болбоду", "не удалось", "could not check"],
+            code: "source.missing",
+            error: "checkpoint is not there",
+            message: "checkpoint is not there",
+        },
+        FailureCase {
+            command: &["verify", &nowhere, "--genesis", &digest],
+            shown: ["окулган жок", "не удалось прочитать", "could not check"],
+            code: "system.not_found",
+            error: not_found,
+            message: not_found,
+        },
+        FailureCase {
+            command: &["election", "check", &nowhere],
+            shown: ["программа менен", "встроенные", "built in"],
+            code: "cli.read_failed",
+            error: &format!("cannot read {nowhere}: {not_found}; those that come with the program: "),
+            message: &format!("cannot read {nowhere}: {not_found}; built in: "),
+        },
+        FailureCase {
+            command: &["protocols", "check", &nowhere, "--form", "no-form", "--mapping", &nowhere],
+            shown: ["программа менен", "встроенные", "built in"],
+            code: "cli.read_failed",
+            error: &format!("cannot read no-form: {not_found}; those that come with the program: "),
+            message: &format!("cannot read no-form: {not_found}; built in: "),
+        },
+        FailureCase {
+            command: &import,
+            shown: ["64 белги", "64 шестнадцатеричных", "must have 64 hexadecimal"],
+            code: "cli.invalid_tag_key",
+            error: "a key file has 64 hexadecimal digits",
+            message: "a key file must have 64 hexadecimal digits",
+        },
+        FailureCase {
+            command: &["day", "seed", "--out", &key],
+            shown: ["буга чейин", "уже существует", "already exists"],
+            code: "cli.seed_exists",
+            error: "is there already: what was committed under a seed can be opened with this seed only",
+            message: "already exists: commitments made with a seed can only be opened with that seed",
+        },
     ];
-    for (command, ky, ru, en) in commands {
-        for (lang, words) in [("ky", ky), ("ru", ru), ("en", en)] {
-            let (text, code) = run_for_text(&[command, &["--lang", lang]].concat());
-            assert!(text.contains(words) && code == Some(2), "{lang} {command:?}: {text} {code:?}");
+    for case in cases {
+        let command = case.command;
+        let (json, status) = run_for_text(&[command, &["--json"]].concat());
+        let failure: serde_json::Value = serde_json::from_str(&json).unwrap();
+        assert_eq!((&failure["outcome"], status), (&"unchecked".into(), Some(2)), "{json}");
+        assert_eq!(failure["code"], case.code, "{json}");
+        assert!(failure["error"].as_str().unwrap().contains(case.error), "{json}");
+        assert!(failure["message"].as_str().unwrap().contains(case.message), "{json}");
+
+        for (lang, words) in ["ky", "ru", "en"].into_iter().zip(case.shown) {
+            let (text, status) = run_for_text(&[command, &["--lang", lang]].concat());
+            assert!(text.contains(words) && status == Some(2), "{lang} {command:?}: {text} {status:?}");
             if lang != "en" {
                 no_english(&text, &ENGLISH);
             }
-            let (json, code) = run_for_text(&[command, &["--json", "--lang", lang]].concat());
-            let fault: serde_json::Value = serde_json::from_str(&json).unwrap();
-            assert_eq!((&fault["outcome"], code), (&"unchecked".into(), Some(2)), "{json}");
-            let _ = text;
-            let english = run_for_text(&[command, &["--json"]].concat()).0;
-            assert_eq!(json, english, "{command:?}");
+            let translated = run_for_text(&[command, &["--json", "--lang", lang]].concat());
+            assert_eq!(translated, (json.clone(), Some(2)), "{lang} {command:?}");
         }
     }
 }
@@ -183,7 +244,7 @@ fn the_language_may_stand_in_the_environment() {
         String::from_utf8(output.stdout).unwrap()
     };
     assert!(run(&["election", "show", "example-small"]).starts_with("МАШЫГУУ"));
-    assert!(run(&["--lang", "ru", "election", "show", "example-small"]).starts_with("РЕПЕТИЦИЯ"));
+    assert!(run(&["--lang", "ru", "election", "show", "example-small"]).starts_with("УЧЕНИЯ"));
 }
 
 #[test]
@@ -205,7 +266,7 @@ fn each_fault_of_a_table_is_told_in_the_language() {
     let commission = path("commission");
     let import = ["roll", "import", &table, "--genesis", &digest, "--out", &out];
     let import = [&import[..], &["--registry-key", &registry, "--commission-key", &commission]].concat();
-    let english = ["line ", "same voter", "fields", "digits", "above", "longer", "faults", "nothing", "station"];
+    let english = ["line ", "same voter", "fields", "digits", "positive", "longer", "Errors", "nothing", "station"];
     for (lang, words) in [
         (
             "ky",
@@ -213,7 +274,13 @@ fn each_fault_of_a_table_is_told_in_the_language() {
         ),
         (
             "ru",
-            ["строка 3: тот же избиратель", "строка 4: нужны", "строка 5: в персон", "строка 6: участок", "Ошибок: 6"],
+            [
+                "строка 3: тот же избиратель",
+                "строка 4: нужны",
+                "строка 5: в персон",
+                "строка 6: номер участка",
+                "Ошибок: 6",
+            ],
         ),
     ] {
         let (text, code) = run_for_text(&[&import[..], &["--lang", lang]].concat());
@@ -222,7 +289,7 @@ fn each_fault_of_a_table_is_told_in_the_language() {
         no_english(&text, &english);
     }
     let (text, _) = run_for_text(&import);
-    assert!(["line 3: the same voter as in line 2", "Faults: 6"].iter().all(|word| text.contains(word)), "{text}");
+    assert!(["line 3: the same voter as in line 2", "Errors: 6"].iter().all(|word| text.contains(word)), "{text}");
     assert!(!Path::new(&out).exists(), "nothing is half-imported");
 }
 
@@ -235,8 +302,8 @@ fn a_closure_by_the_commission_is_told_in_the_language() {
     let closure = scribe.unit_closure(&key, unit, ClosureReason::Members).unwrap();
     let record = closure.signed.parse().unwrap();
     for (language, words) in [
-        (Language::Ky, "бирдик 3/2: комиссия бирдикти жабат: мүчөлөрү кол коё албайт"),
-        (Language::Ru, "единица 3/2: комиссия закрывает единицу: члены комиссии не могут подписать"),
+        (Language::Ky, "пункт 3/2: комиссия добуш берүү пунктун жабат: мүчөлөрү кол коё албайт"),
+        (Language::Ru, "пункт 3/2: комиссия закрывает пункт голосования: члены комиссии не могут подписать"),
         (Language::En, "unit 3/2: the commission closes the unit: its members cannot sign"),
     ] {
         assert_eq!(record_in_words(&record, language).unwrap().unwrap(), words);

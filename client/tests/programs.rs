@@ -50,11 +50,8 @@ fn programs_of_nodes_are_held_against_the_releases() {
     let found = programs(&state);
     let output: Vec<(&str, String)> =
         found.iter().map(|one| (one.organisation.as_str(), program_word(one, Language::En))).collect();
-    let due = [
-        ("cec", "1.2.0"),
-        ("university", "not a release announced by the organisations"),
-        ("observers", "not stated"),
-    ];
+    let due =
+        [("cec", "1.2.0"), ("university", "not a release announced by the organisations"), ("observers", "not stated")];
     assert_eq!(output, due.map(|(name, output)| (name, output.to_owned())));
     assert_eq!(found[1].sha256, Some(own.to_string()));
 }

@@ -78,7 +78,7 @@ fn every_fault_of_the_utf8_sample_is_found_in_its_line() {
     // The human-readable output says the same.
     let sheet = folder.path().join("findings.xlsx");
     run(&mapping, &table, &["--lang", "ru", "--out", sheet.to_str().unwrap()]);
-    let columns = [Column::due("station", &["Участок"]), Column::due("what", &["Что"])];
+    let columns = [Column::due("station", &["Участок"]), Column::due("what", &["Описание"])];
     let sheet = Table::open(std::fs::File::open(sheet).unwrap(), &Format::default()).unwrap();
     let rows = sheet.records(&columns).unwrap().rows;
     assert_eq!(rows.len(), 5 + 9);

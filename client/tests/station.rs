@@ -193,7 +193,7 @@ fn a_pack_must_be_signed_by_the_registry_and_cannot_be_downgraded() {
     publish_copy(&world, path);
     assert!(refused(path, &with("registry.pack")).contains("not a valid registry key"));
     std::fs::rename(path.join("copy"), path.join("away")).unwrap();
-    assert!(refused(path, &with("stranger.pack")).contains("has to be checked against the ledger"));
+    assert!(refused(path, &with("stranger.pack")).contains("must be checked against the ledger"));
     assert_eq!(serve(path, &with("station-1.pack")).printed["pack_signed"], true, "the pack in use keeps working");
 }
 

@@ -165,7 +165,7 @@ fn results_tables_and_anomalies_open_by_a_double_click() {
     let file = |name: &str| files.path().join(name).display().to_string();
     for (command, heading, row) in [
         ("results", "Название округа;ФИО по-кыргызски;", "\r\nNo 1;К1;К1;1;1;3;"),
-        ("anomalies", "Название участка;Что;Участок;Пункт;Время;Код;", ""),
+        ("anomalies", "Название участка;Описание;Участок;Пункт;Время;Код;", ""),
         ("tables", "Округ;Расхождение;В таблице;По источникам;Запись\r\n", ""),
     ] {
         let csv = file("table.csv");

@@ -120,7 +120,8 @@ fn totals_that_show_a_single_paper_together_are_warned_of() {
         assert!(world.submit(signed).is_accepted());
     }
     let (_, output) = Desk::new(&world, &parts).sums();
-    let warning = "some ballots (1) are in only one of the two totals, machine or hand. Together, the totals would reveal";
+    let warning =
+        "some ballots (1) are in only one of the two totals, machine or hand. Together, the totals would reveal";
     assert!(output.contains(warning), "{output}");
 }
 
