@@ -81,13 +81,13 @@ impl Organisation {
         let id = self.id.to_string();
         let folder = self.secret("node");
         let asked = run(tamga_node(), &["init", &folder, "--node", &id]).await.ended_with(2);
-        assert!(asked.err.contains("--organisation, --address must be stated"), "{asked:?}");
+        assert!(asked.err.contains("--organisation, --address is required"), "{asked:?}");
         let address = self.port.address().to_string();
         let place = ["--address", &address, "--public", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
         let made = [&["init", &folder, "--node", &id, "--organisation", &self.name][..], &place].concat();
         self.node(&made).await.ended_with(0);
         let again = self.node(&made).await.ended_with(2);
-        assert!(again.err.contains("node.toml is there already"), "{again:?}");
+        assert!(again.err.contains("node.toml already exists"), "{again:?}");
         self.node(&["keygen-organisation", "--out", &self.secret("organisation")]).await.ended_with(0);
         std::fs::copy(format!("{folder}/node-{id}.card.json"), self.desk("node.card.json")).unwrap();
         let titles = ["--title-ky", "Уюм", "--title-ru", "Организация", "--title-en", "Organisation"];
@@ -185,7 +185,7 @@ async fn five_organisations_found_an_election_and_nobody_ever_holds_anothers_key
             .map(|pair| pair[1].as_str().unwrap().to_owned())
             .collect();
         assert_eq!(told, fingerprints);
-        for (lang, first) in [("ky", "МАШЫГУУ"), ("ru", "РЕПЕТИЦИЯ"), ("en", "A REHEARSAL")] {
+        for (lang, first) in [("ky", "МАШЫГУУ"), ("ru", "УЧЕНИЯ"), ("en", "A REHEARSAL")] {
             let read = one.reads(&papers, lang).await.ended_with(0).out;
             assert!(read.starts_with(first) && read.contains(shown["read_aloud"].as_str().unwrap()), "{read}");
             assert!(fingerprints.iter().all(|fingerprint| read.contains(fingerprint)), "{read}");
@@ -271,7 +271,7 @@ async fn the_cluster_starts(all: &[Organisation], id: &str) {
         run(tamga(), &["ceremony", "check", &genesis, "--id", id]).await.ended_with(0);
         let join = ["join", &genesis, "--config", &file, "--id", id];
         let alone = one.node(&join).await.ended_with(2);
-        assert!(alone.err.contains("nothing says where node"), "{alone:?}");
+        assert!(alone.err.contains("the address of node") && alone.err.contains("is unknown"), "{alone:?}");
         let cards: Vec<String> = all.iter().map(|other| one.desk(&format!("{}.card.json", other.name))).collect();
         let cards: Vec<&str> = std::iter::once("--card").chain(cards.iter().map(String::as_str)).collect();
         one.node(&[&join[..], &cards].concat()).await.ended_with(0);

@@ -70,7 +70,7 @@ async fn equipment(desk: &Desk<'_>, keeper: &Person, chair: &Person) {
     desk.query(&["custody", "--serial", "nobody"]).await.ended_with(1);
     let words = ["custody", "--lang", "ru", &desk.url, "--genesis", &desk.genesis];
     let words = run(tamga(), &words).await.ended_with(0).out;
-    assert!(words.contains("АСУ: в работе, единица 1/1"), "{words}");
+    assert!(words.contains("АСУ: в работе, пункт 1/1"), "{words}");
 }
 
 /// The inventory and one item's history appear in the HTTP API, over gRPC, and on the pages in three languages.
@@ -358,7 +358,7 @@ async fn stages_sealed(desk: &Desk<'_>) {
 
     // Constituency 2 has a single remote ballot, so its total may never be opened.
     let lacking = seal(desk, "results", &[]).await.ended_with(2);
-    assert!(lacking.err.contains("cast elsewhere are not opened: 2"), "{lacking:?}");
+    assert!(lacking.err.contains("remote ballots have not been opened: 2"), "{lacking:?}");
     seal(desk, "results", &["--yes"]).await.ended_with(0);
     seal_submitted(desk, "accepted").await;
     seal(desk, "archive", &[]).await.ended_with(0);
@@ -400,7 +400,7 @@ async fn parts_go_through_the_holders(desk: &Desk<'_>, parts: &[&str]) -> Reader
     let mut seal = reader.steps(page, "A unit encrypts its part").remove(0);
     seal.code = 2;
     let refused = reader.run_step(&seal).await.unwrap();
-    assert!(refused.err.contains("does not open what unit 5/1 has committed for constituency 1"), "{refused:?}");
+    assert!(refused.err.contains("does not open the commitment of unit 5/1 for constituency 1"), "{refused:?}");
     reader.follow(page, "A station installs the holders' keys").await;
     reader.follow(page, "Each holder inspects the files").await;
     reader.follow(page, "Two holders decrypt the parts").await;

@@ -222,7 +222,7 @@ async fn the_manual_leads_organisations_to_the_same(desk: &Desk, rehearsal: &Reh
                 std::fs::copy(&public[0], &public[1]).unwrap();
             }
         }
-        if heading.starts_with("A node joins") {
+        if heading == "Add or replace a node" {
             let keys = reader.desk().join("other-keys");
             let keygen = ["keygen", "--node", "7", "--organisation", "org-3", "--plaintext", "--out"];
             run(tamga_node(), &[&keygen[..], &[keys.to_str().unwrap()]].concat()).await.ended_with(0);

@@ -169,7 +169,7 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     // A slow machine may have used up the voting hours by now.
     if SystemClock.now_ms() + 15_000 < closes_ms {
         let held = run_step(reader, &Step { code: 2, ..submit.clone() }).await.out;
-        assert!(held.contains("protocol: not sent yet") && held.contains("notice, leaf"), "{held}");
+        assert!(held.contains("protocol: not sent yet") && held.contains("notice, entry"), "{held}");
     }
     let early = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(early.out.contains("voting is not sealed yet"), "{early:?}");
@@ -178,7 +178,7 @@ async fn count(reader: &mut Reader, closes_ms: u64) {
     run(reader, "tamga record draft seal voting kg-2025 --yes --out voting.cbor --submit-with commission/record.key")
         .await;
     for _ in 0..2 {
-        assert!(run_step(reader, &submit).await.out.contains("proof, leaf"), "a second run changes nothing");
+        assert!(run_step(reader, &submit).await.out.contains("proof, entry"), "a second run changes nothing");
     }
     let unconfirmed = expect(reader, 2, "tamga holders release kg-2025 --folder bekova").await;
     assert!(unconfirmed.err.contains("protocol missing or blocked: 3/1"), "{unconfirmed:?}");
@@ -225,7 +225,7 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
 
     reader.follow(DAY, "Raising a capacity").await;
     let tables = reader.follow(DAY, "Territorial tables").await.pop().unwrap().out;
-    assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT HOLD"), "{tables}");
+    assert!(tables.contains("territory 4, constituency 1") && !tables.contains("DOES NOT MATCH"), "{tables}");
     let too_early = expect(reader, 2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
     reader.follow(DAY, "The last two seals").await;

@@ -104,7 +104,7 @@ async fn moments_outlast_a_start(rehearsal: &mut Rehearsal) {
     })
     .await;
     let then = found(rehearsal.public(1), &format!("/en/stations/1?at={size}")).await;
-    assert!(then.text().contains("This is how it was at"), "{}", then.text());
+    assert!(then.text().contains("This page shows the results as of"), "{}", then.text());
 }
 
 /// Extends voting until a time in human-readable form. A time in 1970, or before the station's closing, is rejected.

@@ -239,7 +239,7 @@ async fn a_node_whose_disk_is_lost_never_comes_back_under_its_id_and_is_replaced
         load.more(SOME / 2).await;
     }
     let log = rehearsal.log(OLD);
-    assert!(log.contains("node 3 has lived before") && log.contains("docs/guides/operations.md"), "{log}");
+    assert!(log.contains("node 3 has run before") && log.contains("docs/guides/operations.md"), "{log}");
 
     let node = rehearsal.successor(NEW, OLD);
     decide(&rehearsal, &node_add(&format!("org-{OLD}"), NodeRole::Voter, node.public.clone())).await;

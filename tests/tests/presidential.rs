@@ -298,7 +298,7 @@ async fn count(guide: &mut Guide, closes_ms: u64) {
     guide.select_station(&STATIONS[3]);
     let submit = guide.reader.steps(PAGE, "Each station submits its protocol").remove(0);
     let held = guide.run_step(&Step { code: 2, ..submit }).await;
-    assert!(held.out.contains("protocol: not sent yet") && held.out.contains("notice, leaf"), "{held:?}");
+    assert!(held.out.contains("protocol: not sent yet") && held.out.contains("notice, entry"), "{held:?}");
     guide.record_act(2, &format!("cancel {extension} ROUND")).await;
 
     tokio::time::sleep(Duration::from_millis((closes_ms + 1_000).saturating_sub(SystemClock.now_ms()))).await;

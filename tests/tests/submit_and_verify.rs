@@ -269,7 +269,7 @@ async fn the_program_finds_one_changed_byte(story: &Story) {
     assert_eq!((&refuted["outcome"], first), (&json!("refuted"), Some(leaf)), "{}", refuted["audit"]["findings"][0]);
     let genesis = story.rehearsal.world.trust.election_id().to_string();
     let text = run(tamga(), &["audit", path, "--genesis", &genesis]).await.ended_with(1);
-    assert!(text.out.contains(&format!("first bad entry: {leaf}\n")), "{text:?}");
+    assert!(text.out.contains(&format!("first invalid entry: {leaf}\n")), "{text:?}");
     story.tamga(&["results", path]).await.ended_with(1);
     std::fs::write(&bundle, good).unwrap();
     assert_ne!(story.tamga(&["audit", path]).await.ended_with(0).json()["checkpoint"], Value::Null);

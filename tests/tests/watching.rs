@@ -122,7 +122,7 @@ async fn people_see_who_shows_what_and_end_it_with_a_key() {
     until("the first look", async || {
         let seen = seen();
         // The screen is painted cell by cell, so look for words rather than lines.
-        let all = ["nothing", "wrong", "confirmed", "organisations", "source"].iter().all(|word| seen.contains(word));
+        let all = ["no", "problems", "confirmed", "organisations", "source"].iter().all(|word| seen.contains(word));
         if all && urls(&rehearsal).iter().all(|url| seen.contains(url)) { Ok(()) } else { Err(seen) }
     })
     .await;
