@@ -30,7 +30,7 @@ pub struct Blueprint {
     pub rules: u32,
     /// The definition's parts, in order.
     pub parts: Vec<DefinitionPart>,
-    /// The assembled definition.
+    /// The election's definition, assembled from `parts`.
     pub definition: Definition,
     /// The settings of the genesis record, without organisations.
     pub genesis: GenesisPlan,
@@ -140,7 +140,8 @@ fn sample_stations<'a>(all: &'a [Station], size: &Size) -> Vec<&'a Station> {
     sample
 }
 
-/// Returns the territories that still have stations, numbered from 1 again. `new_numbers` maps the remaining stations.
+/// Returns the territories that still have stations, numbered from 1 again. `new_numbers` maps each remaining station's
+/// old number to its new one.
 fn renumber_territories(shipped: &Definition, new_numbers: &BTreeMap<u32, u32>) -> Vec<Territory> {
     let has_stations = |territory: &&Territory| {
         shipped.stations_in(territory.number).iter().any(|station| new_numbers.contains_key(station))

@@ -76,7 +76,7 @@ pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
     all.map(|(station, number)| Station { number, ..reschedule(station, schedule) }).collect()
 }
 
-/// Returns a copy of the station that is open for the hours of the run.
+/// Returns a copy of the station with its opening hours replaced by those of the run.
 pub(crate) fn reschedule(station: &Station, schedule: &Schedule) -> Station {
     let is_abroad = station.station_kind == StationKind::Abroad as u8;
     let closes_ms = if is_abroad { schedule.embargo_ms() } else { schedule.closes_ms() };
@@ -111,13 +111,13 @@ pub fn form() -> Form {
     found.cloned().unwrap_or_else(|| panic!("the shipped definition has form {FORM} version {FORM_VERSION}"))
 }
 
-/// Returns the plan of the definition for a run of this size and schedule.
+/// Returns the settings from which the election's definition is built, for a run of this size and schedule.
 #[must_use]
 pub fn plan(size: &Size, schedule: &Schedule) -> DefinitionPlan {
     DefinitionPlan { stations: stations(size, schedule), ..election().definition.clone() }
 }
 
-/// Returns the plan of the genesis record: the shipped settings with the hours of the run.
+/// Returns the settings for the genesis record: the shipped ones, with the hours of the run.
 #[must_use]
 pub fn genesis_plan(schedule: &Schedule, organisations: Vec<Organisation>) -> GenesisPlan {
     reschedule_genesis(election().genesis_plan(organisations), schedule)

@@ -83,7 +83,8 @@ impl Devices {
         }
     }
 
-    /// Cuts a device's power and restarts it. Returns the numbers that it has recovered for `author`.
+    /// Cuts a device's power and restarts it. Returns the sequence number and identification counter that it has
+    /// recovered from its disk for `author`.
     ///
     /// # Errors
     /// Returns [`NodesError::Delivery`] if the device cannot reopen its disk.

@@ -65,7 +65,7 @@ pub(crate) struct HolderOffice {
 }
 
 impl HolderOffice {
-    /// Generates the holder's keys in `folder`. The office reads the ledger from the node at `address`.
+    /// Generates the holder's keys in `folder`. The holder reads the ledger from the node at `address`.
     pub(crate) fn create(
         organisation: &str,
         folder: &Path,
@@ -151,8 +151,8 @@ impl HolderOffice {
         }
     }
 
-    /// Checks the holder's shares, and proposes, approves and sums until every total that can be opened is open. Call
-    /// this on a blocking thread of the runtime. The first audit must cover `leaf`.
+    /// Checks the holder's shares, and then proposes releases, approves them and publishes its sums until every total
+    /// that can be opened is open. Call this on a blocking thread of the runtime. The first audit must cover `leaf`.
     pub(crate) fn release(
         &mut self,
         leaf: u64,

@@ -25,7 +25,7 @@ const CONTEXT: &str = "tamga 2025 simulated author keys v1";
 
 /// All authors' keys of one run.
 pub struct AuthorKeys {
-    /// The seed of the signing keys, which a second round carries over.
+    /// The seed of the signing keys, which carry over to a second round.
     signing_seed: [u8; 32],
     /// The seed of voter tags and blinding factors, which are fresh in each round.
     round_seed: [u8; 32],
@@ -103,8 +103,8 @@ impl AuthorKeys {
         UnitSeed::new(self.secret("unit seed", station, 0))
     }
 
-    /// Returns the raw bytes of a station's seed, so that tests of the attack can leak it. A real seed never leaves its
-    /// sealed envelope.
+    /// Returns the raw bytes of the seed of a station's blinding factors, so that tests of the attack on ballot secrecy
+    /// can leak it. A real seed never leaves its sealed envelope.
     #[must_use]
     pub fn unit_seed_bytes(&self, station: u32) -> [u8; 32] {
         self.secret("unit seed", station, 0)

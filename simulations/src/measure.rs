@@ -87,14 +87,14 @@ pub struct Measures {
     pub admitted: Counter,
     pub second_attempts: Counter,
     pub wrong_stations: Counter,
-    /// The number of races in which exactly one of two stations admitted the voter.
+    /// The number of voters who were identified at two stations at once and admitted by exactly one.
     pub conflicts: Counter,
     pub batches: Counter,
     pub machine_protocols: Counter,
     pub hand_protocols: Counter,
     pub own_openings: Counter,
     pub remote_openings: Counter,
-    /// The number of admitted voters per interval, according to the ledger time in their promises.
+    /// The number of admitted voters per interval of the day, according to the ledger time in their promises.
     pub hours: [Counter; INTERVALS],
     /// The number of admitted voters per interval of the simulated day, regardless of how far the machine fell behind.
     pub arrivals: [Counter; INTERVALS],

@@ -15,7 +15,7 @@ use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::Entropy;
 use tokio::time::{Instant, sleep};
 
-/// The number of commission devices that prefer each node. Each sends one record at a time.
+/// For each node, the number of commission devices that try it first. Each sends one record at a time.
 const OFFICE_DEVICES: usize = 8;
 /// The time limit for getting a verdict.
 const VERDICT_WITHIN: Duration = Duration::from_secs(60);
@@ -44,7 +44,7 @@ pub enum NodesError {
         /// The node's explanation.
         text: String,
     },
-    /// A node promised to record the record, but gave no verdict in time.
+    /// A node promised to add the record to the ledger, but gave no verdict in time.
     #[error("{what} was promised, but there was no verdict within {} s", VERDICT_WITHIN.as_secs())]
     NoVerdict {
         /// A description of the record.
@@ -134,7 +134,7 @@ impl Nodes {
         self.per_node.get(via % self.per_node.len().max(1)).ok_or(DeviceError::NoNodes)
     }
 
-    /// Returns a client of its own for a party that is not a station. It starts with the node at index `first`.
+    /// Returns a separate client for a party that is not a station. It starts with the node at index `first`.
     pub(crate) fn new_client(&self, first: usize) -> Result<DeviceClient, NodesError> {
         Ok(self.clients_of(first)?.client.for_another_device())
     }

@@ -12,9 +12,9 @@ use tamga_ledger::sign::{self, Domain};
 
 /// The duration of the signature benchmark.
 const BENCHMARK_DURATION: Duration = Duration::from_millis(150);
-/// A node's cost per identification apart from two signature checks, in µs: admission, outbox, Raft, both trees and
-/// system calls. It is set below the measured 100 µs, so that the schedule is too tight rather than too loose and the
-/// run never idles.
+/// A node's cost per identification apart from two signature checks, in µs: admission, outbox, Raft, both Merkle trees
+/// and system calls. It is set below the measured 100 µs, so that the schedule is too tight rather than too loose and
+/// the run never idles.
 const NODE_US: f64 = 70.0;
 /// This program's cost per identification, in µs. It is set below the measured 250 µs, so that the run never idles.
 const AUTHOR_US: f64 = 150.0;
@@ -24,7 +24,7 @@ const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
 const ROLL_US: f64 = 1.0;
 /// The time to start one node's process, in seconds.
 const START_S: f64 = 0.3;
-/// The time to elect a leader and to wait for the checkpoints that seals refer to, in seconds.
+/// The time to elect a leader and to wait for the checkpoints that stage seals refer to, in seconds.
 const ROUNDS_S: f64 = 3.5;
 /// The extra setup under rules version 4, in which holders are named and test their keys.
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
@@ -34,7 +34,7 @@ const CPU_SHARE: f64 = 0.9;
 /// keeps a briefly busy machine from producing a very slow schedule.
 const VOTING_S_MAX: f64 = 40.0;
 const VOTING_SCALED_S_MAX: f64 = 1_200.0;
-/// The highest estimated rate. Above it, latency is the limit rather than CPU time.
+/// The highest estimated number of identifications per second. Above it, latency is the limit rather than CPU time.
 const RATE_MAX: f64 = 4_000.0;
 
 /// An estimate of this machine's speed.
@@ -47,7 +47,7 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// Times signature checks and derives an estimate from them.
+    /// Times signature checks and estimates the machine's speed from them.
     #[must_use]
     pub fn measure(size: &Size, nodes: u32) -> Self {
         let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;

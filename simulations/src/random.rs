@@ -13,7 +13,7 @@ const CONTEXT: &str = "tamga 2025 simulated population v1";
 pub struct Randomness([u8; 32]);
 
 impl Randomness {
-    /// Derives the source from the seed given on the command line.
+    /// Derives the source of randomness from the seed given on the command line.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self(blake3::derive_key(CONTEXT, &seed.to_be_bytes()))
@@ -84,7 +84,7 @@ impl Permutation {
         Self { count, half_bits: bits.div_ceil(2).max(1), keys }
     }
 
-    /// Returns the element at index `place`, which must be below the count.
+    /// Returns the element at index `place`, which must be below the permutation's length.
     #[must_use]
     pub fn at(&self, place: u64) -> u64 {
         debug_assert!(place < self.count);

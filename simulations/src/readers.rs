@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 /// The pause between two requests of one reader.
 const PAUSE: Duration = Duration::from_secs(1);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(60);
-/// The highest tile index whose path consists of a single number.
+/// The highest index of a Merkle tile whose URL path consists of a single number.
 const SHORT_TILE_INDEX_MAX: u64 = 999;
 
 #[derive(Default)]
@@ -27,7 +27,7 @@ struct Responses {
     latency: Latencies,
 }
 
-/// Running readers. Dropping this stops them.
+/// Simulated anonymous readers that keep fetching from the nodes. Dropping this stops them.
 pub(crate) struct Readers {
     tasks: JoinSet<()>,
     responses: Arc<Responses>,

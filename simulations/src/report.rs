@@ -21,7 +21,7 @@ pub(crate) struct RoundReport {
     pub(crate) organisations: usize,
     pub(crate) territories: usize,
     pub(crate) stations_without_scanner: usize,
-    /// The number of keys taken over from the first round.
+    /// The number of keys carried over from the first round.
     pub(crate) carried_keys: usize,
     /// The peak memory of each running node.
     pub(crate) node_rss_mib: Vec<u64>,
@@ -35,7 +35,7 @@ pub(crate) struct RoundReport {
 /// The cost of proving the hidden cells.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct ProofFigures {
-    /// The number of stations that had something to prove.
+    /// The number of stations that had hidden cells to prove.
     pub(crate) stations: u64,
     pub(crate) records: u64,
     pub(crate) prove_seconds_max: f64,
@@ -63,7 +63,7 @@ pub(crate) struct HolderFigures {
 pub(crate) struct ReaderFigures {
     pub(crate) readers: u64,
     pub(crate) served: u64,
-    /// Requests that a node asked to repeat later.
+    /// The number of requests that a busy node told the reader to retry later.
     pub(crate) busy: u64,
     pub(crate) failed: u64,
     /// The latency of the requests that were served.
@@ -78,7 +78,7 @@ pub(crate) struct ConstituencyReport {
     pub(crate) seats: u32,
     pub(crate) elected: Vec<CandidateReport>,
     pub(crate) advancing: Vec<CandidateReport>,
-    /// The bound on the ballots that could not be counted.
+    /// The upper bound on the ballots that could not be counted.
     pub(crate) uncounted_ballots: u64,
 }
 
@@ -88,7 +88,7 @@ pub(crate) struct CandidateReport {
     pub(crate) position: u32,
     pub(crate) name: String,
     pub(crate) votes: u64,
-    /// The figure that the candidate's share is based on.
+    /// The total by which the candidate's votes are divided to give their share of the vote.
     pub(crate) share_base: u64,
 }
 
@@ -117,7 +117,7 @@ impl ConstituencyReport {
 }
 
 impl RoundReport {
-    /// Iterates over this round and the one that follows it, if any.
+    /// Iterates over this round and the second round, if any.
     pub(crate) fn rounds(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |round| round.second_round.as_deref())
     }
@@ -170,7 +170,7 @@ pub struct Protocols {
     pub hand: u64,
 }
 
-/// The numbers of accepted openings.
+/// The numbers of accepted records that open (reveal) committed counts.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Openings {

@@ -33,9 +33,11 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::{Entropy, OsEntropy};
 
-/// The shortest time between two official hours, so that they stay apart in the smallest day.
+/// The shortest time between two official hours for turnout reports, so that they stay distinct even at the smallest
+/// scale.
 const INTERVAL_MS_MIN: u64 = 400;
-/// The day's hours are scheduled for this fraction of the expected rate, so that voters do not fall behind them.
+/// The day's schedule assumes this fraction of the expected identification rate, so that the voters do not fall behind
+/// schedule.
 const SLACK: f64 = 0.93;
 /// Rules version 4 needs this many organisations, so that no single one of them can stop publication.
 const ORGANISATIONS_MIN: u32 = 4;
@@ -58,7 +60,7 @@ pub(crate) struct FinishedRound {
     pub(crate) runoff: Option<Runoff>,
 }
 
-/// The first round's inputs to the second.
+/// The data that the first round passes on to the second.
 pub(crate) struct Runoff {
     first_round: State,
     advancing: Vec<u32>,
@@ -69,7 +71,8 @@ pub(crate) struct Runoff {
 /// The nodes of one round.
 pub(crate) struct RoundNodes {
     cluster: Cluster,
-    /// These are only kept so that their ports, which the other nodes keep dialling, stay reserved.
+    /// The nodes that are switched off. They are only kept so that their ports, which the other nodes keep dialling,
+    /// stay reserved.
     _switched_off: Vec<NodeProcess>,
 }
 
@@ -93,7 +96,7 @@ impl RoundNodes {
         self.cluster.stop().await;
     }
 
-    /// Returns the disk use of the node that has the most.
+    /// Returns the disk usage of the node that uses the most space.
     fn disk_use(&self) -> Result<DiskUse, RunError> {
         let measure = |node: &NodeProcess| {
             DiskUse::measure(&node.data).map_err(io_error(format!("read {}", node.data.display())))
@@ -103,7 +106,7 @@ impl RoundNodes {
     }
 }
 
-/// The last leaf, and the measurements taken while the day ran.
+/// The leaf of the day's last record, and the measurements taken while the day ran.
 struct DayFigures {
     last: LeafIndex,
     proofs: Option<ProofFigures>,
@@ -146,7 +149,7 @@ impl RunInputs<'_> {
         Ok(FinishedRound { report, nodes, runoff })
     }
 
-    /// Lays out the day's hours and holds the founding ceremony.
+    /// Computes the day's schedule and holds the founding ceremony.
     fn found(
         &self,
         folder: &Path,

@@ -59,7 +59,7 @@ impl Size {
         })
     }
 
-    /// Returns the same numbers of voters, spread over all stations of the real day.
+    /// Returns the same numbers of voters, spread over all stations of the 2025 election.
     #[must_use]
     pub const fn with_all_stations(self) -> Self {
         Self { ordinary: ORDINARY_2025 as u32, remote: REMOTE_STATIONS_2025 as u32, abroad: ABROAD_2025 as u32, ..self }

@@ -6,8 +6,8 @@
 
 use crate::scale::{Size, VOTED_2025};
 
-/// The cumulative turnout at each official hour in 2025. The figure for 20:00 was not published. It is the final
-/// turnout minus about three thousand voters abroad, where polls close up to fourteen hours later.
+/// The cumulative turnout at each official reporting hour of the 2025 election. The figure for 20:00 was not published.
+/// It is the final turnout minus about three thousand voters abroad, where polls close up to fourteen hours later.
 pub const CURVE: [(&str, u64); 8] = [
     ("10:00", 167_072),
     ("12:00", 518_473),
@@ -19,9 +19,10 @@ pub const CURVE: [(&str, u64); 8] = [
     ("abroad", VOTED_2025),
 ];
 
-/// The number of intervals in the day: one up to each official hour, and a last one for the stations abroad.
+/// The number of intervals in the day: one up to each official hour for a turnout report, and a last one for the
+/// stations abroad.
 pub const INTERVALS: usize = CURVE.len();
-/// The number of official hours. The last interval does not end at one.
+/// The number of official hours for turnout reports. Every interval of the day except the last ends at such an hour.
 pub const HOURS: usize = INTERVALS - 1;
 
 /// Returns how many of the `size.voting` voters have arrived by the end of each interval.
@@ -39,7 +40,7 @@ pub fn cumulative(size: &Size) -> [u64; INTERVALS] {
 pub struct Schedule {
     /// The time at which the stations should open.
     pub opens_ms: u64,
-    /// The end of each interval. All but the last are official hours.
+    /// The end of each interval of the day. All but the last end at an official hour for a turnout report.
     pub ends_ms: [u64; INTERVALS],
 }
 
@@ -60,7 +61,7 @@ impl Schedule {
         Self { opens_ms, ends_ms }
     }
 
-    /// Returns the label and time of each official hour.
+    /// Returns the label and time of each official hour for a turnout report.
     pub fn hours(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         CURVE.iter().zip(self.ends_ms).take(HOURS).map(|((label, _), at_ms)| (*label, at_ms))
     }

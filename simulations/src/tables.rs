@@ -80,7 +80,8 @@ pub fn results(state: &State) -> String {
     out
 }
 
-/// Returns how many votes the hand count moved, summed over the units that show both counts.
+/// Returns how many votes the hand count assigns to a different ballot position than the machine count does, summed
+/// over the units that show both counts.
 fn count_moved_votes(state: &State, constituency: u32) -> u64 {
     let units =
         state.units().iter().filter(|(id, _)| state.definition().shown_constituency(id.station) == constituency);
@@ -195,7 +196,8 @@ pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedChec
     out
 }
 
-/// Formats the three checks that decide the exit code, over all rounds.
+/// Formats the results, over all rounds, of the three checks that decide the exit code: the nodes agree, the audit
+/// passes, and the totals match the votes cast.
 pub(crate) fn checks(rounds: &[&Report]) -> String {
     let answer = |holds: fn(&Report) -> bool| if rounds.iter().all(|round| holds(round)) { "yes" } else { "NO" };
     let entries: u64 = rounds.iter().map(|round| round.audit.entries).sum();

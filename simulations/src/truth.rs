@@ -62,7 +62,7 @@ impl Truth {
         counts
     }
 
-    /// Returns the tally under rules version 3, as far as its digest needs it.
+    /// Returns the expected tally under rules version 3. Only the fields that its digest covers are filled in.
     #[must_use]
     pub fn tally(&self) -> Tally {
         let row = |constituency| ConstituencyResult {

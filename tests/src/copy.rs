@@ -13,7 +13,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::trust::Trust;
 
-/// The number of entries in a full bundle.
+/// The number of entries in a full entry bundle (C2SP tlog-tiles).
 pub const BUNDLE: u64 = 256;
 
 /// One node's published checkpoint and entries.
@@ -93,7 +93,7 @@ pub async fn entries(address: SocketAddr, size: u64) -> Vec<Vec<u8>> {
     entries
 }
 
-/// Formats a tile's path as in C2SP tlog-tiles: `NNN`, `xNNN/NNN` and so on, with `.p/W` for a partial tile.
+/// Formats a Merkle tile's path as in C2SP tlog-tiles: `NNN`, `xNNN/NNN` and so on, with `.p/W` for a partial tile.
 #[must_use]
 pub fn tile_path(index: u64, width: u64) -> String {
     let mut path = format!("{:03}", index % 1_000);

@@ -63,7 +63,7 @@ impl<'a> Desk<'a> {
         Person { folder: folder.into(), public: text("public_key"), id: text("key") }
     }
 
-    /// Signs a draft with each key and merges the signatures, using a command family such as `day`.
+    /// Signs a draft with each key and merges the signatures, using a group of subcommands such as `day`.
     ///
     /// # Panics
     /// If a command fails.

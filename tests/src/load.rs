@@ -88,7 +88,8 @@ impl Load {
     }
 }
 
-/// Returns the station's own voters. The station without a constituency gets station 1's voters in reverse order.
+/// Returns the voters who visit a station, which are those on its own roll. The station without a constituency gets
+/// station 1's voters in reverse order.
 fn visitors(world: &World, station: u32) -> Vec<Voter> {
     match world.list_total(station) {
         0 => world.voters_of(1).collect::<Vec<_>>().into_iter().rev().collect(),

@@ -47,7 +47,7 @@ pub fn tamga_planted() -> PathBuf {
 /// The result of running a program.
 #[derive(Debug)]
 pub struct ProgramOutput {
-    /// Its exit code.
+    /// The program's exit code.
     pub code: i32,
     /// Standard output.
     pub out: String,

@@ -439,7 +439,8 @@ impl Rehearsal {
         Ok(trust.verify_checkpoint(&answer.body).unwrap())
     }
 
-    /// Follows a node's history of decisions from the genesis record, and returns the resulting trust.
+    /// Follows a node's history of decisions from the genesis record, and returns the keys and trust policy that result
+    /// from it.
     ///
     /// # Errors
     /// If the node does not answer.

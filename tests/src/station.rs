@@ -16,7 +16,7 @@ use tamga_ledger::submission::Submission;
 use tamga_simulations::definition::{FORM, FORM_VERSION, form};
 use tamga_simulations::keys::AuthorKeys;
 
-/// A station's device, boxes and count.
+/// A simulated station: its identification device, ballot boxes and vote counts.
 #[derive(Debug)]
 pub struct Desk {
     station: u32,
@@ -89,14 +89,14 @@ pub struct ClosingRecords {
     pub machine: Submission,
     /// The protocol of the hand count.
     pub hand: Submission,
-    /// The opening of the scanner's count for the station's constituency, if that count may be shown.
+    /// The record that reveals the scanner's count for the station's constituency, if that count may be shown.
     pub opening: Option<Submission>,
-    /// The ballots for the station's constituency by position, if they may be shown.
+    /// The vote counts for the station's constituency by ballot position, if they may be shown.
     pub own: Option<Vec<u64>>,
 }
 
 impl World {
-    /// Closes a station, and adds the openings of its hidden cells to `sums`.
+    /// Closes a station, and adds the openings (counts and blinding factors) of its hidden cells to `sums`.
     ///
     /// # Panics
     /// If it is closed twice.
@@ -163,7 +163,8 @@ impl World {
         cells
     }
 
-    /// Opens each nationwide sum that has either enough ballots or none at all.
+    /// Builds the records that open each nationwide sum of hidden cells that is empty or has enough ballots to be
+    /// shown.
     ///
     /// # Panics
     /// If no station was closed.

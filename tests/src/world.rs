@@ -78,7 +78,7 @@ impl Plan {
 pub struct Voter {
     /// The station whose roll lists the voter.
     pub home: u32,
-    /// The position on that roll, starting at 0.
+    /// The position on the home station's roll, starting at 0.
     pub number: u32,
 }
 
@@ -97,7 +97,7 @@ pub struct World {
     pub commission: SigningKey,
     /// The keys of devices, scanners, members and the registry.
     pub keys: AuthorKeys,
-    /// The record builder.
+    /// The builder that creates and signs records.
     pub record_builder: RecordBuilder,
     /// The registry, which attests voters.
     pub registry: Registry,
@@ -200,7 +200,7 @@ impl World {
         self.record_builder.seal(&self.commission, &roll_seal(head)).unwrap()
     }
 
-    /// Returns a station's zero report.
+    /// Returns a station's zero report, the record with which it opens.
     ///
     /// # Panics
     /// Does not panic in practice.
@@ -222,7 +222,7 @@ impl World {
         (0..self.list_total(station)).map(move |number| Voter { home: station, number })
     }
 
-    /// Returns a station's desk.
+    /// Returns the simulated station with this number.
     ///
     /// # Panics
     /// If there is no such station.

@@ -44,7 +44,7 @@ pub struct Config {
     /// Limits on the resources that clients may use.
     #[serde(default)]
     pub limits: Limits,
-    /// Timeouts and sizes for the core. Omitted values keep their defaults.
+    /// Timeouts and sizes for the node's core (everything behind its listeners). Omitted values keep their defaults.
     #[serde(default)]
     pub tuning: CoreTuning,
     /// The cluster epoch. Only a node that joins a recovered cluster needs it (docs/guides/operations.md), because
@@ -65,16 +65,16 @@ pub struct Config {
     pub peers: Vec<Peer>,
 }
 
-/// The addresses of the three listeners. With port 0 the system picks one, which is written to
+/// The addresses of the three listeners. If a port is 0, the system picks a free one and the node writes it to
 /// `data_dir/addresses.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Listen {
-    /// For the other nodes: mutual TLS, pinned by the genesis record.
+    /// The address that other nodes connect to. It uses mutual TLS, with keys pinned by the genesis record.
     pub peer: SocketAddr,
-    /// For everybody: gRPC and HTTP on one port.
+    /// The address that devices and readers connect to. It serves gRPC and HTTP on one port.
     pub public: SocketAddr,
-    /// For the operator: health and metrics. A loopback address.
+    /// The loopback address that serves health checks and metrics to the operator.
     pub admin: SocketAddr,
 }
 
@@ -89,7 +89,7 @@ pub struct Public {
     /// it changes. Defaults to the node's own certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate: Option<PathBuf>,
-    /// PEM file of its private key.
+    /// The PEM file of the private key for the certificate shown to readers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub key: Option<PathBuf>,
     /// How often the certificate files are checked for changes, in milliseconds. Defaults to 60,000.
@@ -121,13 +121,13 @@ pub struct Limits {
     pub wait_ms_max: u32,
     /// How long requests in flight may continue during shutdown, in milliseconds.
     pub drain_ms: u64,
-    /// The rate limit for public HTTP requests from one address (for IPv6, one /64), in cost units per second. A tile
-    /// or a checkpoint costs 1, a proof 5 and a page 10.
+    /// The rate limit for public HTTP requests from one address (for IPv6, one /64), in cost units per second. A Merkle
+    /// tile or a checkpoint costs 1, a proof 5 and a page 10.
     ///
     /// Use 0 behind a proxy, where all readers share one address. That disables this limit and the per-address shares
     /// of the memory for readers.
     pub cost_per_second: u32,
-    /// The number of cost units that one address may accumulate for a burst.
+    /// The number of rate-limit cost units that one client address may save up for a burst of requests.
     pub cost_burst: u32,
 }
 
@@ -165,18 +165,20 @@ impl Limits {
     }
 }
 
-/// Timeouts and sizes for the core. Omitted values keep the defaults of [`Tuning`].
+/// Timeouts and sizes for the node's core (everything behind its listeners). Omitted values keep the defaults of
+/// [`Tuning`].
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CoreTuning {
-    /// A promise says that a published checkpoint covers the record within this time, in milliseconds.
+    /// The time within which the node promises that a published checkpoint will cover a submitted record, in
+    /// milliseconds.
     pub promise_deadline_ms: Option<u64>,
     /// How long a submission waits for its verdict unless the caller specifies a time, in milliseconds.
     pub wait_default_ms: Option<u64>,
-    /// How often admission refusals, if there were any, are summarised in the ledger, in milliseconds. Defaults to an
-    /// hour.
+    /// How often the node writes a summary of the submissions that it refused, if any, to the ledger, in milliseconds.
+    /// Defaults to an hour.
     pub refusals_every_ms: Option<u64>,
-    /// The maximum total size of the records in the outbox, in bytes.
+    /// The maximum total size of the promised records that are waiting in the node's outbox, in bytes.
     pub outbox_bytes_max: Option<u64>,
     /// Raft: the interval between the leader's heartbeats, in milliseconds.
     pub heartbeat_ms: Option<u64>,
@@ -188,27 +190,29 @@ pub struct CoreTuning {
     pub raft_segment_bytes: Option<u64>,
     /// Raft: free disk space below which proposals are refused, in bytes.
     pub disk_reserve_bytes: Option<u64>,
-    /// The number of new entries after which the judging state is saved. It bounds how many must be judged again at
-    /// startup.
+    /// The number of new entries after which the node saves the state that it judges records against. It bounds how
+    /// many entries must be judged again at startup.
     pub save_entries: Option<u64>,
     /// Raft: the number of new log entries after which the log is compacted up to a published checkpoint.
     pub compact_entries: Option<u64>,
-    /// Raft: the same threshold in bytes. Whichever is reached first applies.
+    /// Raft: the log is also compacted after it has grown by this many bytes, if that happens before it has grown by
+    /// `compact_entries` entries.
     pub compact_bytes: Option<u64>,
     /// Raft: the number of entries kept after compaction, so that a node that was briefly offline needs no catch-up.
     pub log_entries_kept: Option<u64>,
-    /// Raft: the same limit in bytes. Whichever is reached first applies.
+    /// Raft: the maximum total size of the log entries kept after compaction, in bytes. The stricter of this limit and
+    /// `log_entries_kept` applies.
     pub log_bytes_kept: Option<u64>,
     /// The free disk space to keep for the ledger and outbox, in bytes. Below it, submissions are refused. Below half
-    /// of it, so are the leader's entries.
+    /// of it, Raft entries from the leader are refused too.
     pub ledger_reserve_bytes: Option<u64>,
     /// The software version that the node announces, for rehearsing an upgrade. Defaults to the real version.
     pub announced_software: Option<String>,
     /// The executable's SHA-256 that the node records in the ledger, in hexadecimal. Defaults to that of the running
     /// executable.
     pub executable_sha256: Option<Digest>,
-    /// The largest difference between the leader's time and this node's clock at which it still signs checkpoints, in
-    /// milliseconds.
+    /// The largest difference between the leader's time and this node's clock at which this node still signs
+    /// checkpoints, in milliseconds.
     pub skew_withhold_ms: Option<u64>,
 }
 
@@ -252,8 +256,8 @@ pub struct Witnesses {
     /// The path of a C2SP tlog-policy file, with `witness NAME VKEY URL` lines, groups and `quorum`. The quorum is only
     /// used for reporting.
     pub policy: PathBuf,
-    /// The regular interval at which each witness is asked, in seconds. Witnesses are also asked at seals, at official
-    /// hours and when all units have closed.
+    /// The regular interval at which each witness is asked, in seconds. Witnesses are also asked at stage seals, at the
+    /// official hours for turnout reports, and when all units have closed.
     #[serde(default = "witness_interval_s")]
     pub interval_s: u64,
     /// How long one request may take, in milliseconds.
@@ -315,7 +319,7 @@ pub struct Remark {
 pub struct Peer {
     /// The node's id.
     pub id: u32,
-    /// `host:port` of its peer listener.
+    /// `host:port` of the node's peer listener.
     pub address: String,
 }
 

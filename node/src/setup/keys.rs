@@ -78,9 +78,9 @@ pub enum KeyError {
          another node's folder, or another election's genesis file"
     )]
     NotRegistered {
-        /// The name of the key.
+        /// The name of the key that does not match.
         what: &'static str,
-        /// The folder that contains it.
+        /// The folder that contains the mismatched key.
         folder: PathBuf,
         /// The node's id.
         node: u32,
@@ -94,7 +94,7 @@ pub enum KeyError {
 pub struct Protection<'a> {
     /// The passphrase and the source of salts, or `None` to leave the files unencrypted.
     pub passphrase: Option<(&'a Passphrase, &'a dyn Entropy)>,
-    /// The keys held by devices, with their public keys. Their files only refer to the device.
+    /// The keys held in hardware devices, each with its public key. The file of such a key only refers to the device.
     pub devices: &'a [(Purpose, TokenUri, PublicKey)],
 }
 
@@ -120,7 +120,7 @@ impl Protection<'_> {
 /// A node's newly generated keys, all in memory.
 #[derive(Debug, Clone)]
 pub struct NodeIdentity {
-    /// The four signing keys.
+    /// The node's cosigner, log, promise and batch keys.
     pub secrets: NodeSecrets,
     /// TLS certificate with its key.
     pub tls: TlsIdentity,
@@ -166,10 +166,10 @@ impl NodeIdentity {
     }
 }
 
-/// The unlocked keys of a running node, in memory or in devices.
+/// The unlocked keys of a running node, in memory or in hardware devices.
 #[derive(Debug, Clone)]
 pub struct LoadedIdentity {
-    /// The four signing keys.
+    /// The signers for the node's cosigner, log, promise and batch keys.
     pub signers: NodeSigners,
     /// TLS certificate with its key.
     pub tls: TlsIdentity,
@@ -237,7 +237,7 @@ impl LoadedIdentity {
         }
     }
 
-    /// Checks that the batch key is the one that the organisations registered for this node.
+    /// Checks that the key that signs batches is the one that the organisations registered for this node.
     ///
     /// # Errors
     /// Returns [`KeyError::NotRegistered`] if it differs.
@@ -257,10 +257,10 @@ impl LoadedIdentity {
     }
 }
 
-/// The subfolders that hold future and replaced keys.
+/// The subfolders that hold a node's upcoming and previous keys.
 const OTHER_FOLDERS: [&str; 2] = ["next", "previous"];
 
-/// Loads any future and replaced keys. Every file is optional.
+/// Loads the node's upcoming and previous keys, if any. Every file is optional.
 fn other_keys_in(
     disk: &dyn Disk,
     folder: &Path,
@@ -310,8 +310,8 @@ pub(crate) fn load_tls(
     Ok((tls, clear))
 }
 
-/// Encrypts every key in a folder with a new passphrase, including a device's stored PIN. Returns the names of the
-/// rewritten files.
+/// Encrypts every key in a folder with a new passphrase, including a hardware device's stored PIN. Returns the names of
+/// the rewritten files.
 ///
 /// # Errors
 /// Returns a [`KeyError`] if a file cannot be unlocked or replaced. Files that were already rewritten keep the new
@@ -353,30 +353,31 @@ pub fn protect_folder(
     Ok(done)
 }
 
-/// The contents of `public.json`, which a node's operator gives to the others before the genesis record is made.
+/// The contents of `public.json`, which a node's operator gives to the other organisations before the genesis record is
+/// made.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PublicNode {
-    /// Node id, agreed beforehand.
+    /// The node's id, which the organisations agree on beforehand.
     pub id: u32,
-    /// Name of its cosigner, a C2SP key name.
+    /// The C2SP key name under which the node cosigns.
     pub cosigner_name: String,
-    /// Cosigns checkpoints.
+    /// The public key with which the node cosigns checkpoints.
     pub cosigner_key: PublicKey,
-    /// Signs published checkpoints.
+    /// The public key with which the node signs published checkpoints.
     pub log_key: PublicKey,
-    /// Signs promises and refusals.
+    /// The public key with which the node signs promises and refusals.
     pub promise_key: PublicKey,
-    /// Signs batches.
+    /// The public key with which the node signs batches of records.
     pub batch_key: PublicKey,
-    /// SHA-256 of the certificate's SubjectPublicKeyInfo.
+    /// The SHA-256 of the TLS certificate's SubjectPublicKeyInfo.
     pub tls_spki_sha256: Digest,
-    /// The certificate, for clients that want to pin it.
+    /// The node's TLS certificate, for clients that want to pin it.
     pub tls_certificate: String,
 }
 
 impl PublicNode {
-    /// Builds the public description from keys that are already loaded.
+    /// Builds the contents of `public.json` from keys that are already loaded.
     #[must_use]
     pub fn new(keys: &NodeKeys, tls: &TlsIdentity) -> Self {
         Self {
@@ -391,7 +392,7 @@ impl PublicNode {
         }
     }
 
-    /// Builds the public description from a node's folder. The id and name come from `public.json`, and each key is
+    /// Builds a node's public description from its key folder. The id and name come from `public.json`, and each key is
     /// derived from its secret.
     ///
     /// # Errors
@@ -405,7 +406,8 @@ impl PublicNode {
         if found == stated { Ok(found) } else { Err(other_keys(&path, "it speaks of other keys than are beside it")) }
     }
 
-    /// Creates the node's card for the ceremony: its public description, with a proof of possession for each key.
+    /// Creates the node's card for the founding ceremony: its public description, with a proof of possession for each
+    /// key.
     ///
     /// # Errors
     /// Returns a [`KeyError`] in the same cases as [`of_folder`](Self::of_folder), or if a device fails to sign.
@@ -413,7 +415,8 @@ impl PublicNode {
         Self::card_of_folder_at(disk, folder, passphrases, None)
     }
 
-    /// As [`card_of_folder`](Self::card_of_folder), with the `host:port` at which other nodes reach this one.
+    /// Like [`card_of_folder`](Self::card_of_folder), but the card also gives the `host:port` at which other nodes
+    /// reach this one.
     ///
     /// # Errors
     /// As [`card_of_folder`](Self::card_of_folder).

@@ -44,17 +44,17 @@ pub enum ProvisionError {
     /// A cosigner name is invalid.
     #[error("cosigner name {name:?}: {source}")]
     CosignerName {
-        /// The name.
+        /// The invalid cosigner name.
         name: String,
-        /// The reason it is invalid.
+        /// The reason why the cosigner name is invalid.
         source: VerifierKeyError,
     },
     /// A name is not allowed in a trust policy.
     #[error("name {name:?}: {source}")]
     Name {
-        /// The name.
+        /// The name that the trust policy does not allow.
         name: String,
-        /// The reason it is not allowed.
+        /// The reason why the name is not allowed in a trust policy.
         source: PolicyProblem,
     },
     /// The organisations do not form a valid trust policy.
@@ -155,7 +155,7 @@ pub fn generate_node_for(
 /// An organisation's own keys.
 #[derive(Clone)]
 pub struct GeneratedOrganisation {
-    /// Short name, as in the trust policy: letters, digits, hyphens.
+    /// The organisation's short name in the trust policy. It consists of letters, digits and hyphens.
     pub name: String,
     /// The organisation's display name.
     pub title: Title,

@@ -13,7 +13,7 @@ pub use tamga_site::{Cosigner, PublishedState};
 /// The answer to a submission.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// A signed promise, pending or with the verdict.
+    /// A signed promise, which either says "pending" or gives the verdict.
     Promise(Vec<u8>),
     /// The submission was refused and will not enter the ledger.
     Refusal {
@@ -39,9 +39,9 @@ pub enum Answer {
 /// An organisation that has not signed the newest pending checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct MissingCosigner {
-    /// Its name in the trust policy.
+    /// The organisation's name in the trust policy.
     pub organisation: String,
-    /// The time of the first pending checkpoint that it has not signed, ms UTC.
+    /// The time of the first pending checkpoint that the organisation has not signed, in ms since the Unix epoch.
     pub since_ms: u64,
 }
 
@@ -72,7 +72,7 @@ pub enum ReceiptError {
 #[error("no linearizable read is possible now: {0}; retrying is safe")]
 pub struct BarrierError(pub String);
 
-/// Why an inquiry is not answered.
+/// Why the node did not answer a signed inquiry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InquiryFailed {
@@ -84,7 +84,7 @@ pub enum InquiryFailed {
     Unavailable(BarrierError),
 }
 
-/// Why a core did not start.
+/// Why a node's core failed to start.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("core")]
 #[non_exhaustive]
@@ -95,7 +95,7 @@ pub enum CoreError {
     /// The genesis record is not a valid one.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// The node has participated before and has lost its votes and acknowledgements.
+    /// The node has taken part in the cluster before, but has lost its Raft votes and acknowledgements.
     #[error(
         "node {node} has lived before: {what}. It must not take part under this id again: the organisations replace it by a \
          node with a new id (docs/OPERATIONS.md, \"A disk is lost\")"
@@ -132,7 +132,7 @@ pub enum CoreError {
     Irreparable {
         /// The file.
         path: PathBuf,
-        /// The loss and the remedy.
+        /// A description of what was lost and how to recover.
         what: String,
     },
     /// The ledger's files could not be read or written.
@@ -146,10 +146,10 @@ pub enum CoreError {
     Replay {
         /// The entry's leaf index.
         leaf: LeafIndex,
-        /// A description of the difference.
+        /// A description of how the stored entry differs from the result of judging it again.
         what: String,
     },
-    /// An interrupted catch-up could not be finished.
+    /// An interrupted catch-up from other nodes could not be finished.
     #[error("catching up with the other nodes: {0}")]
     CatchUp(String),
     /// Consensus failed to start.

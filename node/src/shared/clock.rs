@@ -29,7 +29,8 @@ const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
 /// How far a batch's time may lag behind the previous one without setting the ledger's time back (RULES.md §16,
 /// "Time").
 const SET_BACK_MS: u64 = 600_000;
-/// A clock that was far off only counts as correct again below this fraction of the limit, so that it does not flap.
+/// A clock that was far off only counts as correct again once its offset is below this fraction of the allowed offset,
+/// so that its status does not flap.
 const NEAR_AGAIN: (u64, u64) = (7, 8);
 
 /// The state of this node's clock comparisons.
@@ -41,7 +42,8 @@ pub(crate) struct Clocks {
     off_ms: AtomicI64,
     /// Whether this node's clock was far off at the last comparison.
     far_off: AtomicBool,
-    /// A term, and the instant since which all its batches have been far behind the cluster's time.
+    /// A Raft term, and the instant since which the times of all batches in that term have been far behind the
+    /// cluster's time.
     behind: Mutex<Option<(u64, Instant)>>,
 }
 
@@ -76,7 +78,7 @@ impl Clocks {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Time {
     now_ms: u64,
-    /// Whether at least two clocks agree on it.
+    /// Whether at least two clocks agree on the estimated time.
     agreed: bool,
 }
 
@@ -94,10 +96,10 @@ fn time_by(mut clocks: Vec<u64>, ledger_ms: impl Fn() -> u64, near_ms: u64) -> T
 
 /// The other nodes' clocks, as they have announced them. The roster implements this.
 pub(crate) trait PeerClocks: std::fmt::Debug + Send + Sync {
-    /// Estimates the current time on each other node that has reported its clock recently, ms UTC.
+    /// Estimates the current time on each other node that has reported its clock recently, in ms since the Unix epoch.
     fn peer_clocks_ms(&self) -> Vec<u64>;
 
-    /// Returns whether a majority of the voters, counting this node, have reported recently.
+    /// Returns whether a majority of the Raft voters, counting this node, have reported their clocks recently.
     fn has_majority_reported(&self, status: &Status) -> bool;
 }
 
@@ -108,7 +110,7 @@ pub(crate) struct TimeKeeper {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) peers: Arc<dyn PeerClocks>,
     pub(crate) clocks: Clocks,
-    /// This node's clock minus the time of the last live batch.
+    /// This node's clock minus the time of the last batch that was recent enough to compare clocks with.
     pub(crate) skew_ms: AtomicI64,
 }
 
@@ -203,8 +205,8 @@ impl TimeKeeper {
         consensus.keep_from_leading(far || self.ledger.damage.is_known() || self.context.is_unfit_to_lead());
     }
 
-    /// Waits until most voters have reported their clocks. After a restart a leader may be elected before then, and a
-    /// clock with a dead battery would date the first batches.
+    /// Waits until a majority of the Raft voters have reported their clocks. After a restart a leader may be elected
+    /// before then, and a clock with a dead battery would date the first batches.
     pub(crate) async fn hear_clocks(&self, consensus: &Consensus) {
         let since = Instant::now();
         while since.elapsed() < HEAR_CLOCKS && !self.context.is_stopping() {
@@ -258,7 +260,8 @@ mod tests {
 
     const NEAR: u64 = 60_000;
     const DAY: u64 = 86_400_000;
-    /// The correct time. The ledger's time is an hour earlier, because nothing has happened since.
+    /// The true time in these tests. The ledger's time is an hour earlier, because the ledger has been idle for an
+    /// hour.
     const NOW: u64 = 100 * DAY;
     const LEDGER: u64 = NOW - 3_600_000;
 

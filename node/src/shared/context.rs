@@ -28,7 +28,8 @@ pub(crate) struct Context {
     /// The reason why this node must stop. Shared with the supervisor.
     pub(crate) fatal: watch::Sender<Option<String>>,
     pub(crate) stop: watch::Sender<bool>,
-    /// Set once, right after consensus has started (which applies what the store lacks).
+    /// Set once, right after consensus has started (starting it applies the committed entries that the ledger's store
+    /// lacks).
     pub(crate) consensus: OnceLock<Consensus>,
     /// Set until this node has applied everything that was committed when it started.
     pub(crate) catching_up: AtomicBool,
@@ -78,17 +79,17 @@ impl Context {
         }
     }
 
-    /// Returns the time on this node's clock, ms UTC.
+    /// Returns the time on this node's clock, in ms since the Unix epoch.
     pub(crate) fn now_ms(&self) -> u64 {
         self.deps.clock.now_ms()
     }
 
-    /// Whether this node has not applied yet what was committed when it started.
+    /// Whether this node has yet to apply some of the entries that were already committed when it started.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.catching_up.load(Ordering::Relaxed)
     }
 
-    /// Why this node cannot do its work at present, if it cannot.
+    /// Returns the reason why this node cannot do its work at present, or `None` if it can.
     pub(crate) fn stall(&self) -> Option<Stall> {
         *self.stall.borrow()
     }
@@ -114,8 +115,8 @@ impl Context {
         let _ = self.stop.subscribe().wait_for(|stop| *stop).await;
     }
 
-    /// Runs `work`, which should do little more than sign with `signer`. A key in memory signs inline, and a device
-    /// signs on a blocking thread.
+    /// Runs `work`, which should do little more than sign with `signer`. A key in memory signs inline, and a hardware
+    /// device signs on a blocking thread.
     pub(crate) async fn signing<T: Send + 'static>(
         &self,
         signer: &NodeSigner,

@@ -22,7 +22,7 @@ use super::answer::CoreError;
 use super::context::Context;
 use super::settings::CoreDeps;
 
-/// Name of the file in the data folder.
+/// The name of the marker file, in the data folder, that records damage to the ledger.
 const FILE: &str = "damaged";
 const FILE_BYTES_MAX: u64 = 64 << 10;
 const REPAIR: &str = "stop this node, run `tamga-node repair --config FILE` while the other nodes run, then start it again \
@@ -40,7 +40,7 @@ pub struct LedgerDamage {
     pub leaf: Option<u64>,
     /// A description of the damage.
     pub what: String,
-    /// Instructions for repairing it.
+    /// Instructions for repairing the damage.
     pub repair: String,
 }
 

@@ -38,18 +38,18 @@ const OUTBOX_OVERHEAD_BYTES: u64 = 64;
 /// The last measurement of free space, and the write budget until the next one.
 #[derive(Debug, Default)]
 pub(crate) struct SpaceGauge {
-    /// Set while submissions are refused.
+    /// Set while submissions are refused for lack of disk space.
     low: AtomicBool,
-    /// Set while Raft entries are refused.
+    /// Set while Raft entries are refused for lack of disk space.
     full: AtomicBool,
-    /// Free bytes as last measured, the smaller of ledger and outbox.
+    /// The free bytes at the last measurement, on the ledger's or the outbox's disk, whichever has fewer.
     free: AtomicU64,
     /// Bytes that the outbox may still write before the next measurement.
     budget: AtomicI64,
 }
 
 impl SpaceGauge {
-    /// Deducts a record of `bytes` from the budget and returns whether it fits.
+    /// Deducts a record of `bytes` from the outbox's write budget and returns whether it fits.
     pub(crate) fn take(&self, bytes: usize) -> bool {
         let bytes = i64::try_from(bytes as u64 + OUTBOX_OVERHEAD_BYTES).unwrap_or(i64::MAX);
         !self.is_low() && self.budget.fetch_sub(bytes, Ordering::Relaxed) >= bytes
@@ -67,7 +67,7 @@ impl SpaceGauge {
         self.free.load(Ordering::Relaxed)
     }
 
-    /// Updates the flags and the budget from a new measurement.
+    /// Updates the `low` and `full` flags and the write budget from a new measurement of free space.
     fn update(&self, ledger: u64, outbox: u64, backlog: u64, reserve: u64) {
         let due = backlog.saturating_mul(2);
         let above = |flag: &AtomicBool, free: u64, limit: u64| {

@@ -18,8 +18,8 @@ use super::lock::Lock;
 pub(crate) struct KeyCache {
     state: Arc<Lock<State>>,
     found: Arc<Lock<KeyRing>>,
-    /// The rules version, taken from the pinned genesis record because records are checked before the state may have
-    /// it.
+    /// The rules version, taken from the pinned genesis record because records may be checked before the state has read
+    /// that record.
     rules: u32,
     /// The randomness for batch verification of signatures.
     pub(crate) randomness: RandomnessSource,

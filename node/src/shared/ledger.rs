@@ -31,11 +31,11 @@ pub(crate) struct Ledger {
     pub(crate) store: Arc<Store>,
     /// The damage that reads have found in the store's files.
     pub(crate) damage: Damage,
-    /// A read-only handle to the judging state. Only apply and catch-up have write access.
+    /// A read-only handle to the judging state. Only the code that applies entries or catches up has write access.
     pub(crate) state: ReadOnly<State>,
     /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_disk_index`].
     pub(crate) disk_index: Arc<StateFolder>,
-    /// The nodes listed in the genesis record, which apply until leaf 0 exists.
+    /// The nodes listed in the genesis record, which are used until that record has been applied as leaf 0.
     pub(crate) genesis_nodes: Nodes,
     /// The registered keys, for authentication.
     pub(crate) keys: KeyCache,
@@ -86,7 +86,7 @@ impl Ledger {
     }
 
     /// Returns the leaf indexed under the first half of `id`. A leaf that is judged but not yet stored is ignored,
-    /// because apply will send its verdict to any waiting caller.
+    /// because the task that applies it will send its verdict to any waiting caller.
     pub(crate) fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.state.read().leaf_of(id)?;
         LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())
@@ -104,7 +104,8 @@ impl Ledger {
         })
     }
 
-    /// Returns whether a catch-up has taken the ledger ahead of its log position, so that nothing may be applied.
+    /// Returns whether an unfinished catch-up has taken the ledger ahead of its position in the Raft log, in which case
+    /// no log entry may be applied.
     pub(crate) fn is_catch_up_unfinished(&self) -> bool {
         self.catch_up_unfinished.load(Ordering::SeqCst)
     }
@@ -134,7 +135,7 @@ impl Ledger {
     }
 
     /// Returns a sequence number above all that `author` has used in the ledger. Returns `None` for unregistered keys,
-    /// and for devices and nodes, whose records are not drafted.
+    /// and for devices and nodes, whose records are not prepared as drafts.
     pub(crate) fn number_after(&self, author: &KeyId) -> Option<u64> {
         let state = self.state.read();
         let drafted = |class| !matches!(class, HolderClass::Device | HolderClass::Node);

@@ -11,7 +11,8 @@ use tokio::time::{Instant, sleep};
 
 /// A burst is over when no batch has been large for this long.
 const BURST_LASTS: Duration = Duration::from_secs(1);
-/// The length of one pause and (below) the maximum number of pauses per batch. Together they bound the added latency.
+/// The length of one pause while a batch waits for more records. Together with the maximum number of pauses per batch,
+/// it bounds the added latency.
 const PAUSE: Duration = Duration::from_millis(5);
 const PAUSES_MAX: u32 = 4;
 

@@ -24,11 +24,13 @@ use super::verify::SubmissionDigest;
 
 /// The number of proofs that a node may hold between verifying them at admission and applying them.
 pub(crate) const SLOTS: usize = 4;
-/// The number of recent proofs whose results are kept. It covers those between admission and apply.
+/// The number of recent proofs whose results are kept. It is large enough for all proofs that have been admitted but
+/// not yet applied.
 const RECENT_MAX: usize = 48;
 /// The number of threads for proofs that are already in the log.
 const SEQUENCED_THREADS: usize = 2;
-/// The longest rest after one proof. Promised proofs must reach the ledger before their node suspects the leader.
+/// The longest pause that the verifying thread takes after one proof. Promised proofs must reach the ledger before
+/// their node suspects the leader.
 const REST_MAX: Duration = Duration::from_millis(100);
 
 /// Returns whether a record is a CellProof.
@@ -40,9 +42,10 @@ pub(crate) const fn is_cell_proof(authentic: &Authentic) -> bool {
 #[derive(Debug)]
 pub(crate) struct ProofVerifier {
     blocking: Arc<dyn BlockingExecutor>,
-    /// Clones of an [`Authentic`] share the result of its verification.
+    /// The recently seen proofs, by digest. Clones of an [`Authentic`] share the result of its verification.
     recent: Mutex<VecDeque<(SubmissionDigest, Arc<Authentic>)>>,
-    /// The end of the rest after the last unsequenced proof. The lock is held during a verification.
+    /// When the verifying thread's pause ends. It pauses after a proof that is not in the log yet. The lock is held
+    /// during a verification.
     rests_until: tokio::sync::Mutex<Option<Instant>>,
     sequenced_threads: Semaphore,
     identifications: AtomicU64,
@@ -95,7 +98,7 @@ impl ProofVerifier {
         is_valid
     }
 
-    /// Verifies a proof that is in the log, so that apply finds the result.
+    /// Verifies a proof that is in the log, so that the result is ready when the proof is applied.
     pub(crate) async fn verify_sequenced(&self, proof: Arc<Authentic>) {
         let _thread = self.sequenced_threads.acquire().await;
         self.verify(proof, "sequenced").await;

@@ -24,7 +24,7 @@ impl Ledger {
         proven.await.map_err(ReceiptError::Store)
     }
 
-    /// Waits until the latest published checkpoint covers the leaf, and returns it, or `None` on timeout.
+    /// Waits until the latest published checkpoint covers the leaf, and returns that checkpoint, or `None` on timeout.
     pub(crate) async fn covering(
         &self,
         leaf: LeafIndex,

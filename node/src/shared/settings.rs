@@ -14,7 +14,7 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
-/// The settings for starting a core.
+/// The settings for starting a node's core (everything behind its listeners).
 #[derive(Debug)]
 pub struct CoreSetup {
     /// This node's id, as assigned by the genesis record or a governance decision.
@@ -40,11 +40,11 @@ pub struct CoreSetup {
 pub struct NodeSecrets {
     /// Cosigns checkpoints.
     pub cosigner: SigningKey,
-    /// Signs published checkpoints as the log.
+    /// The log's key, which signs published checkpoints.
     pub log: SigningKey,
     /// Signs promises and refusals.
     pub promise: SigningKey,
-    /// Signs batches.
+    /// Signs batches of records.
     pub batch: SigningKey,
 }
 
@@ -64,11 +64,11 @@ pub type NodeSigner = Arc<dyn Signer>;
 pub struct NodeSigners {
     /// Cosigns checkpoints.
     pub cosigner: NodeSigner,
-    /// Signs published checkpoints as the log.
+    /// The log's key, which signs published checkpoints.
     pub log: NodeSigner,
     /// Signs promises, refusals and inquiry answers: thousands per second at peak.
     pub promise: NodeSigner,
-    /// Signs batches: up to a few dozen per second.
+    /// Signs batches of records: up to a few dozen per second.
     pub batch: NodeSigner,
     /// Additional keys that the organisations have registered for this node, or are about to.
     pub other: OtherKeys,
@@ -142,7 +142,7 @@ impl std::fmt::Debug for NodeSecrets {
     }
 }
 
-/// A core's limits and timeouts. [`Tuning::default`] suits a national election.
+/// The limits and timeouts of a node's core. [`Tuning::default`] suits a national election.
 #[derive(Debug, Clone)]
 pub struct Tuning {
     /// Whether this node, as leader, updates Raft membership to follow governance decisions. Only single-node tests
@@ -155,27 +155,27 @@ pub struct Tuning {
     pub promise_deadline: Duration,
     /// How long a submission waits for its verdict by default.
     pub wait_default: Duration,
-    /// The upper limit on that wait, whatever the caller requests.
+    /// The upper limit on a submission's wait for its verdict, whatever the caller requests.
     pub wait_max: Duration,
     /// Maximum total size of the records in the outbox.
     pub outbox_bytes_max: u64,
     /// Maximum total size of the records waiting to be sequenced, including those forwarded by peers.
     pub pending_bytes_max: usize,
-    /// Maximum number of submissions in admission at once.
+    /// Maximum number of submissions that the node checks for admission at the same time.
     pub admissions_max: usize,
     /// How long a forwarded record may stay unapplied before it is forwarded again.
     pub reforward_after: Duration,
     /// How long the leader may withhold an accepted record, while the ledger grows, before this node blocks it.
     pub starve_after: Duration,
-    /// How long such a leader stays blocked.
+    /// How long this node keeps blocking a leader that has withheld an accepted record.
     pub shun_for: Duration,
-    /// How often refusals at admission are summarised, if there were any.
+    /// How often the node writes a summary of the submissions that it refused, if any, to the ledger.
     pub refusals_every: Duration,
     /// Timeout of one call to a peer.
     pub peer_timeout: Duration,
     /// How often to request missing cosignatures.
     pub cosign_retry: Duration,
-    /// The offset between the local clock and sequenced time that raises a warning.
+    /// The node logs a warning if its clock differs this much from the time that the leader gives to batches.
     pub skew_warn_ms: u64,
     /// The clock offset at which this node stops cosigning.
     pub skew_withhold_ms: u64,
@@ -207,18 +207,18 @@ pub struct Tuning {
     /// The SHA-256 of the executable, which the node records in the ledger under rules version 2 or later. If `None`,
     /// nothing is recorded.
     pub executable_sha256: Option<Digest>,
-    /// Where the index of the published view is kept.
+    /// Where the index of the public view (the figures that the site shows) is kept.
     pub index: Index,
     /// Refuse peers whose connection does not prove which node they are. Only tests switch it off.
     pub require_peer_identity: bool,
 }
 
-/// Where the index of the published view is kept.
+/// Where the index of the public view (the figures that the site shows) is kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Index {
-    /// In a sled database next to the ledger.
+    /// The index is kept in a sled database next to the ledger.
     Sled,
-    /// In memory: for simulations.
+    /// The index is kept in memory. Simulations use this.
     Memory,
 }
 
@@ -260,7 +260,7 @@ impl Default for Tuning {
     }
 }
 
-/// A core's injected dependencies, which a simulation can replace.
+/// The injected dependencies of a node's core, which a simulation can replace.
 #[derive(Debug, Clone)]
 pub struct CoreDeps {
     /// The file system.

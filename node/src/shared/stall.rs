@@ -21,12 +21,13 @@ pub enum Stall {
 }
 
 impl Stall {
-    /// Whether another node would do better as the leader. Losing the quorum says nothing about this node itself.
+    /// Whether this stall makes the node unfit to lead. Losing the quorum says nothing about this node itself.
     pub(crate) fn rules_out_leading(self) -> bool {
         self != Self::NoQuorum && !planted::is("stalled-leader-stays")
     }
 
-    /// Whether this node is behind through its own fault, and so cannot judge the leader.
+    /// Whether the stall is in writing or applying entries. The node is then behind through its own fault, and cannot
+    /// tell whether the leader is working.
     pub(crate) const fn is_storage(self) -> bool {
         matches!(self, Self::Disk | Self::Apply)
     }

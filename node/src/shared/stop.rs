@@ -8,19 +8,19 @@ use tokio::sync::watch;
 #[derive(Debug)]
 pub struct Stopper(watch::Sender<bool>);
 
-/// Waits for the signal; cheap to clone.
+/// Waits for the stop signal. It is cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Stop(watch::Receiver<bool>);
 
 impl Stopper {
-    /// Creates a sender and a receiver for a new signal.
+    /// Creates a sender and a receiver for a new stop signal.
     #[must_use]
     pub fn new() -> (Self, Stop) {
         let (sender, receiver) = watch::channel(false);
         (Self(sender), Stop(receiver))
     }
 
-    /// Sends the signal.
+    /// Sends the stop signal.
     pub fn stop(&self) {
         self.0.send_replace(true);
     }
@@ -32,12 +32,12 @@ impl Stop {
         Self(signal)
     }
 
-    /// Returns whether the signal has been sent.
+    /// Returns whether the stop signal has been sent.
     pub(crate) fn is_signalled(&self) -> bool {
         *self.0.borrow() || self.0.has_changed().is_err()
     }
 
-    /// Resolves once the signal has been sent.
+    /// Resolves once the stop signal has been sent.
     pub fn stopped(&self) -> impl Future<Output = ()> + Send + use<> {
         let mut receiver = self.0.clone();
         async move {

@@ -30,9 +30,9 @@ use tokio::time::{Instant, sleep};
 
 use super::stop::Stop;
 
-/// The initial delay before a side task restarts. It doubles with each failure.
+/// The initial delay before a failed non-essential task restarts. It doubles with each failure.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
-/// The maximum delay. After a task has run this long without failing, the delay resets.
+/// The maximum delay before a failed task restarts. After a task has run this long without failing, the delay resets.
 const PAUSE_MAX: Duration = Duration::from_secs(300);
 /// A task may end because something it depends on has failed. Wait this long for that failure to be reported, since it
 /// is the root cause.
@@ -67,7 +67,7 @@ impl TaskResult for Result<(), String> {
     }
 }
 
-/// The failure history of a side task.
+/// The failure history of a non-essential task, which restarts when it fails.
 #[derive(Debug)]
 struct FailureHistory {
     times: u64,
@@ -76,19 +76,19 @@ struct FailureHistory {
     paused: bool,
 }
 
-/// A side task that has failed since the node started, for operators.
+/// A report for operators on a non-essential task that has failed since the node started.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct FailedTask {
     /// The task's name.
     pub name: &'static str,
-    /// How many times it has failed.
+    /// How many times the task has failed.
     pub failures: u64,
     /// The most recent error.
     pub last_failure: String,
     /// Milliseconds since the most recent failure.
     pub failed_ms: u64,
-    /// Whether it has been restarted since.
+    /// Whether the task has been restarted since its most recent failure.
     pub running: bool,
 }
 
@@ -164,7 +164,7 @@ impl Supervisor {
         })
     }
 
-    /// Runs a side task's final work during shutdown. A panic is only logged.
+    /// Runs a non-essential task's final work during shutdown. A panic is only logged.
     pub(crate) async fn last(&self, name: &'static str, work: impl Future<Output = ()>) {
         if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
             tracing::error!(task = name, what = describe_panic(panic.as_ref()), "a side task failed at the end");
@@ -188,7 +188,7 @@ impl Supervisor {
         &self.0.fatal
     }
 
-    /// Side tasks that have failed since the start, by name.
+    /// Returns the non-essential tasks that have failed since the node started, by name.
     pub(crate) fn failed_tasks(&self) -> Vec<FailedTask> {
         let line = |(name, failed): (&&'static str, &FailureHistory)| FailedTask {
             name,

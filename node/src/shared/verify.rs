@@ -25,21 +25,22 @@ use super::context::Context;
 use super::ledger::Ledger;
 use super::proofs::{ProofVerifier, is_cell_proof};
 
-/// The maximum total size of the payloads prepared in advance. Further ones are prepared during apply.
+/// The maximum total size of the Raft payloads that are decoded and verified in advance. Further ones are verified when
+/// they are applied.
 const AHEAD_BYTES_MAX: usize = 32 << 20;
-/// The number of items that one task verifies.
+/// The number of submissions that one task verifies.
 const ITEMS_A_TASK: usize = 16;
-/// The number of items per task for a large batch. Verifying more signatures together makes each one cheaper.
+/// The number of submissions per task for a large batch. Verifying more signatures together makes each one cheaper.
 const ITEMS_TOGETHER: usize = 256;
-/// A batch with at least this many items counts as large.
+/// A batch with at least this many submissions counts as large.
 const LARGE: usize = 64;
 /// The maximum number of threads that verify one batch.
 const TASKS_MAX: usize = 4;
 
-/// An item and the result of authenticating it.
+/// A submission from a batch, and the result of authenticating it.
 pub(crate) type CheckedItem = (Item, Result<Box<Authentic>, Rejection>);
 
-/// A payload that is ready to be applied.
+/// A Raft payload that has been decoded and verified, and is ready to be applied.
 #[derive(Debug)]
 pub(crate) struct PreparedBatch {
     /// The batch without its items, or why it is void.
@@ -50,7 +51,7 @@ pub(crate) struct PreparedBatch {
     pub(crate) payload: Bytes,
 }
 
-/// The results of preparing payloads in advance, by log index.
+/// The results of decoding and verifying Raft payloads in advance, by log index.
 #[derive(Debug, Default)]
 pub(crate) struct PreparedBatches(Mutex<PreparedState>);
 
@@ -103,7 +104,8 @@ impl PreparedBatches {
         Some(send)
     }
 
-    /// Waits for the result at exactly this position, if its preparation was started. Discards all earlier results.
+    /// Waits for the prepared batch at exactly this log position, if its preparation was started. Discards all earlier
+    /// results.
     async fn take(&self, position: LogPosition) -> Option<PreparedBatch> {
         let slot = {
             let mut inner = self.lock();
@@ -117,7 +119,7 @@ impl PreparedBatches {
     }
 }
 
-/// Checks signatures in parallel, ahead of apply.
+/// Checks signatures in parallel, before their batches are applied.
 #[derive(Debug)]
 pub(crate) struct Verifier {
     pub(crate) context: Arc<Context>,
@@ -160,7 +162,8 @@ impl Verifier {
         }
     }
 
-    /// Verifies the cell proofs of a batch, so that apply does not have to while it holds the state's lock.
+    /// Verifies the cell proofs of a batch, so that they need not be verified under the state's lock when the batch is
+    /// applied.
     async fn verify_proofs(&self, items: &mut [CheckedItem], time_ms: u64) {
         let mut verifications = Vec::new();
         for (item, result) in items {
@@ -261,8 +264,8 @@ impl VerifiedCache {
         self.0.lock()
     }
 
-    /// Whether this submission is known to be authentic, and has no vote counts whose secrecy admission must check
-    /// again.
+    /// Whether this submission is known to be authentic, and has no vote counts that must be checked for secrecy again
+    /// before it is admitted.
     pub(crate) fn is_admissible(&self, digest: &SubmissionDigest) -> bool {
         self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }

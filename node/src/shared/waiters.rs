@@ -7,7 +7,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::promise::Judgement;
 use tokio::sync::oneshot;
 
-/// Waiting submissions by record id.
+/// The submissions that are waiting for a verdict, by record id.
 #[derive(Debug, Default)]
 pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>>>>);
 

@@ -29,7 +29,7 @@ use crate::core::{
 
 /// The id of the only running node.
 const NODE: u32 = 1;
-/// Small enough that a log of a few hundred records spans several segments.
+/// The size of a Raft log segment. It is small enough that a log of a few hundred records spans several segments.
 const RAFT_SEGMENT_BYTES: u64 = 64 * 1024;
 const WAIT_STEPS: u32 = 12_000;
 const WAIT_STEP: Duration = Duration::from_millis(5);
@@ -46,7 +46,7 @@ impl Dialer for Nobody {
     }
 }
 
-/// An application that discards all entries.
+/// A consensus application that discards all entries.
 #[derive(Debug, Default)]
 struct Forgetful(Option<LogPosition>);
 
@@ -65,7 +65,7 @@ impl Application for Forgetful {
 /// A running single-node cluster.
 #[derive(Debug)]
 pub struct Alone {
-    /// Its core.
+    /// The running node's core.
     pub core: Arc<Core>,
 }
 
@@ -225,7 +225,7 @@ impl Alone {
         }
     }
 
-    /// Waits until this node has cosigned its newest pending checkpoint, and returns the note.
+    /// Waits until this node has cosigned its newest pending checkpoint, and returns the checkpoint as a signed note.
     pub async fn cosigned(&self) -> Option<SignedNote> {
         let signed = |alone: &Self| {
             let status = alone.core.status();

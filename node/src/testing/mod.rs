@@ -28,7 +28,7 @@ use crate::core::NodeSecrets;
 #[doc(hidden)]
 pub use crate::compat::testing::alone_seams;
 
-/// The election and the authors' sequence numbers.
+/// An election for tests, which builds signed records and tracks each author's sequence number.
 #[derive(Debug)]
 pub struct TestElection {
     founding: ElectionSettings,
@@ -70,7 +70,7 @@ pub fn successor_secrets(node: u32, organisation: u32) -> NodeSecrets {
     NodeSecrets { cosigner: standby_key(organisation), ..secrets(node) }
 }
 
-/// Returns the public keys of such a replacement node, for a Governance record.
+/// Returns the public keys of a node that replaces an organisation's first node, for a Governance record.
 #[must_use]
 pub fn successor(node: u32, organisation: u32) -> NodeKeys {
     let secrets = successor_secrets(node, organisation);
@@ -109,7 +109,7 @@ fn member_key(station: u32, member: u32) -> SigningKey {
     key(13, station * 10 + member)
 }
 
-/// The tag of a voter of a station's roll.
+/// Returns the tag of a voter on a station's roll.
 #[must_use]
 pub fn tag(station: u32, voter: u32) -> Tag {
     Tag(*blake3::hash(&[station.to_be_bytes(), voter.to_be_bytes()].concat()).as_bytes())
@@ -247,7 +247,7 @@ impl TestElection {
         self.record(Scope::Station(station), &[&registry_key()], &chunk)
     }
 
-    /// Returns a seal over `head`, which must be the head of a checkpoint.
+    /// Returns a stage seal over `head`, which must be the head of a checkpoint.
     #[must_use]
     pub fn seal(&self, stage: Stage, head: &TreeHead, admitted: Option<Digest>) -> Bytes {
         self.record(Scope::Election, &[&record_key(1)], &bodies::seal(stage, head, admitted, None))
@@ -292,7 +292,7 @@ impl TestElection {
     }
 }
 
-/// Odd stations belong to constituency 1, even ones to constituency 2.
+/// Returns the test election's settings. Odd-numbered stations belong to constituency 1, even ones to constituency 2.
 fn founding(rules: u32, organisations: u32, stations: u32, now_ms: u64) -> ElectionSettings {
     ElectionSettings {
         organisations,

@@ -21,7 +21,7 @@ use tamga_platform::panic_text;
 
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
-/// The version of the key layout. A cache with a different version is rebuilt.
+/// The version of the layout of the database keys. A cache with a different version is rebuilt.
 const LAYOUT: u32 = 6;
 /// The size of sled's cache. It is small because there are few keys.
 const CACHE_BYTES: u64 = 8 << 20;
@@ -58,7 +58,7 @@ pub enum ViewStoreError {
     Value(#[from] serde_json::Error),
 }
 
-/// Stores a single view. All methods block.
+/// Stores a single view: the public figures at one ledger size. All methods block.
 pub trait ViewStore: Debug + Send + Sync + 'static {
     /// Replaces the stored view. It is durable when this returns.
     ///
@@ -70,14 +70,15 @@ pub trait ViewStore: Debug + Send + Sync + 'static {
     /// # Errors
     /// [`ViewStoreError`] if the database cannot be read or cleared.
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError>;
-    /// Like [`put`](Self::put), and also stores the view's supplement if this store can.
+    /// Like [`put`](Self::put), and also stores the view's supplement (the extra figures that accompany it), if the
+    /// store supports that.
     ///
     /// # Errors
     /// [`ViewStoreError`] if the view cannot be written or synced.
     fn put_with_supplement(&self, view: &Arc<View>, _supplement: &Arc<Supplement>) -> Result<(), ViewStoreError> {
         self.put(view)
     }
-    /// Returns the stored supplement if it is complete and matches `head`.
+    /// Returns the stored view's supplement (its extra figures) if it is complete and matches `head`.
     ///
     /// # Errors
     /// [`ViewStoreError`] if the database cannot be read.
@@ -111,7 +112,7 @@ pub struct SledViews {
     disk: Arc<dyn Disk>,
     /// The last view written, so that the next write can skip unchanged parts.
     last: Mutex<Option<Arc<View>>>,
-    /// The last supplement written, for the same purpose.
+    /// The last supplement (a view's extra figures) written, so that the next write can skip unchanged parts.
     last_supplement: Mutex<Arc<Supplement>>,
 }
 
@@ -151,7 +152,7 @@ struct Meta {
     pieces: u64,
 }
 
-/// A supplement without its units, which have keys of their own.
+/// The stored form of a view's extra figures. Those of each unit are left out and stored under separate database keys.
 #[derive(Debug, Serialize, Deserialize)]
 struct StoredSupplement {
     head: TreeHead,
@@ -323,7 +324,7 @@ impl SledViews {
         Ok(batch)
     }
 
-    /// Adds the writes that turn `last` into `supplement`.
+    /// Adds to a batch the database writes that turn `last` into `supplement`, a view's new extra figures.
     fn add_supplement(
         batch: &mut sled::Batch,
         head: TreeHead,

@@ -48,14 +48,15 @@ use crate::view::View;
 const POLICY_BYTES_MAX: u64 = 64 * 1024;
 /// The maximum size of the file of certificate authorities.
 const AUTHORITIES_BYTES_MAX: u64 = 4 << 20;
-/// The maximum number of witnesses. Their signatures must leave space in the note for the organisations'.
+/// The maximum number of witnesses. Their signatures must leave space in the signed checkpoint for those of the
+/// organisations.
 const WITNESSES_MAX: usize = 16;
 /// The first retry delay after a failure. It doubles each time, up to the configured interval.
 const RETRY: Duration = Duration::from_secs(15);
 /// How long to wait for all of the log's keys to sign before asking a witness anyway.
 const LOG_SIGNED_WITHIN: Duration = Duration::from_secs(2);
-/// The maximum number of requests in one attempt when following 409s. A second 409 means that another node is
-/// submitting for this log at the same time.
+/// The maximum number of requests in one attempt while a witness keeps answering with HTTP 409 (Conflict). A second 409
+/// means that another node is submitting for this log at the same time.
 const FOLLOWED_MAX: usize = 3;
 
 /// An error in the configuration of witnesses.
@@ -73,9 +74,9 @@ pub struct WitnessesError {
 pub struct WitnessStanding {
     /// The witness's name in the policy.
     pub name: String,
-    /// The size that it last cosigned for this node, or 0 for none.
+    /// The size of the checkpoint that the witness last cosigned for this node, or 0 for none.
     pub cosigned_size: u64,
-    /// When it last cosigned, ms UTC.
+    /// When the witness last cosigned, in ms since the Unix epoch.
     pub cosigned_ms: u64,
     /// The latest error, if there has been one since the last success.
     pub hindrance: Option<String>,
@@ -88,7 +89,7 @@ pub struct WitnessStanding {
 pub struct WitnessesStanding {
     /// The log's keys in the notation of C2SP, for the operators of witnesses.
     pub log_keys: Vec<String>,
-    /// The largest size for which the witnesses' policy is satisfied, or 0 for none.
+    /// The size of the largest checkpoint whose cosignatures satisfy the witnesses' policy, or 0 for none.
     pub satisfied_size: u64,
     /// The status of each witness.
     pub witnesses: Vec<WitnessStanding>,
@@ -120,7 +121,7 @@ impl std::fmt::Debug for Witnesses {
     }
 }
 
-/// The events that make a checkpoint due before the interval has passed.
+/// The events that make the node ask the witnesses to cosign before the regular interval has passed.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 struct Milestones {
     seals: u64,
@@ -312,7 +313,8 @@ impl WitnessSet {
         self.standing.read().satisfied_size
     }
 
-    /// Submits the checkpoint, retrying after a 409 with a proof from the size that the witness knows.
+    /// Submits the checkpoint, retrying after HTTP 409 with a consistency proof from the tree size that the witness
+    /// knows.
     async fn exchange(
         &self,
         core: &Arc<Core>,

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::tree::TreeSize;
 
-/// The specification's limit on the number of lines in a consistency proof.
+/// The C2SP tlog-witness specification's limit on the number of lines in a consistency proof.
 const PROOF_LINES_MAX: usize = 63;
 /// Maximum response size. A cosignature takes about 150 bytes.
 pub(super) const ANSWER_BYTES_MAX: usize = 16 * 1024;
@@ -31,9 +31,9 @@ pub(super) fn request(old: TreeSize, proof: &[[u8; 32]], note: &str) -> Option<S
 /// A decoded response from a witness.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum WitnessReply {
-    /// 200: the witness cosigned, and the signatures verify under its key.
+    /// HTTP 200: the witness cosigned, and the signatures verify under its key.
     Cosigned(Vec<NoteSignature>),
-    /// 409 with the size that the witness last cosigned. Retry with a proof from that size.
+    /// HTTP 409, with the tree size that the witness last cosigned. Retry with a proof from that size.
     Knows(TreeSize),
     /// A failure that an immediate retry would not fix.
     Refused(Refusal),

@@ -43,9 +43,9 @@ pub(crate) enum Lie {
     OtherElected,
     OtherAdmitted,
     OtherTally,
-    /// A forgery in the day of rules version 4.
+    /// A forgery planted in the election day that runs under rules version 4.
     Version4(Forgery),
-    /// A vote is counted for the wrong candidate. The rules cannot detect this lie or the ones that follow it.
+    /// A vote is counted for the wrong candidate. The rules cannot detect this lie or the variants listed after it.
     SwappedVotes,
     BelowZero,
     NobodyThere,
@@ -58,9 +58,9 @@ type BallotCounts = [[u64; 5]; 2];
 pub(crate) struct Day {
     pub(crate) world: World,
     pub(crate) trust: Trust,
-    /// The sizes at which the ledger was published.
+    /// The ledger's size at each published checkpoint.
     pub(crate) published: Vec<u64>,
-    /// The leaf that contains the lie.
+    /// The leaf that contains the planted lie.
     pub(crate) place: Option<u64>,
     lie: Option<Lie>,
     /// The station at which the lie is planted.
@@ -135,7 +135,8 @@ impl Day {
         self.published.push(self.world.state.size().get());
     }
 
-    /// Returns whether this lie is due now, and if so notes that the next leaf contains it.
+    /// Returns whether `lie` is the one to plant and has not been planted yet. If so, notes that the next leaf contains
+    /// it.
     fn begin_lie(&mut self, lie: Lie) -> bool {
         let now = self.lie == Some(lie) && self.place.is_none();
         if now {
@@ -149,7 +150,7 @@ impl Day {
         assert_eq!(verdict, Verdict::Accepted(vec![]), "leaf {}", self.world.leaves.len() - 1);
     }
 
-    /// Appends a record signed by a station's members. It is falsified if `lie` is due at that station.
+    /// Appends a record signed by a station's members. It is falsified if `lie` is to be planted at that station.
     fn report<B: Body>(&mut self, lie: Lie, station: u32, body: B, change: impl FnOnce(&mut B)) {
         let keys = [1, 2].map(|member| kit::member_key(station, member));
         let scope = Scope::Unit(unit(station));
@@ -161,8 +162,8 @@ impl Day {
         }
     }
 
-    /// Appends a record, and returns whether it was falsified. If `lie` is due, `change` is applied and the record is
-    /// recorded as accepted without flags, whatever the rules say.
+    /// Appends a record, and returns whether it was falsified. If `lie` is to be planted now, `change` is applied and
+    /// the record is recorded as accepted without flags, whatever the rules say.
     fn append_or_falsify<B: Body>(
         &mut self,
         lie: Lie,
@@ -254,7 +255,8 @@ impl Day {
         ballots
     }
 
-    /// An hour after the closing, the time is set back and a voter is admitted as if the polls were open.
+    /// Plants a backdated admission: an hour after the polls close, sets the ledger's time back and admits a voter as
+    /// if they were open.
     fn admit_at_night(&mut self) {
         let daytime_ms = std::mem::replace(&mut self.world.time_ms, CLOSES_MS + 3_600_000);
         assert!(!self.world.identify(1, 1, kit::voter(1, 0)).is_accepted());
@@ -264,7 +266,7 @@ impl Day {
         assert_eq!(self.world.identify(self.liar, self.liar, kit::voter(self.liar, 28)), Verdict::Accepted(vec![]));
     }
 
-    /// A member of another station admits a voter, and the confidential body is left out.
+    /// Plants an identification that is signed by a member of another station and lacks its confidential body.
     fn admit_unseen(&mut self) {
         let member = kit::member_key(self.liar % 3 + 1, 1);
         let mut record =

@@ -347,7 +347,7 @@ fn bundle(files: &Files, kind: &str) -> String {
     files.keys().find(|name| name.starts_with(&format!("tile/{kind}/"))).unwrap().clone()
 }
 
-/// Replaces the served entries with modified ones, but keeps the hashes of the true ones.
+/// Replaces the served entries with modified ones, but keeps the hashes of the original entries.
 fn serve_modified(honest: &HonestLedger<'_>, files: &mut Files, change: impl FnOnce(&mut Copy)) {
     let mut copy = honest.copy.clone();
     change(&mut copy);
@@ -436,7 +436,7 @@ fn checkpoint_gone(honest: &HonestLedger<'_>, random: &mut RandomStream, files: 
     Some(size - 1)
 }
 
-/// Returns the size of the second-to-last checkpoint, which adds no decision of the organisations.
+/// Returns the size of the second-to-last checkpoint. No decision of the organisations is new in that checkpoint.
 fn second_to_last_size(honest: &HonestLedger<'_>) -> u64 {
     honest.day.published[honest.day.published.len() - 2]
 }

@@ -13,7 +13,7 @@ use tamga_test_election::{cosigner_key, log_key, standby_key};
 /// The signers of a checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Signers {
-    /// All organisations whose keys are valid at that size.
+    /// All organisations whose keys are valid at the checkpoint's size.
     All,
     /// Only the commission's node.
     Commission,

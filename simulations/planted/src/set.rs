@@ -70,7 +70,7 @@ impl Set {
         Self { seed: seed.to_owned(), genesis: day.trust.election_id().to_string(), honest: copy.files(), copies }
     }
 
-    /// Returns the answers as tab-separated lines: copy, finding, leaf, outcome and error name.
+    /// Returns the answer key as tab-separated lines: copy, finding, leaf, outcome and error name.
     #[must_use]
     pub fn answers(&self) -> String {
         let mut text = format!("# seed: {}\nhonest\t-\t-\tverified\t-\n", self.seed);

@@ -18,12 +18,12 @@ const HEALTHY_SYNC_MS: u64 = 500;
 /// The interval between checks of readiness and leadership, in ms.
 const CHECK_EVERY_MS: u64 = 100;
 
-/// The state that the checks keep between steps.
+/// The state that the availability checks keep between steps.
 #[derive(Debug, Default)]
 pub(crate) struct Availability {
     /// The time at which each unhealthy node became unhealthy, in ms.
     unhealthy_since: BTreeMap<u32, u64>,
-    /// The term and the leader, which must not change.
+    /// The Raft term and leader that the `leader-stays` invariant expects to stay the same.
     leader: Option<(u64, u32)>,
 }
 

@@ -26,7 +26,7 @@ pub const STATIONS: u32 = 2;
 const PATIENCE_MS: u64 = 3_000;
 /// The maximum number of records in one read.
 const READ_MAX: usize = 40;
-/// The number of pending promises per thousand that a client relies on instead of asking again.
+/// How often, per thousand, a client that gets a pending promise relies on it instead of resubmitting the record.
 const BELIEVE_PERMILLE: u64 = 400;
 
 /// A record that a client wants to submit.
@@ -265,7 +265,7 @@ impl Clients {
         number
     }
 
-    /// Returns the submissions answered in the last step: each one's number, and whether it got its verdict.
+    /// Returns the submissions answered in the last step: each one's number, and whether it got a verdict.
     pub(crate) fn answers(&self) -> &[(u64, bool)] {
         &self.answers
     }

@@ -48,7 +48,7 @@ pub enum NodeReply {
     Read(usize, Result<(u64, Vec<RecordId>), String>),
 }
 
-/// The state of a node's process, as the world sees it.
+/// The state of a node's process, as the simulator sees it.
 #[derive(Default)]
 pub struct Process {
     /// The number of times that the process has been started.
@@ -68,7 +68,7 @@ pub enum ProcessExit {
     Fatal(String),
 }
 
-/// A handle to the state that a node shares with the world.
+/// A handle to the state that a node shares with the simulator.
 #[derive(Clone)]
 pub struct Node(Arc<Inner>);
 
@@ -247,7 +247,7 @@ impl Node {
         (process.core, process.ended) = (None, None);
     }
 
-    /// Runs the host: starts a core and serves requests until the world crashes the host.
+    /// Runs the host: starts a core and serves requests until the simulator crashes the host.
     ///
     /// # Errors
     /// May return turmoil's socket errors.

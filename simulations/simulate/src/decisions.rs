@@ -31,7 +31,7 @@ pub(crate) struct Change {
 enum Stage {
     Adding(RecordId),
     Promoting(RecordId),
-    /// The promotion is decided, but the old node is needed until the new one votes.
+    /// The organisations have promoted the new node, but the old node is needed until the new one is a Raft voter.
     Voting,
     Removing(RecordId),
     Demoting(RecordId),
@@ -71,7 +71,7 @@ impl World<'_> {
         self.clients.decide(change, &mut self.model)
     }
 
-    /// Advances each change by one stage if it is ready.
+    /// Advances each membership change by one stage if it is ready.
     pub(crate) fn advance_changes(&mut self) {
         for at in 0..self.changes.len() {
             let Change { node, by, until_ms, stage } = self.changes[at];
@@ -107,17 +107,17 @@ impl World<'_> {
         self.decide(&format!("n{node} votes"), &change)
     }
 
-    /// Returns whether a leader counts this node as a voter.
+    /// Returns whether a leader counts this node as a Raft voter.
     fn votes(&self, node: u32) -> bool {
         self.voters_by_leaders().iter().any(|voters| voters.contains(&u64::from(node)))
     }
 
-    /// Returns whether a leader no longer counts this node as a voter.
+    /// Returns whether a leader no longer counts this node as a Raft voter.
     fn is_out(&self, node: u32) -> bool {
         self.voters_by_leaders().iter().any(|voters| !voters.contains(&u64::from(node)))
     }
 
-    /// Returns the set of voters according to each node that considers itself the leader.
+    /// Returns the set of Raft voters according to each node that considers itself the leader.
     fn voters_by_leaders(&self) -> Vec<BTreeSet<u64>> {
         let leading = self.seen.nodes.values().filter(|seen| seen.leads().is_some());
         let cores = leading.filter_map(|seen| self.nodes.get(&seen.id)?.core());

@@ -15,7 +15,8 @@ use crate::world::World;
 /// The time within which a verdict is guaranteed, in ms. The device gives up after that.
 pub(crate) const VERDICT_WITHIN_MS: u64 = 10_000;
 const VOTER_EVERY_MS: u64 = 1_000;
-/// The two seconds that a node waits for a verdict, plus a round trip.
+/// The time after which the device also asks the next node, in ms: the two seconds that a node waits for a verdict,
+/// plus a round trip.
 const STEP_MS: u64 = 2_300;
 const ASK_ALL_MS: u64 = 7_500;
 const REQUEST_TIMEOUT_MS: u64 = 6_000;
@@ -30,7 +31,7 @@ struct Submission {
     began_ms: u64,
     /// Whether the guarantee of a timely verdict applies to this record.
     promised: bool,
-    /// Open requests by their number: the node, and when it was asked.
+    /// Open requests by request number, each with the node that was asked and when.
     requests: BTreeMap<u64, (u32, u64)>,
     /// The node to ask next. It is asked at `turn_ms`.
     turn: u32,
@@ -51,8 +52,8 @@ impl Device {
         self.open.is_empty()
     }
 
-    /// Exempts the open submissions from the deadline when a new fault begins. No timeout can make up for the time that
-    /// they have already spent.
+    /// Exempts the open submissions from the deadline when a new fault begins. They have already used part of their
+    /// time, so no choice of timeouts could guarantee them a timely verdict.
     pub(crate) fn excuse_open_submissions(&mut self) {
         self.open.iter_mut().for_each(|submission| submission.promised = false);
     }

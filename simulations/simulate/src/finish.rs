@@ -18,7 +18,7 @@ const CONVERGE_MS: u64 = 90_000;
 const SERVE_MS: u64 = 30_000;
 /// The interval between checks of the state, in ms.
 const POLL_MS: u64 = 20;
-/// The number of checks after which unanswered requests are sent again.
+/// The number of polls after which unanswered requests are sent again.
 const RETRY_POLLS: u64 = 50;
 
 impl World<'_> {
@@ -88,7 +88,7 @@ impl World<'_> {
         self.unmet_conditions().next().is_none()
     }
 
-    /// Describes each condition for convergence that is not met yet.
+    /// Describes each condition for the cluster's convergence that is not met yet.
     fn unmet_conditions(&self) -> impl Iterator<Item = String> {
         let clients = [
             (!self.clients.open).then(|| "stations are not open".to_owned()),
@@ -144,7 +144,7 @@ impl World<'_> {
         }
     }
 
-    /// Returns whether each record has got its verdict, and every node has published it.
+    /// Returns whether each record has a verdict, and every node has published it.
     fn has_served(&self, wishes: &[(u32, RecordId)]) -> bool {
         let is_answered = |wish: &RecordId| self.model.acknowledged().iter().any(|(record, ..)| record == wish);
         // A damaged node can still be lost at this stage.

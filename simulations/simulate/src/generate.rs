@@ -6,7 +6,8 @@ use crate::random::SplitMix;
 
 /// The minimum and maximum length of the fault phase, in ms.
 const FAULTS_MS: (u64, u64) = (6_000, 16_000);
-/// Every sixth seed has only half-dead nodes, for long enough that a device's ten-second deadline can expire.
+/// Every sixth seed uses only faults that leave a node running but impaired ("half dead"). They last long enough that a
+/// device's ten-second deadline can expire.
 const HALF_DEAD_EVERY: u64 = 6;
 const HALF_DEAD_MS: u64 = 15_000;
 
@@ -28,7 +29,8 @@ pub fn plan(seed: u64) -> Plan {
     Plan { story: String::new(), seed, nodes, faults_ms, network, load, faults }
 }
 
-/// Generates a plan in which a minority of nodes becomes half dead within two seconds and stays so until the end.
+/// Generates a plan in which a minority of nodes becomes half dead (running but impaired) within two seconds and stays
+/// so until the end.
 fn half_dead_plan(seed: u64, nodes: u32, rng: &mut SplitMix) -> Plan {
     let lasting_ms = HALF_DEAD_MS;
     let target = *rng.pick(&[Target::Leader, Target::Leader, Target::Follower]);
@@ -125,8 +127,8 @@ impl Faults {
         }
     }
 
-    /// Adds replacements of nodes, usually including the damaged one. If no node is damaged, it may also add a
-    /// temporary demotion.
+    /// Adds replacements of nodes, usually including the node whose disk is damaged. If no node is damaged, it may also
+    /// add a temporary demotion.
     fn membership(&mut self, damaged: Option<u32>) {
         let count = self.times(2) as usize;
         let mut leaving = self.rng.some_of(&self.nodes, count);

@@ -11,7 +11,7 @@ enum Effect {
     DeviceReachesOnly { node: u32, requests_arrive: bool },
 }
 
-/// The active effects, each with its end time.
+/// The active faults that leave a node running but impaired, each with its end time.
 #[derive(Debug, Default)]
 pub(crate) struct HalfDead(Vec<(Effect, u64)>);
 
@@ -68,7 +68,7 @@ impl World<'_> {
         self.begin_effect(Effect::DeviceReachesOnly { node: self.resolve(node), requests_arrive }, lasting_ms);
     }
 
-    /// Ends the effects that are due to end by `now_ms`.
+    /// Ends the half-dead faults (those that leave a node running but impaired) that expire by `now_ms`.
     pub(crate) fn end_half_dead_faults(&mut self, now_ms: u64) {
         if self.half_dead.0.iter().any(|(_, until_ms)| *until_ms <= now_ms) {
             self.half_dead.0.retain(|(_, until_ms)| *until_ms > now_ms);

@@ -15,7 +15,7 @@ pub struct RecordKnown {
     pub voter: Option<Voter>,
     /// The verdict that a node promised.
     pub judged: Option<Judgement>,
-    /// The nodes that gave a pending promise for it.
+    /// The nodes that gave a pending promise for the record.
     pub pending: Vec<u32>,
 }
 
@@ -74,20 +74,20 @@ impl Model {
         self.stale_read = Some(format!("a read at n{node} behind a barrier, at size {size}, does not see {missing}"));
     }
 
-    /// Notes that `node` answered a read for `records` records.
+    /// Notes that `node` answered a linearizable read that asked about `records` records.
     pub fn was_read(&mut self, node: u32, records: usize) {
         self.reads += 1;
         let most = self.read.entry(node).or_default();
         *most = (*most).max(records);
     }
 
-    /// Returns whether `node` has answered a read for at least `records` records.
+    /// Returns whether `node` has answered a linearizable read that asked about at least `records` records.
     #[must_use]
     pub fn has_read_all(&self, node: u32, records: usize) -> bool {
         self.read.get(&node).is_some_and(|most| *most >= records)
     }
 
-    /// Returns the voter of an identification.
+    /// Returns the voter whom a record identifies, if it is an identification.
     #[must_use]
     pub fn voter(&self, id: &RecordId) -> Option<Voter> {
         self.records.get(id)?.voter

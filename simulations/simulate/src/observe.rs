@@ -24,42 +24,43 @@ const READ_BYTES: usize = 4 << 20;
 pub struct NodeSeen {
     /// The node's id.
     pub id: u32,
-    /// The number of its current process, or 0 before the first start.
+    /// How many times the node's process has been started, or 0 before the first start.
     pub incarnation: u64,
-    /// Whether its core is running.
+    /// Whether the node's core is running.
     pub running: bool,
-    /// Whether its process has changed since the previous observation.
+    /// Whether the node's process has changed since the previous observation.
     pub restarted: bool,
     version: u64,
-    /// Its Raft vote: the term, the node that it voted for, and whether a quorum granted that vote.
+    /// The node's Raft vote: the term, the node that it voted for, and whether a quorum granted that vote.
     pub ballot: Option<(u64, NodeId, bool)>,
     /// The index of the first entry in `log`.
     pub first: u64,
-    /// Its Raft log.
+    /// The node's Raft log.
     pub log: Vec<EntrySeen>,
-    /// The index of the first entry that is new since the previous observation.
+    /// The index of the first Raft log entry that is new since the previous observation.
     pub changed_from: Option<u64>,
-    /// The last position that it knows to be committed.
+    /// The last Raft log position that the node knows to be committed.
     pub committed: Option<LogPosition>,
     /// Whether `committed` has moved since the previous observation.
     pub commit_moved: bool,
-    /// The size of its ledger.
+    /// The size of the node's ledger.
     pub size: u64,
-    /// The roots of its ledger.
+    /// The root hashes of the node's ledger.
     pub roots: Option<Roots>,
-    /// The size and roots at the previous observation, if they have changed since.
+    /// The ledger's size and root hashes at the previous observation, if they have changed since.
     pub size_before: Option<(u64, Roots)>,
     /// The leaves that are new since the previous observation, with their indices.
     pub new_leaves: Vec<(u64, LeafSeen)>,
-    /// Its latest published checkpoint.
+    /// The node's latest published checkpoint.
     pub published: Option<Arc<Published>>,
-    /// Whether that checkpoint or its signatures have changed since the previous observation.
+    /// Whether the node's latest published checkpoint or its signatures have changed since the previous observation.
     pub published_changed: bool,
-    /// The history that the node serves, which leads from the genesis record to that checkpoint's signers.
+    /// The history of the organisations' decisions, as the node serves it. It leads from the genesis record to the
+    /// signers of the node's latest published checkpoint.
     pub history: Arc<Vec<u8>>,
-    /// The highest size that it has cosigned.
+    /// The size of the largest checkpoint that the node has cosigned.
     pub cosigned: u64,
-    /// Whether it has caught up.
+    /// Whether the node has caught up with the cluster.
     pub ready: bool,
 }
 
@@ -265,7 +266,7 @@ impl NodeSeen {
     }
 }
 
-/// Converts a number that came from a tree size back into one.
+/// Converts a `u64` that was taken from a `TreeSize` back into a `TreeSize`.
 #[must_use]
 pub fn tree_size(size: u64) -> TreeSize {
     TreeSize::new(size).unwrap_or_default()

@@ -14,7 +14,8 @@ pub struct Plan {
     /// A note for readers that explains the plan's purpose.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub story: String,
-    /// Determines everything that the plan leaves open: delays, election timeouts and the order of tasks.
+    /// The random seed. It determines everything that the plan leaves open: delays, election timeouts and the order of
+    /// tasks.
     pub seed: u64,
     /// The number of initial nodes. Their ids start at 1.
     pub nodes: u32,
@@ -39,7 +40,7 @@ pub struct NetworkPlan {
     pub latency_ms_min: u64,
     /// The maximum latency of a message, in ms.
     pub latency_ms_max: u64,
-    /// The number of messages per million that briefly break their link.
+    /// The number of messages per million that cause a brief outage of the link that they are sent over.
     pub loss_per_million: u64,
     /// The number of calls per thousand that arrive twice.
     pub twice_permille: u64,
@@ -103,14 +104,14 @@ pub enum Fault {
     Crash {
         /// The nodes that crash.
         nodes: Vec<u32>,
-        /// The time until they restart, in ms.
+        /// The time until the crashed nodes restart, in ms.
         down_ms: u64,
     },
     /// The power fails. Unsynced writes are lost or torn.
     PowerLoss {
         /// The nodes that lose power.
         nodes: Vec<u32>,
-        /// The time until they restart, in ms.
+        /// The time until the nodes restart, in ms.
         down_ms: u64,
         /// Which unsynced writes survive.
         remains: Remains,
@@ -119,7 +120,7 @@ pub enum Fault {
     PowerCut {
         /// The node that loses power.
         node: u32,
-        /// The number of further disk changes before the power fails.
+        /// The number of operations that may still modify the disk before the power fails.
         after_changes: u64,
         /// The time until the node restarts, in ms.
         down_ms: u64,
@@ -141,12 +142,13 @@ pub enum Fault {
     FullDisk {
         /// The node whose disk fills up.
         node: u32,
-        /// The number of bytes that still fit.
+        /// The number of bytes that still fit on the disk.
         spare_bytes: u64,
         /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// Bits flip on the disk. This fault and the next three may be beyond repair: see [`Fault::damages`].
+    /// Bits flip on the disk. Like `LyingDisk`, `Destroy` and `Wipe`, this fault may be beyond repair: see
+    /// [`Fault::damages`].
     Rot {
         /// The node whose disk is corrupted.
         node: u32,
@@ -190,14 +192,15 @@ pub enum Fault {
     Demote {
         /// The node to demote.
         node: u32,
-        /// The minimum time until it is promoted again, in ms.
+        /// The minimum time until the demoted node is promoted again, in ms.
         lasting_ms: u64,
     },
     /// No message passes between two groups of nodes.
     Partition {
-        /// The first group.
+        /// The nodes on one side of the partition.
         a: Vec<u32>,
-        /// The second group. Nodes in neither group can reach both, which makes the partition partial.
+        /// The nodes on the other side of the partition. Nodes in neither group can reach both sides, which makes the
+        /// partition partial.
         b: Vec<u32>,
         /// The duration of the fault, in ms.
         lasting_ms: u64,
@@ -206,7 +209,7 @@ pub enum Fault {
     OneWay {
         /// The senders whose messages are dropped.
         from: Vec<u32>,
-        /// The nodes that do not receive them.
+        /// The nodes that do not receive the dropped messages.
         to: Vec<u32>,
         /// The duration of the fault, in ms.
         lasting_ms: u64,
@@ -267,9 +270,9 @@ pub enum Fault {
     },
     /// The device can reach only one node.
     DeviceReachesOnly {
-        /// The node that it still reaches.
+        /// The node that the device still reaches.
         node: Target,
-        /// If true, its requests still arrive at the other nodes, and only their replies are lost.
+        /// If true, the device's requests still arrive at the other nodes, and only their replies are lost.
         #[serde(default)]
         requests_arrive: bool,
         /// The duration of the fault, in ms.

@@ -43,7 +43,7 @@ const START_SPREAD_MS: u64 = 300;
 /// The time that a process takes to exit by itself, in ms. Its supervisor restarts it `RESTART_MS` later.
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
-/// The number of messages per thousand that restore a link after a random loss has broken it.
+/// The probability, per thousand, that a message restores a link that random packet loss has broken.
 const REPAIR_PERMILLE: u64 = 50;
 
 /// The reason why a simulation failed.
@@ -124,7 +124,8 @@ pub(crate) struct World<'a> {
     pub(crate) blocked: BTreeMap<(u32, u32), u32>,
     /// The processes that are exiting by themselves, each with the time at which it is gone.
     ending: BTreeMap<u32, u64>,
-    /// The faults that each disk had injected by the time its node's process started.
+    /// For each node, the faults that its disk had injected before its current process started. Only a later fault
+    /// justifies the process's exit.
     excuses: BTreeMap<u32, InjectedFaults>,
     /// For each pending power cut: which unsynced writes survive, and how long the node then stays down.
     cuts: BTreeMap<u32, (Remains, u64)>,
@@ -136,7 +137,7 @@ pub(crate) struct World<'a> {
     pub(crate) lost: BTreeSet<u32>,
     /// Nodes that join later, each mapped to the node that it replaces.
     pub(crate) newcomers: BTreeMap<u32, u32>,
-    /// The newcomers that have not joined yet.
+    /// The replacement nodes that have not joined yet.
     unborn: BTreeSet<u32>,
     /// Nodes that were removed from the cluster and shut down.
     pub(crate) removed: BTreeSet<u32>,
@@ -358,7 +359,8 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Accepts the end of a process only if its disk is damaged, or has injected a fault since the process started.
+    /// Fails unless a process had a valid reason to exit: its disk is damaged, or has injected a fault since the
+    /// process started.
     fn excuse(&self, node: u32, ended: &ProcessExit) -> Result<(), Failure> {
         let why = match ended {
             ProcessExit::NotStarted(why) => format!("n{node} did not start: {why}"),
@@ -546,7 +548,7 @@ impl<'a> World<'a> {
         self.ids().into_iter().filter(|node| !gone.iter().any(|gone| gone.contains(node))).collect()
     }
 
-    /// Returns whether the node is running and unaffected by this module's faults.
+    /// Returns whether the node is running and unaffected by clock faults, disk faults and pending power cuts.
     pub(crate) fn is_sound(&self, node: u32) -> bool {
         let ends_a_fault = |action: &Action| matches!(action, Action::RightClock(id) | Action::FastDisk(id) | Action::GoodDisk(id) | Action::RoomyDisk(id) if *id == node);
         let doomed = self.damaged.contains(&node) || self.cuts.contains_key(&node) || self.ending.contains_key(&node);

@@ -17,7 +17,7 @@ pub struct ExposedBallots {
     pub constituency: u32,
     /// The units at which the ballots were cast.
     pub units: BTreeSet<UnitId>,
-    /// The votes by ballot position, or empty if the attack learned only part of the information.
+    /// The votes by ballot position, or empty if the attack learned something about the votes but not the full counts.
     pub counts: Vec<u64>,
     /// The number of ballots.
     pub papers: u64,
@@ -40,8 +40,8 @@ pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     found
 }
 
-/// Looks for small sets in each published total: the total itself, the total minus another that it contains, and the
-/// total minus all single units that it contains.
+/// Searches each published total for sets of ballots that are too small to be shown. It tries the total itself, the
+/// total minus another that it contains, and the total minus all single units that it contains.
 fn open_by_subtraction(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for whole in &seen.statements {
@@ -88,7 +88,7 @@ fn subtract(
     })
 }
 
-/// Opens unblinded cells of one or two ballots, using a table of all such commitments.
+/// Opens cells of one or two ballots whose commitments have no blinding factor, using a table of all such commitments.
 fn open_unblinded(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let Ok(zero) = Blinding::from_canonical_bytes([0; 32]) else { return Vec::new() };
     let positions = seen.definition.constituencies().iter().map(|one| one.positions()).max().unwrap_or(0);
@@ -118,7 +118,8 @@ fn claim_cell(how: &'static str, unit: UnitId, cell: &CommittedCell, counts: Vec
     ExposedBallots { how, basis: cell.basis, constituency: cell.constituency, units, counts, papers: cell.papers }
 }
 
-/// Searches for each unit's seed. It tries every 32-byte string in the unit's records, and a few obvious values.
+/// Searches for the seed from which each unit derives its blinding factors. It tries every 32-byte string in the unit's
+/// records, and a few obvious values.
 fn open_with_leaked_seeds(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for (unit, cells) in &seen.cells {
@@ -139,8 +140,8 @@ fn open_with_leaked_seeds(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     found
 }
 
-/// Returns whether `seed` reproduces the blinding in the unit's published opening. If the unit has no opening, checks
-/// whether the seed opens a cell with a single ballot.
+/// Returns whether `seed` reproduces the blinding factor that the unit published to open its scanner's count. If the
+/// unit published none, checks whether the seed opens a cell with a single ballot.
 fn is_units_seed(seen: &AttackerKnowledge, unit: UnitId, cells: &[CommittedCell], seed: &[u8; 32]) -> bool {
     let own = seen.statements.iter().find(|one| {
         one.basis == Basis::Machine && one.blinding.is_some() && one.units.len() == 1 && one.units.contains(&unit)

@@ -25,7 +25,7 @@ pub struct Statement {
     pub units: BTreeSet<UnitId>,
     /// The votes by ballot position.
     pub counts: Vec<u64>,
-    /// The sum of the blinding factors, if the counts come from an opening.
+    /// The sum of the blinding factors, if the counts come from opening a commitment.
     pub blinding: Option<[u8; 32]>,
 }
 
@@ -42,7 +42,7 @@ pub struct AdmittedVoter {
     pub voter: Option<(Tag, u32)>,
 }
 
-/// A committed cell of a unit.
+/// One of a unit's cells, with its commitment.
 #[derive(Debug, Clone)]
 pub(super) struct CommittedCell {
     pub(super) basis: Basis,
@@ -70,8 +70,8 @@ pub struct AttackerKnowledge {
     pub(super) cells: BTreeMap<UnitId, Vec<CommittedCell>>,
     /// Every 32-byte string in each unit's records and confidential bodies. Any of them might be a leaked secret.
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
-    /// The units whose protocol hides the counts but reveals votes in a form line, each with the number of ballots
-    /// revealed.
+    /// The units whose protocol hides the counts but reveals votes in a line of the form, each with the number of
+    /// ballots revealed.
     pub(super) disclosing_lines: Vec<(UnitId, u64)>,
     pub(super) shares: ShareRecords,
     annulled: BTreeMap<RecordId, Vec<UnitId>>,
@@ -79,7 +79,8 @@ pub struct AttackerKnowledge {
 }
 
 impl AttackerKnowledge {
-    /// Creates an attacker who has read nothing yet. The definition and the minimum are public, so they are passed in.
+    /// Creates an attacker who has read nothing yet. The definition and `minimum`, the fewest ballots whose counts may
+    /// be shown, are public, so they are passed in.
     #[must_use]
     pub fn new(election: ElectionId, definition: Definition, minimum: u64) -> Self {
         Self {
@@ -224,7 +225,8 @@ impl AttackerKnowledge {
         self.add_statement(basis, opening.constituency, units, &opening.counts, Some(opening.blinding.0));
     }
 
-    /// Reads a holder's published sums, and computes each total that has enough of them.
+    /// Reads a holder's published sums of shares, and computes each total for which enough holders have published
+    /// theirs.
     fn read_release(&mut self, record: &Record) {
         for constituency in self.shares.read_sums(record) {
             let units = self.covered_units(Basis::Hand, constituency);
@@ -234,7 +236,7 @@ impl AttackerKnowledge {
         }
     }
 
-    /// Returns the number of ballots that a unit has committed for a constituency.
+    /// Returns the number of ballots that a unit has committed to for a constituency.
     pub(super) fn papers(&self, unit: UnitId, basis: Basis, constituency: u32) -> u64 {
         let own = self.cells.get(&unit).into_iter().flatten();
         own.filter(|cell| cell.basis == basis && cell.constituency == constituency).map(|cell| cell.papers).sum()

@@ -32,7 +32,7 @@ pub fn name_people(seen: &AttackerKnowledge, register: &[String]) -> Vec<NamedPe
     register.iter().filter_map(find).collect()
 }
 
-/// Derives possible roll leaves from a personal number, using no key or an easily guessed one.
+/// Guesses the value that a roll holds for a personal number, using no key or an easily guessed one.
 struct Guesses {
     election: [u8; 32],
     keys: Vec<TagKeys>,

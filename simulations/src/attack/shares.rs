@@ -27,7 +27,8 @@ pub struct CapturedHolder {
 }
 
 impl CapturedHolder {
-    /// Takes the seed of a holder's share key, and the contents of its other files, such as its journal.
+    /// Creates a captured holder from the seed of a holder's share key, and the contents of its other files, such as
+    /// its journal.
     #[must_use]
     pub fn new(share_seed: [u8; 32], mut files: Vec<Vec<u8>>) -> Self {
         files.push(share_seed.to_vec());
@@ -41,7 +42,7 @@ pub(super) struct ShareRecords {
     holders: Option<HolderSet>,
     signing_keys: Vec<KeyId>,
     proofs: Vec<ProofRecord>,
-    /// The published sums, by constituency and holder.
+    /// The published sums of shares, by constituency and holder.
     sums: BTreeMap<u32, BTreeMap<u8, SummedShare>>,
 }
 
@@ -49,7 +50,8 @@ pub(super) struct ShareRecords {
 struct ProofRecord {
     unit: UnitId,
     proof: ProvenCells,
-    /// The confidential body. It is empty unless the attacker has a node's disk.
+    /// The cell proof's confidential body, which holds the encrypted shares. It is empty unless the attacker has a
+    /// node's disk.
     ciphertexts: Vec<u8>,
 }
 
@@ -75,7 +77,7 @@ impl ShareRecords {
         }
     }
 
-    /// Stores the sums in a Release and returns their constituencies.
+    /// Stores a holder's sums of shares from a Release record, and returns the constituencies that they belong to.
     pub(super) fn read_sums(&mut self, record: &Record) -> Vec<u32> {
         let signer = (1..).zip(&self.signing_keys).find(|(_, key)| record.signers.contains(key));
         let (Some((holder, _)), Ok(release)) = (signer, Release::from_bytes(&record.body)) else { return Vec::new() };
@@ -87,7 +89,8 @@ impl ShareRecords {
         constituencies
     }
 
-    /// Interpolates a constituency's published sums, assuming that they cover the cells of `units`.
+    /// Recovers a constituency's total by interpolating the holders' published sums, assuming that the sums cover the
+    /// cells of `units`.
     pub(super) fn open_total(&self, constituency: u32, units: &BTreeSet<UnitId>) -> Option<(Vec<u64>, [u8; 32])> {
         let cells = self.proofs.iter().filter(|seen| units.contains(&seen.unit)).flat_map(|seen| &seen.proof.cells);
         let parts: Vec<ShareCommitments> =
@@ -98,7 +101,8 @@ impl ShareRecords {
         Some((counts.as_slice().to_vec(), blinding))
     }
 
-    /// Returns the cells of one proof, with the shares that `keys` decrypt and the guesses at the others.
+    /// Returns the cells of one proof, with the shares that `keys` decrypt and guessed shares, which are obtained by
+    /// reading the ciphertexts as plaintext.
     fn collect_shares<'s>(
         &self,
         seen: &'s ProofRecord,
@@ -131,7 +135,8 @@ impl ShareRecords {
 }
 
 impl Target<'_> {
-    /// Tries to open the cell with the shares that are known. A guess counts only if it passes the public check.
+    /// Tries to open the cell with the shares that are known. A guessed share is used only if it matches the cell's
+    /// public commitments.
     fn open(&self, threshold: u8, minimum: u64) -> Option<ExposedBallots> {
         let sharing = self.cell.sharing();
         let mut shares: BTreeMap<u8, &SummedShare> =

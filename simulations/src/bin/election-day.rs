@@ -8,8 +8,8 @@ use tamga_simulations::console::Console;
 use tamga_simulations::election_day::run_election;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-/// With thousands of devices in one process, the system allocator takes a fifth of the CPU time, which the nodes then
-/// lack. The nodes keep the system allocator: mimalloc gains them little and needs a third more memory.
+/// With thousands of devices in one process, the system allocator would use a fifth of the CPU time, at the nodes'
+/// expense. The nodes keep the system allocator: mimalloc gains them little and needs a third more memory.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

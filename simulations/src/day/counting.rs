@@ -37,7 +37,8 @@ impl Day {
         }
     }
 
-    /// Submits every station's machine protocol, the opening of its own count, and its hand protocol.
+    /// Submits every station's machine protocol, the record that reveals its scanner's count for its own constituency,
+    /// and its hand protocol.
     pub(super) async fn count(&self, console: &Console) -> Result<Arc<Sums>, DayError> {
         let phase = console.phase("protocols", self.world.desks.len() as u64);
         let sums = Arc::new(Sums::new(self.world.definition.constituencies().len() as u32));
@@ -64,7 +65,7 @@ impl Day {
         Ok(())
     }
 
-    /// Submits a station's machine protocol, and opens its scanner's count if that is large enough to be shown.
+    /// Submits a station's machine protocol, and reveals its scanner's count if that has enough ballots to be shown.
     pub(super) async fn send_machine_count(&self, desk: &Desk) -> Result<(), DayError> {
         self.send_from(desk, "a machine protocol", &self.world.machine_protocol(desk)?).await?;
         self.measures.machine_protocols.count();

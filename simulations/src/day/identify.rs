@@ -11,8 +11,8 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tokio::time::Instant;
 
 impl Day {
-    /// Plays one event. With a fixed arrival rate, `intended` is the voter's scheduled arrival, from which latency is
-    /// measured.
+    /// Simulates one event at a station, such as a voter's arrival. With a fixed arrival rate, `intended` is the
+    /// voter's scheduled arrival, from which latency is measured.
     pub(super) async fn play(
         &self,
         interval: usize,

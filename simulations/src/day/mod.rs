@@ -61,7 +61,7 @@ pub enum DayError {
     /// A holder could not do its work.
     #[error("a holder failed: {0}")]
     Holder(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// Proven protocols could not be stored until their submission.
+    /// Hand protocols and their cell proofs could not be stored until their submission.
     #[error("cannot store proven protocols: {0}")]
     Storage(#[source] std::io::Error),
 }
@@ -186,7 +186,8 @@ impl Day {
         Ok(leaf)
     }
 
-    /// Waits for a published checkpoint that covers everything sent so far, and returns its head for use in a seal.
+    /// Waits for a published checkpoint that covers everything sent so far, and returns its head for use in a stage
+    /// seal.
     async fn head(&self) -> Result<TreeHead, DayError> {
         Ok(self.nodes.checkpoint_over(self.last_leaf()).await?.checkpoint().head())
     }

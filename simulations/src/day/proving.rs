@@ -20,7 +20,7 @@ use tamga_ledger::verdict::Verdict;
 /// How long a station keeps resubmitting a record. Busy nodes defer proofs when many stations finish together.
 const ACCEPTED_WITHIN: Duration = Duration::from_secs(30 * 60);
 
-/// The proven records of all stations, and the figures about them.
+/// Stores every station's hand protocol and cell proofs until they are submitted, and measures the cost of proving.
 struct ProofStore {
     folder: PathBuf,
     recipients: ShareRecipients,
@@ -41,7 +41,8 @@ impl ProofStore {
         numbered.try_for_each(|(index, record)| std::fs::write(self.path(desk, index), record.to_bytes()))
     }
 
-    /// Returns one of a station's records, or `None` after the last. Index 0 is the protocol.
+    /// Returns one of a station's stored records, or `None` after the last. Index 0 is the hand protocol, and the cell
+    /// proofs follow.
     fn load(&self, desk: &Desk, index: usize) -> io::Result<Option<Submission>> {
         match std::fs::read(self.path(desk, index)) {
             Ok(bytes) => Submission::from_bytes(&bytes).map(Some).map_err(io::Error::other),
@@ -52,7 +53,8 @@ impl ProofStore {
 }
 
 impl Day {
-    /// Proves and then submits every station's hand protocol. `folder` is created, used for the records and removed.
+    /// Builds every station's hand protocol and cell proofs, and then submits them. In between they are stored in
+    /// `folder`, which this function creates and removes.
     pub(super) async fn prove_and_submit(
         &self,
         recipients: ShareRecipients,

@@ -18,7 +18,7 @@ use tamga_ledger::tree::LeafIndex;
 use tokio::runtime::Handle;
 use tokio::task::{JoinSet, block_in_place};
 
-/// The last leaf and the measurements of a day under rules version 4.
+/// The outcome of a day under rules version 4: the leaf of its last record, and its measurements.
 pub(crate) struct ProvenDay {
     pub(crate) last: LeafIndex,
     pub(crate) proofs: ProofFigures,
@@ -27,7 +27,7 @@ pub(crate) struct ProvenDay {
 
 impl Day {
     /// Runs all phases of an election under rules version 4. Holders keep their files below `folder`, and each of them
-    /// reads the ledger from another of the nodes' public `addresses`.
+    /// reads the ledger from a different one of the nodes' public `addresses`.
     pub(crate) async fn run_version_4(
         &self,
         parts: &[DefinitionPart],
@@ -59,7 +59,8 @@ impl Day {
         Ok(ProvenDay { last, proofs, holders })
     }
 
-    /// Brings an office's audit up to everything sent so far, and continues until `is_ready` accepts the state.
+    /// Has a holder audit the ledger up to the last record submitted so far, and continues until `is_ready` accepts the
+    /// state.
     fn audit(
         &self,
         office: &mut HolderOffice,
@@ -143,7 +144,8 @@ impl Day {
         Ok(finished.into_iter().map(|(_, office)| office).collect())
     }
 
-    /// Has the districts sign their tables, and then the regions, whose tables may be built from those.
+    /// Submits the territorial commissions' signed summary tables. Districts go first, because a region's table may be
+    /// built from those of its districts.
     async fn sign_territorial_tables(&self, office: &mut HolderOffice, console: &Console) -> Result<(), DayError> {
         let territories = self.world.definition.territories();
         if territories.is_empty() {

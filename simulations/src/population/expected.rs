@@ -33,7 +33,8 @@ impl Population {
     }
 
     /// Like [`expected`](Self::expected). `race_winners` has the station that admitted each voter who was identified at
-    /// two at once. The seed does not determine that, and it matters where stations show their visitors' ballots.
+    /// two stations at once. The seed does not determine that, and it matters where stations show their visitors'
+    /// ballots.
     pub(crate) fn expected_after_races(
         &self,
         cell_papers_min: u64,
@@ -67,7 +68,7 @@ impl Population {
         ExpectedTotals { machine, hand, own, remote }
     }
 
-    /// Returns every voter who turns out, for computing the root of the admitted voters.
+    /// Returns every voter who turns out, for computing the Merkle root of the admitted voters.
     pub fn admitted(&self) -> impl Iterator<Item = Voter> + '_ {
         (0..self.size.voting).map(|place| self.in_line(place))
     }

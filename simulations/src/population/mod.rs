@@ -46,7 +46,7 @@ pub struct Population {
     constituencies: Vec<Constituency>,
     /// Whether everybody gets the same ballot. Every station then serves every voter and shows all its counts.
     has_single_ballot: bool,
-    /// The first voter of each ordinary station, followed by the total number of voters.
+    /// The number of the first voter on the roll of each ordinary station, followed by the total number of voters.
     first_voter: Vec<u64>,
     order: Permutation,
     cumulative: [u64; INTERVALS],
@@ -166,7 +166,7 @@ impl Population {
         }
     }
 
-    /// Returns the range of arrival positions of the voters who arrive in `interval`.
+    /// Returns the range of positions, in the order of arrival, of the voters who arrive in `interval`.
     #[must_use]
     pub fn places(&self, interval: usize) -> std::ops::Range<u64> {
         let start = interval.checked_sub(1).map_or(0, |before| self.cumulative[before]);
@@ -230,13 +230,14 @@ impl Population {
     }
 }
 
-/// Returns the number of remote voters per million who vote before 20:00. All later voters are remote.
+/// Returns how many voters per million vote remotely, among those who vote before 20:00. All later voters are remote.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)
 }
 
-/// Returns the first voter of each ordinary station. Roll sizes range from a third to five thirds of the mean.
+/// Returns the number of the first voter on each ordinary station's roll. Roll sizes range from a third to five thirds
+/// of the mean.
 fn station_rolls(randomness: &Randomness, size: &Size) -> Vec<u64> {
     let mut draws = randomness.stream("station sizes");
     let weights: Vec<u64> = (0..size.ordinary).map(|_| 333 + draws.below(1_334)).collect();

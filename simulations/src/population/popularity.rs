@@ -4,7 +4,7 @@
 use crate::random::{Randomness, below};
 use tamga_ledger::kinds::Constituency;
 
-/// The number of votes against all, per thousand votes for candidates.
+/// The number of votes for "against all", per thousand votes for candidates.
 const AGAINST_ALL_PER_MILLE: u64 = 32;
 /// The number of invalid ballots, per thousand votes for candidates.
 const INVALID_PER_MILLE: u64 = 26;
@@ -14,7 +14,8 @@ const INVALID_PER_MILLE: u64 = 26;
 pub(super) struct Popularity(Vec<u64>);
 
 impl Popularity {
-    /// Draws a constituency's weights. Candidates are ranked at random, and the weight falls with the rank.
+    /// Draws the weights of a constituency's ballot positions. Candidates are ranked at random, and the weight falls
+    /// with the rank.
     pub(super) fn draw(randomness: &Randomness, constituency: &Constituency) -> Self {
         let mut draws = randomness.stream(&format!("popularity {}", constituency.number));
         let mut ranks: Vec<u64> = (0..constituency.candidates.len() as u64).collect();

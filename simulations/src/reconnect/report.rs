@@ -14,7 +14,7 @@ pub struct Report {
     pub devices: u32,
     /// The number of voters that the devices identified offline.
     pub identified: u64,
-    /// The number of spooled records: the identifications, plus two reports per unit.
+    /// The number of spooled records: the identifications, plus two phase reports per unit.
     pub kept: u64,
     /// The time to sign and spool the records, in seconds.
     pub kept_s: f64,
@@ -22,7 +22,7 @@ pub struct Report {
     pub judged_s: f64,
     /// The time from reconnection until every record had a verified receipt and the spools were empty, in seconds.
     pub delivered_s: f64,
-    /// The time from reconnection until all nodes also published the same ledger, in seconds.
+    /// The time from reconnection until every record was delivered and all nodes published the same ledger, in seconds.
     pub level_s: f64,
     /// The number of records with a verified receipt.
     pub acknowledged: u64,
@@ -32,9 +32,9 @@ pub struct Report {
     pub lost: u64,
     /// The number of voters who tried to vote at two online stations at the same time.
     pub asked_online: u64,
-    /// The number of times that an online station admitted one of the voters who tried two at once.
+    /// The number of times that an online station admitted a voter who tried to vote at two stations at the same time.
     pub admitted_online: u64,
-    /// The number of voters whom both online stations admitted.
+    /// The number of voters who tried to vote at two online stations at the same time and were admitted by both.
     pub admitted_twice: u64,
     /// The number of spooled identifications that the ledger flagged because the voter had already been admitted
     /// online.

@@ -23,7 +23,7 @@ pub(super) struct Spool {
     pub(super) last: Voter,
 }
 
-/// Opens one device for each of the first stations and fills its spool, using all cores.
+/// Opens one device for each of the first `arguments.devices` stations and fills its spool, using all cores.
 pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> Result<Vec<Spool>, ReconnectError> {
     let entropy: Arc<dyn Entropy> = Arc::new(OsEntropy);
     let trust = Arc::new(test_bed.day.world.trust.clone());

@@ -56,7 +56,7 @@ struct Delivery {
     problems: Vec<String>,
 }
 
-/// Has all devices deliver at once, and returns when their spools are empty.
+/// Has all devices deliver their spooled records at the same time, and returns when their spools are empty.
 pub(super) async fn deliver_all(test_bed: &TestBed, spools: Vec<Spool>) -> Result<StormResults, ReconnectError> {
     let voters: Vec<Voter> = spools.iter().map(|spool| spool.last).collect();
     let kept = spools.iter().map(|spool| spool.device.waiting().len() as u64).sum();
@@ -152,7 +152,8 @@ struct OnlineRaces {
     problems: Vec<String>,
 }
 
-/// Has voters who were identified offline try two online stations at once, while the spools are being delivered.
+/// Has voters who were identified offline try to vote at two online stations at the same time, while the spools are
+/// being delivered.
 async fn race_online_stations(
     day: &crate::day::Day,
     voters: &[Voter],

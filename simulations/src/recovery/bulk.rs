@@ -35,7 +35,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::Server;
 
-/// The ratio of the roll's size to the requested entries, which leaves some voters unused.
+/// The ratio of the number of voters on the roll to the number of entries requested. It leaves some voters unused.
 const SPARE: f64 = 1.01;
 /// The number of stations whose identifications are built in parallel.
 const STATIONS_TOGETHER: u32 = 64;
@@ -150,7 +150,7 @@ async fn replicate(
     Ok(written)
 }
 
-/// Starts a bare consensus replica in place of a node, on that node's log.
+/// Starts a bare consensus replica that stands in for a node and uses that node's Raft log.
 async fn replica(test_bed: &TestBed, node: u32, address: SocketAddr) -> Result<Consensus, RecoveryError> {
     let folder = test_bed.folder.join(format!("node-{node}")).join("data/raft");
     let cluster = ClusterId(test_bed.founded.trust.election_id().0);

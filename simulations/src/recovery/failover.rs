@@ -26,7 +26,8 @@ const EVERY: Duration = Duration::from_millis(5);
 /// A time limit far longer than any leader election.
 const WITHIN: Duration = Duration::from_secs(60);
 
-/// Measures failover `kills` times. If `silent` is set, the leader is suspended instead of killed.
+/// Kills the leader `kills` times, and measures each failover. If `silent` is set, the leader is suspended instead of
+/// killed.
 pub(crate) async fn measure(folder: &Path, kills: u32, silent: bool) -> Result<Failover, RecoveryError> {
     let mut test_bed = TestBed::open(folder, Size::at(SCALE)?).await?;
     let mut times_ms = Vec::new();
@@ -100,7 +101,7 @@ pub(crate) fn clients(test_bed: &TestBed, nodes: &[u32]) -> Result<Vec<DeviceCli
 }
 
 /// Builds identifications of voters at their home stations. After the last voter it starts over; those records are
-/// rejected, which is a verdict too.
+/// rejected, but a rejection also counts as a verdict.
 async fn records(test_bed: &TestBed, next: &mut u64, count: u64) -> Result<Vec<Submission>, RecoveryError> {
     let mut records = Vec::new();
     let world = &test_bed.day.world;

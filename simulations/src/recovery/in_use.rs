@@ -13,11 +13,11 @@ use tokio::time::Instant;
 const ALONE: u64 = 300;
 /// The number of concurrent clients in the throughput measurement, and their total number of records.
 const TOGETHER: (u32, u64) = (64, 3_000);
-/// The number of voters that the bulk load must leave unused for these measurements.
+/// The number of voters that the bulk load must leave unused for the latency and throughput measurements.
 pub(super) const VOTERS: u64 = ALONE + TOGETHER.1;
 const PROOFS: u64 = 1_000;
 
-/// Runs the measurements on a ledger that already contains the first `entries` voters.
+/// Runs the measurements on a ledger that has already admitted the first `entries` voters.
 pub(super) async fn measure(test_bed: TestBed, entries: u64) -> Result<(TestBed, InUse), RecoveryError> {
     let population = &test_bed.day.world.population;
     let voters = (1..=population.size().ordinary).flat_map(|station| population.roll(station));

@@ -112,7 +112,7 @@ pub async fn run(arguments: &Arguments) -> Result<Report, RecoveryError> {
     Ok(report)
 }
 
-/// Builds a ledger of `entries` entries, and runs the restart, use and catch-up measurements on it.
+/// Builds a ledger of `entries` entries, and runs the restart, latency, throughput and catch-up measurements on it.
 pub(crate) async fn measure_ledger(
     folder: &Path,
     entries: u64,

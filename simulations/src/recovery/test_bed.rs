@@ -28,7 +28,8 @@ const SEED: u64 = 2025;
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
-/// The rate used to lay out the day's hours. It is arbitrary, because the measurements ignore those hours.
+/// The number of identifications per second from which the day's schedule is computed. It is arbitrary, because the
+/// measurements ignore that schedule.
 const RATE: f64 = 1_000.0;
 const INTERVAL: Duration = Duration::from_secs(1);
 

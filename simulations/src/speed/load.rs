@@ -95,7 +95,7 @@ pub(super) async fn idle_percent(processes: &[u32], over: Duration) -> Result<f6
     Ok(spent.as_secs_f64() / began.elapsed().as_secs_f64() * 100.0)
 }
 
-/// Waits until the disk is quiet. After a start, logs write their first segments in the background.
+/// Waits until the disk is quiet. Servers that have just started write their first log segments in the background.
 pub(super) async fn wait_until_quiet(folder: &Path) {
     for _ in 0..POLLS_MAX {
         let before = disk_bytes_written(folder);

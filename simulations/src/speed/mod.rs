@@ -31,7 +31,8 @@ pub(crate) use tamga::RunningCluster;
 
 /// The number of Tamga nodes, which equals the number of etcd members.
 const NODES: u32 = 3;
-/// The number of restarts of each kind (after a clean shutdown, and after SIGKILL) with the larger ledger.
+/// The number of restarts of each kind (after a clean shutdown, and after SIGKILL) in the measurement with a large
+/// ledger.
 const RESTARTS: u32 = 3;
 /// The time over which idle CPU usage is measured.
 const IDLE: Duration = Duration::from_secs(5);
@@ -76,7 +77,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// Returns the loads of one round, each with its number of records.
+    /// Returns the load patterns that one repetition of the benchmark runs, each with its number of records.
     fn loads(&self) -> Vec<(Load, u64)> {
         let closed = self.in_flight.iter().filter(|clients| **clients > 0);
         let closed = closed.map(|clients| (Load::InFlight(*clients), if *clients == 1 { 10 } else { 1 }));

@@ -26,7 +26,7 @@ pub struct Report {
     pub idle: Option<Idle>,
     /// For each system, the time from a SIGKILL of the leader to the next acknowledged write.
     pub failover: BTreeMap<&'static str, Failover>,
-    /// The restart, catch-up, use and audit measurements with a larger ledger.
+    /// The restart, catch-up, latency, throughput and audit measurements with a larger ledger.
     pub larger: Option<recovery::Report>,
 }
 

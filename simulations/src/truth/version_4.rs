@@ -52,8 +52,8 @@ impl Truth {
         sum
     }
 
-    /// Checks that everybody whom the ledger names would also win if the ballots that stay hidden were counted, and
-    /// that it reaches a conclusion if none stay hidden.
+    /// Checks that everybody whom the ledger names as a winner would also win if the ballots that stay hidden were
+    /// counted, and that the ledger reaches a conclusion if none stay hidden.
     fn compare_winners(
         &self,
         world: &World,
@@ -103,8 +103,8 @@ impl Truth {
     }
 }
 
-/// Returns the positions of everybody who wins under some drawing of lots. A tie does not end the allocation: the limit
-/// for one sex can give a later seat to the same candidate whoever wins the lot.
+/// Returns the ballot positions of everybody who wins under some drawing of lots. A tie does not end the allocation:
+/// the limit on winners of the same sex can give a later seat to the same candidate whoever wins the lot.
 fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
     match seats(&constituency.candidates, counts, places, same_sex_max) {
         Seats::Filled { elected } => elected.into_iter().map(|winner: ElectedCandidate| winner.position).collect(),

@@ -8,7 +8,8 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::submission::Submission;
 
-/// One running sum for each counting basis and constituency. Its size does not depend on the number of units.
+/// The running sums of the units' opened commitments: one for the machine count and one for the hand count of each
+/// constituency. Their size does not depend on the number of units.
 #[derive(Debug)]
 pub struct Sums([Vec<Mutex<Aggregator>>; 2]);
 
@@ -24,7 +25,7 @@ impl Sums {
         self.0[basis as usize].get((constituency as usize).checked_sub(1)?)
     }
 
-    /// Adds one unit's opening to the matching sum.
+    /// Adds the opening of one unit's commitment to the sum for the same kind of count and constituency.
     ///
     /// # Errors
     /// Fails if the constituency is unknown, or if the opening does not fit the sum.
@@ -34,7 +35,8 @@ impl Sums {
         sum.lock().unwrap_or_else(PoisonError::into_inner).add(opening)
     }
 
-    /// Returns the opening of one sum, or `None` if nothing was added to it.
+    /// Returns the opening (the counts and blinding factor) of one summed commitment, or `None` if nothing was added to
+    /// it.
     #[must_use]
     pub fn opening(&self, basis: Basis, constituency: u32) -> Option<Opening> {
         self.at(basis, constituency)?.lock().unwrap_or_else(PoisonError::into_inner).opening()

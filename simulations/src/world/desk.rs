@@ -37,9 +37,9 @@ pub struct Device {
 #[derive(Debug)]
 pub(super) struct Boxes {
     pub(super) builder: BatchBuilder,
-    /// The ballots scanned since the last batch.
+    /// The ballots scanned since the scanner's last batch.
     pub(super) pending: CountsByConstituency,
-    /// The ballots in all batches or, without a scanner, in the box.
+    /// The ballots in all of the scanner's batches or, if the station has no scanner, in its ballot box.
     pub(super) counted: CountsByConstituency,
     pub(super) counters: Counters,
     /// The machine protocol, which is built at closing and submitted when the embargo ends.

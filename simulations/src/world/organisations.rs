@@ -44,7 +44,7 @@ impl World {
         Ok(self.scribe.write(Scope::Election, &signers, &Holders { threshold: THRESHOLD, holders })?)
     }
 
-    /// Returns the key requests of the registry and of the territorial commissions.
+    /// Returns the requests to register the keys of the registry and of the territorial commissions.
     #[must_use]
     pub fn national_grants(&self) -> Vec<KeyGrant> {
         let election = self.scribe.election();
@@ -53,7 +53,7 @@ impl World {
         std::iter::once(self.keys.registry_grant(election)).chain(territorial).collect()
     }
 
-    /// Returns a station's key requests, leaving out the scanner if it has none.
+    /// Returns the requests to register a station's keys, leaving out the scanner's if it has none.
     #[must_use]
     pub fn station_grants(&self, desk: &Desk) -> Vec<KeyGrant> {
         let mut grants = self.keys.station_grants(self.scribe.election(), desk.unit.station);

@@ -104,7 +104,7 @@ impl World {
         Ok(self.scribe.protocol(&members, desk.unit, &self.form, &protocol, None)?)
     }
 
-    /// Builds the record that opens the scanner's count for the station's constituency, or `None` if it may not be
+    /// Builds the record that reveals the scanner's count for the station's constituency, or `None` if it may not be
     /// shown.
     ///
     /// # Errors
@@ -119,7 +119,7 @@ impl World {
     }
 
     /// Builds the hand protocol, which shows the station's own counts and commits to all other cells. The openings of
-    /// those cells and of the scanner's are added to the commission's `sums`.
+    /// those cells and of the scanner's hidden cells are added to the commission's `sums`.
     ///
     /// # Errors
     /// Fails if the last batch has not been built yet, or if the record cannot be built.

@@ -16,7 +16,7 @@ pub const fn unit(station: u32) -> UnitId {
     UnitId { station, unit: 1 }
 }
 
-/// Builds a grant for `key`, with a proof of possession.
+/// Builds a request to register `key`, with a proof of possession.
 pub fn grant(
     election: &ElectionId,
     key: &SigningKey,
@@ -46,7 +46,7 @@ pub fn roll(tags: impl Iterator<Item = Tag>) -> RollChunk {
     RollChunk { list_version: 1, number: 0, chunks: 1, total, leaves: leaves.iter().flat_map(|leaf| leaf.0).collect() }
 }
 
-/// Builds a seal for `head`.
+/// Builds a stage seal for the tree head `head`.
 pub fn seal(stage: Stage, head: &TreeHead, admitted: Option<Digest>, tally: Option<Digest>) -> Seal {
     Seal {
         stage: stage as u8,

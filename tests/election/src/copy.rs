@@ -8,14 +8,14 @@ use tamga_ledger::tree::{
     Blake3Tree, Hash, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, TreeSize, encode_bundle, tile_root,
 };
 
-/// The contents of a copy's files, by path.
+/// The contents of the files in a copy of a ledger, by path.
 pub type Files = BTreeMap<String, Vec<u8>>;
 
 #[derive(Debug, Clone, Default)]
 pub struct Copy {
     pub entries: Vec<Vec<u8>>,
     pub bodies: Vec<Vec<u8>>,
-    /// The latest checkpoint.
+    /// The latest checkpoint, as a signed note.
     pub note: String,
     /// The history of the organisations' decisions. If it is empty, the copy has no history file.
     pub history: Vec<u8>,

@@ -27,7 +27,7 @@ pub fn opening(constituency: u32, counts: [u64; 5], cells: &[(u32, u32)], basis:
     TotalOpening { basis: basis as u8, constituency, counts: counts.to_vec(), blinding: Digest(sum.reveal()) }
 }
 
-/// Returns the blinding of a hidden cell in a station's hand protocol.
+/// Returns the blinding factor of a hidden cell's commitment in a station's hand protocol.
 pub fn hand_blinding(station: u32, constituency: u32) -> Blinding {
     Blinding::derive(&[station as u8; 32], 1, constituency as u16, BlindingPurpose::Protocol)
 }

@@ -78,7 +78,7 @@ pub fn judge_again(world: &World, seed: u64) {
     assert_eq!((list.rows(0..list.count()), list.rows(0..list.count() + 1)), (Some(world.state.admitted()), None));
 }
 
-/// Formats a state's admissions, collisions and counters, so that two states can be compared.
+/// Formats a state's admitted voters, conflicting identifications and counters, so that two states can be compared.
 pub(crate) fn describe_voters(state: &State) -> String {
     let collisions: Vec<_> = state.units().keys().flat_map(|unit| state.collisions_of(*unit)).collect();
     format!("{:?} {:?} {collisions:?} {:?}", state.admitted(), state.on_two_rolls(10), state.counts())

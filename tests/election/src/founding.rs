@@ -163,7 +163,7 @@ pub fn sign_by(election: &Election, keys: &[SigningKey]) -> Submission {
     Submission::public(record.sign(&keys).unwrap())
 }
 
-/// Builds a relation that compares one sum of lines with another.
+/// Builds a control relation that compares one sum of a form's lines with another.
 pub fn relation(left: &[&str], comparator: u8, right: &[&str], hard: u8) -> Relation {
     let side = |lines: &[&str]| lines.iter().map(|line| Term { coefficient: 1, line: (*line).to_owned() }).collect();
     Relation { left: side(left), comparator, right: side(right), hard }

@@ -102,7 +102,8 @@ pub fn member_key(station: u32, member: u32) -> SigningKey {
     key(10_000 + station * 10 + member)
 }
 
-/// Stations 1 and 2 belong to constituency 1, station 3 to constituency 2, station 4 is remote.
+/// Each test station's number, kind and constituency. Stations 1 and 2 belong to constituency 1, and station 3 to
+/// constituency 2. Station 4 serves only remote voters.
 pub const STATIONS: [(u32, u8, u32); 4] = [(1, 0, 1), (2, 0, 1), (3, 0, 2), (4, 1, 0)];
 pub const VOTERS_A_STATION: u32 = 30;
 
@@ -323,8 +324,8 @@ impl World {
         self.record(Scope::Election, &[&record_key(1)], &seal)
     }
 
-    /// Builds a stage's seal for the current head. This advances the clock, so that the head becomes a pending
-    /// checkpoint.
+    /// Builds a stage's seal for the ledger's current tree head. This advances the clock, so that the head becomes a
+    /// pending checkpoint.
     pub fn seal_of(&mut self, stage: Stage) -> Seal {
         self.time_ms += 2_000;
         let admitted = (stage == Stage::Voting).then(|| self.state.admitted_root());

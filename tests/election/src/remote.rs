@@ -28,7 +28,7 @@ pub fn holder_secret(number: u8) -> HolderSecret {
     HolderSecret::from_seed(&[number; 32])
 }
 
-/// Returns the entry for holder `number` in a Holders record, with any signing key.
+/// Returns the entry for holder `number` in a Holders record, with `key` as its signing key.
 pub fn holder(election: &ElectionId, number: u8, key: &SigningKey) -> Holder {
     let secret = holder_secret(number);
     let organisation = format!("org{number}");
@@ -42,7 +42,7 @@ pub fn holder(election: &ElectionId, number: u8, key: &SigningKey) -> Holder {
     }
 }
 
-/// Returns the openings of the cells that [`protocol_4`] commits to.
+/// Returns the openings (counts and blinding factors) of the cells that [`protocol_4`] commits to.
 pub fn cell_openings(station: u32, hidden: &[Hidden]) -> Vec<CellOpening> {
     let open = |(constituency, counts): &Hidden| {
         CellOpening::new(*constituency, &Counts::new(counts.to_vec()).unwrap(), &hand_blinding(station, *constituency))
@@ -50,14 +50,14 @@ pub fn cell_openings(station: u32, hidden: &[Hidden]) -> Vec<CellOpening> {
     hidden.iter().filter(|(_, counts)| counts.iter().any(|count| *count > 0)).map(open).collect()
 }
 
-/// Returns a proposal for these constituencies.
+/// Returns a holder's proposal to release the totals of these constituencies.
 pub fn proposal(constituencies: &[u32]) -> Release {
     let item = |constituency: &u32| ReleaseItem { constituency: *constituency, set: Maybe(None), sum: Vec::new() };
     Release { step: ReleaseStep::Propose as u8, items: constituencies.iter().map(item).collect() }
 }
 
 impl World {
-    /// Returns the body that names holders 1 to `count`.
+    /// Returns the body of a Holders record that names holders 1 to `count`.
     pub fn holders_body(&self, threshold: u8, count: u8) -> Holders {
         let holders = (1..=count).map(|number| holder(&self.state.election_id(), number, &holder_key(number)));
         Holders { threshold, holders: holders.collect() }
@@ -84,7 +84,7 @@ impl World {
         self.record(Scope::Election, &[&holder_key(number)], body)
     }
 
-    /// Returns a prover's seed, which differs after every record.
+    /// Returns a seed for building a cell proof. It changes after every record.
     pub fn proof_seed(&self) -> [u8; 32] {
         *blake3::hash(&self.sequence.to_be_bytes()).as_bytes()
     }
@@ -102,13 +102,13 @@ impl World {
             .unwrap()
     }
 
-    /// Signs a CellProof for the holders in force.
+    /// Signs a CellProof record that is addressed to the current holders.
     pub fn sign_proof(&mut self, unit: UnitId, keys: &[SigningKey], proven: &ProvenRecord) -> Submission {
         let body = CellProof::new(self.state.holders().unwrap(), proven.proof.clone());
         self.sign_proof_body(unit, keys, &body, &proven.ciphertexts)
     }
 
-    /// Signs any CellProof body with any confidential body.
+    /// Signs a CellProof record with the given body and confidential body, which need not be valid.
     pub fn sign_proof_body(
         &mut self,
         unit: UnitId,
@@ -154,7 +154,7 @@ impl World {
         ShareComplaint { proof: newest.id, evidence: evidence.unwrap() }
     }
 
-    /// Returns the approval of the newest pending proposal for each of these constituencies.
+    /// Returns the approval of the newest pending release proposal for each of these constituencies.
     pub fn approval(&self, constituencies: &[u32]) -> Release {
         let item = |constituency: &u32| {
             let digest = self.state.proposals(*constituency).last().unwrap().digest;
@@ -163,14 +163,14 @@ impl World {
         Release { step: ReleaseStep::Approve as u8, items: constituencies.iter().map(item).collect() }
     }
 
-    /// Returns a holder's sums for the latest release of each of these constituencies.
+    /// Returns a holder's sums of shares for the latest release of each of these constituencies.
     pub fn sums(&self, holder: u8, constituencies: &[u32]) -> Release {
         let item =
             |constituency: &u32| self.sum_of(holder, &self.state.total_releases(*constituency).last().unwrap().set);
         Release { step: ReleaseStep::Sum as u8, items: constituencies.iter().map(item).collect() }
     }
 
-    /// Decrypts and adds a holder's shares of any set.
+    /// Decrypts and adds up a holder's shares of the cells in `set`, whether or not their release was approved.
     pub fn sum_of(&self, holder: u8, set: &ReleaseSet) -> ReleaseItem {
         let holders = self.state.holder_set().unwrap();
         let mut sum = Share::zero(self.state.definition().constituency(set.constituency).unwrap().positions());
@@ -184,7 +184,8 @@ impl World {
         ReleaseItem { constituency: set.constituency, set: Maybe(Some(digest)), sum: sum.reveal().0 }
     }
 
-    /// Lets these holders propose, approve and sum every total that can be released now. Returns those constituencies.
+    /// Has these holders propose, approve and carry out the release of every total that can be released now. Returns
+    /// the constituencies of those totals.
     pub fn release_totals(&mut self, holders: &[u8]) -> Vec<u32> {
         let legal = self.state.legal_at(self.time_ms);
         let all = self.state.definition().constituencies().iter().map(|constituency| constituency.number);

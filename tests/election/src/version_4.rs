@@ -16,7 +16,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 use tamga_ledger::{codec, commitment};
 
-/// The kinds that a member's key may sign.
+/// The kinds of record that a member's key may sign.
 fn member_kinds() -> Vec<Kind> {
     vec![
         Kind::StationPhase,
@@ -39,11 +39,11 @@ pub struct Plan4 {
     pub single_constituency: bool,
     /// Adds this many constituencies after the usual two.
     pub more_constituencies: u32,
-    /// Gives each constituency one seat, which needs a majority.
+    /// Gives each constituency one seat, which a candidate needs a majority to win.
     pub majority: bool,
-    /// The stations that also have unit 2.
+    /// The stations that also have a mobile box as unit 2.
     pub mobile_boxes: Vec<u32>,
-    /// Stations that close at another time, each with that time.
+    /// Stations that do not close at the default time, each with its own closing time.
     pub closing_times_ms: Vec<(u32, u64)>,
     pub extra: ExtraParts,
 }
@@ -130,7 +130,7 @@ impl World {
         world
     }
 
-    /// Returns a world that also has the keys and the rolls of the ordinary stations. The roll is not sealed.
+    /// Returns a world with the definition, all keys and the ordinary stations' rolls. The roll is not sealed.
     pub fn enrolled_4(plan: &Plan4) -> Self {
         let mut world = Self::defined_4(plan);
         let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
@@ -244,7 +244,8 @@ impl World {
         self.by_organisations(organisations, Scope::Election, &seal)
     }
 
-    /// Submits a protocol for a station's first unit, signed by its members. It corrects the one in force, if any.
+    /// Submits a protocol for a station's first unit, signed by its members. It corrects the unit's current protocol,
+    /// if any.
     pub fn file_protocol(&mut self, station: u32, body: &Protocol) -> Verdict {
         self.file_protocol_by(unit(station), &members(station), body)
     }
@@ -275,12 +276,12 @@ pub fn protocol_4(station: u32, shown: &[u64], hidden: &[(u32, [u64; 5])]) -> Pr
     body
 }
 
-/// Returns the same protocol as typed in from its paper copy.
+/// Returns `body` marked as transcribed from the paper original.
 pub fn transcribed(body: Protocol) -> Protocol {
     Protocol { basis: ProtocolBasis::Transcribed as u8, scan: Maybe(Some(Digest([5; 32]))), ..body }
 }
 
-/// Returns a final act that takes effect at once.
+/// Returns a final legal act that takes effect at once.
 pub fn legal_act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.to_owned(),

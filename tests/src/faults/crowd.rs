@@ -42,15 +42,15 @@ const PATIENCE: DeviceOptions = DeviceOptions {
 /// One operation, with details that help to debug a failure.
 #[derive(Debug, Clone)]
 pub struct RecordedOperation {
-    /// The part that the checker reads.
+    /// The operation, its result and its logical start and end, which the linearizability checker reads.
     pub span: Span,
     /// The node that was asked.
     pub node: u32,
-    /// The start time, measured from the start of the crowd.
+    /// The start time, measured from when the clients started.
     pub at: Duration,
     /// The operation's duration.
     pub took: Duration,
-    /// The leaf, if the answer named one.
+    /// The record's leaf index, if the node's answer gave one.
     pub leaf: Option<u64>,
 }
 
@@ -84,7 +84,7 @@ pub struct Crowd {
 }
 
 impl Crowd {
-    /// Starts a crowd that uses all nodes.
+    /// Starts a crowd of clients that uses all nodes.
     ///
     /// # Panics
     /// Does not panic in practice.
@@ -247,7 +247,8 @@ impl CrowdState {
         });
     }
 
-    /// Creates a record for the voter at a station, or picks an existing one if the voter has enough.
+    /// Creates a record for the voter at a station, or picks an existing one if the voter already has `RECORDS_MAX`
+    /// records.
     fn record(&self, voter: Voter, station: u32) -> RecordNumber {
         let mut files = self.files();
         let file = files.entry(voter).or_default();

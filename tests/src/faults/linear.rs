@@ -52,7 +52,7 @@ pub struct Admission {
     first: Option<RecordNumber>,
 }
 
-/// One voter's admission as a sequential object.
+/// The sequential model of one voter's admission, against which linearizability is checked.
 #[derive(Debug)]
 pub struct OneVoter;
 
@@ -80,7 +80,7 @@ impl Specification for OneVoter {
 /// One operation in a voter's history, with its start and end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Span {
-    /// The logical time at which it began. All logical times are distinct.
+    /// The logical time at which the operation began. All logical times are distinct.
     pub began: u64,
     /// The logical time at which the client learned the result, or `None` if it never did.
     pub ended: Option<u64>,

@@ -43,13 +43,13 @@ pub const FOUL: Link = Link {
 pub struct PacketCounters {
     /// Packets that passed, including duplicated and reordered ones.
     pub passed: AtomicU64,
-    /// Packets that met a cut link.
+    /// Packets that were dropped because their link was cut.
     pub cut: AtomicU64,
     /// Packets that were dropped at random.
     pub lost: AtomicU64,
     /// Packets that were delivered twice.
     pub duplicated: AtomicU64,
-    /// Packets that were held back.
+    /// Packets that were held back behind later ones.
     pub reordered: AtomicU64,
 }
 

@@ -58,7 +58,7 @@ impl SmallDisk {
         filler.sync_all()
     }
 
-    /// Frees the space that was filled.
+    /// Frees the space that the filler file takes up.
     ///
     /// # Errors
     /// Returns any I/O error.

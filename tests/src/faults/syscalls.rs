@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 pub struct Failure<'a> {
     /// The name of the system call.
     pub call: &'a str,
-    /// The error that it returns.
+    /// The error that the failing system call returns.
     pub error: &'a str,
     /// The first call that fails, counting from 1.
     pub from: u32,

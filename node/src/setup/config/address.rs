@@ -14,7 +14,8 @@ use crate::config::{ConfigError, Public, read_text};
 #[serde(try_from = "String")]
 pub struct PublicAddress(String);
 
-/// The table `[public]` as it is written. [`Public`] has no field for `address`, because programs construct it.
+/// The table `[public]` as it is written. Unlike [`Public`], it includes `address`: adding that field to `Public` would
+/// break programs that construct one.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct PublicTable {

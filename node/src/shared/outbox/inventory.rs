@@ -17,7 +17,8 @@ fn marker_folder(outbox: &Path) -> PathBuf {
     outbox.with_extension("inventory")
 }
 
-/// Records that a segment exists. Failure is ignored, because a full disk must not fail a promise over a marker.
+/// Writes a marker to record that an outbox segment exists. Failure is ignored, so that a disk with no space for the
+/// marker does not make a promise fail.
 pub(super) fn add(disk: &dyn Disk, outbox: &Path, number: u64) {
     let folder = marker_folder(outbox);
     let _ = disk.create_dir_all(&folder).and_then(|()| disk.open(&segment::path(&folder, number), Open::ReadWrite));
@@ -31,7 +32,7 @@ pub(super) fn remove(disk: &dyn Disk, outbox: &Path, number: u64) -> io::Result<
     removed.and_then(|()| disk.sync_dir(&folder)).or_else(ignore_not_found)
 }
 
-/// Returns the numbers of the segments that should exist and do not.
+/// Returns the numbers of the segments that have a marker but whose file is missing.
 pub(super) fn missing_segments(disk: &dyn Disk, outbox: &Path) -> io::Result<Vec<u64>> {
     let list = |folder: &Path| segment::numbers(disk, folder).or_else(ignore_not_found);
     let present = list(outbox)?;

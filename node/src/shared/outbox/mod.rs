@@ -43,7 +43,7 @@ pub(crate) use self::repair::{SegmentRepair, add, count, examine, repair_segment
 pub(crate) use self::segment::Damage;
 use self::segment::{FRAME_BYTES, OutboxSegment, SEGMENT_BYTES, StoredRecord};
 
-/// The maximum number of segment files. It bounds the disk space that records that are never applied can pin.
+/// The maximum number of segment files. It bounds the disk space taken up by records that are never applied.
 const SEGMENTS_MAX: usize = 64;
 /// A record that is still unapplied after this long is written even if no promise needs it, so that it is forwarded
 /// after a restart.
@@ -74,11 +74,11 @@ struct OutboxState {
     bytes: u64,
     next: u64,
     unwritten: VecDeque<u64>,
-    /// A promise waits for every record numbered below this.
+    /// Every record numbered below this must be written, because a promise is waiting for it to be durable.
     wanted: u64,
     ready: VecDeque<u64>,
     handed: VecDeque<(Instant, u64)>,
-    /// The number of live records in each segment.
+    /// The number of unapplied records in each segment.
     segments: BTreeMap<u64, usize>,
     overdue: Overdue,
 }

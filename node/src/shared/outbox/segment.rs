@@ -53,7 +53,7 @@ pub(super) struct OutboxSegment {
     file: Box<dyn DiskFile>,
     salt: u64,
     end: u64,
-    /// The offset below which everything is durable.
+    /// The offset below which the segment's contents are durable.
     durable: u32,
 }
 
@@ -217,7 +217,8 @@ fn written_bytes(bytes: &[u8]) -> usize {
 struct Format {
     salt: u64,
     has_durable: bool,
-    /// Whether the header is intact. If not, its salt may still be, which any valid frame confirms.
+    /// Whether the segment's header is intact. A damaged header may still hold the correct salt, and any valid frame
+    /// confirms that.
     is_whole: bool,
 }
 

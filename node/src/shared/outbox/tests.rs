@@ -223,7 +223,7 @@ fn after_a_long_outage_the_segments_of_applied_records_leave_room() {
     assert_ne!(outbox.put(id, bytes, 7), Put::Full);
 }
 
-/// The times at which a record was added, made durable and applied, counted in disk journal operations.
+/// The times at which a record was added, made durable and applied, counted in operations on the simulated disk.
 struct RecordTimeline {
     id: RecordId,
     put: usize,
@@ -313,7 +313,7 @@ async fn only_what_waits_for_long_or_is_promised_is_written() {
     writing.await.unwrap().unwrap();
 }
 
-/// New segments take 4 MiB each.
+/// A new segment takes 4 MiB, so on a full disk the outbox must keep its records in the old ones.
 #[tokio::test(start_paused = true)]
 async fn on_a_full_disk_promised_records_stay_where_they_are() {
     let disk = MemDisk::default();

@@ -38,8 +38,8 @@ pub(crate) enum Forgery {
 const REMOTE_STATIONS: [u32; 3] = [4, 5, 6];
 const CONSTITUENCIES: [u32; 2] = [1, 2];
 
-/// The ballots of each remote station. In constituency 1 they put candidate 3 ahead of candidate 1 by four votes, which
-/// is fewer than any one of these stations has ballots.
+/// The ballots cast at each station for remote voters. In constituency 1 they put candidate 3 ahead of candidate 1 by
+/// four votes, a margin smaller than the number of ballots at any one of these stations.
 const REMOTE_CELLS: [Hidden; 2] = [(1, [0, 1, 4, 0, 0]), (2, [2, 1, 0, 1, 0])];
 
 impl Day {
@@ -70,7 +70,8 @@ impl Day {
         day
     }
 
-    /// Returns whether this forgery is due, and notes that the next leaf has it.
+    /// Returns whether `forgery` is the one to plant and has not been planted yet. If so, notes that the next leaf
+    /// contains it.
     fn forges(&mut self, forgery: Forgery) -> bool {
         self.begin_lie(Lie::Version4(forgery))
     }
@@ -181,7 +182,8 @@ impl Day {
         }
     }
 
-    /// Files a protocol with the commitments of `forged`, and then appends that proof as accepted.
+    /// Files a protocol with the commitments of the invalid cell proof `forged`, and then appends that proof as
+    /// accepted.
     fn count_with_invalid_proof(&mut self, station: u32, forged: &ProvenRecord, forgery: Forgery) {
         let mut protocol = protocol_4(station, &[], &REMOTE_CELLS);
         for (cell, proven) in protocol.cells.iter_mut().zip(&forged.proof.cells) {
@@ -192,7 +194,7 @@ impl Day {
         self.force_proof(station, forged, Verdict::Accepted(vec![]));
     }
 
-    /// Lets holders 1 and 2 open the totals that are large enough. Holder 3 stays away.
+    /// Has holders 1 and 2 open the totals that have enough ballots to be shown. Holder 3 does not take part.
     fn release(&mut self) {
         let legal = self.world.state.legal();
         let is_ready = |constituency: &u32| self.world.state.next_release_set(*constituency, &legal).is_ok();

@@ -4,7 +4,8 @@ use super::{Error, lie, say};
 use crate::day::{Forgery, Lie};
 use tamga_ledger::audit::Check;
 
-/// All organisations sign each forgery, so an audit can only find it by judging the record again.
+/// Builds the planted error for a forgery. All organisations sign each forgery, so an audit can only find it by judging
+/// the record again.
 const fn forgery(name: &'static str, class: &'static str, forgery: Forgery, said: &'static str) -> Error {
     lie(name, class, Lie::Version4(forgery), Check::VerdictDiffers, said)
 }

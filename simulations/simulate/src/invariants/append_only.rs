@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::{Invariant, InvariantContext};
 use crate::observe::tree_size;
 
-/// Tracks the largest size that each node has published.
+/// Tracks the largest checkpoint size that each node has published.
 #[derive(Debug, Default)]
 pub(super) struct AppendOnly {
     published: BTreeMap<u32, u64>,

@@ -19,7 +19,7 @@ fn verify(genesis: &Trust, note: &[u8], history: &[u8]) -> Result<(), String> {
     trust.verify_checkpoint(note).map(|_| ()).map_err(|error| error.to_string())
 }
 
-/// Tracks the size that each node published last.
+/// Tracks the size of the last checkpoint that each node published.
 #[derive(Debug, Default)]
 pub(super) struct Checkpoints {
     latest: BTreeMap<u32, u64>,

@@ -9,7 +9,7 @@ use super::{Invariant, InvariantContext};
 /// Compares each node's last-signed state with its known signatures.
 #[derive(Debug, Default)]
 pub(super) struct CosigningMemory {
-    /// The highest size that each node has signed, according to its own report or a published signature.
+    /// The largest checkpoint size that each node has signed, according to its own report or a published signature.
     signed: BTreeMap<u32, u64>,
 }
 

@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 
 use super::{Invariant, InvariantContext};
 
-/// Tracks leaderships and votes.
+/// Tracks which node led each Raft term, and each node's Raft vote.
 #[derive(Debug, Default)]
 pub(super) struct ElectionSafety {
-    /// The process that led under each (term, node) pair.
+    /// For each (term, node) pair, the incarnation of the node's process that first led that term.
     led: BTreeMap<(u64, u32), u64>,
-    /// The highest vote of each running process.
+    /// The highest Raft vote, as (term, candidate), of each running process.
     ballots: BTreeMap<u32, (u64, u64)>,
 }
 

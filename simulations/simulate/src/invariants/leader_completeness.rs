@@ -12,9 +12,10 @@ use super::{Invariant, InvariantContext};
 /// Checks each new leader's log against the committed entries.
 #[derive(Debug, Default)]
 pub(super) struct LeaderCompleteness {
-    /// The committed positions by index, each with a leadership under which it was known to be committed.
+    /// The committed log positions by index, each with the (term, leader) pair under which it was known to be
+    /// committed.
     committed: BTreeMap<u64, (LogPosition, (u64, u64))>,
-    /// The leaderships that have already been checked.
+    /// The (term, leader) pairs that have already been checked.
     led: BTreeSet<(u64, u32)>,
 }
 

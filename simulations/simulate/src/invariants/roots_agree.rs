@@ -6,7 +6,7 @@ use tamga_ledger::tree::Roots;
 
 use super::{Invariant, InvariantContext};
 
-/// Remembers the first roots seen at each size, and the node that had them.
+/// Remembers the first root hashes seen at each ledger size, and the node that had them.
 #[derive(Debug, Default)]
 pub(super) struct RootsAgree {
     roots: BTreeMap<u64, (u32, Roots)>,

@@ -7,11 +7,11 @@ use tamga_consensus::LogPosition;
 
 use super::{Invariant, InvariantContext};
 
-/// Remembers the position committed at each index.
+/// Remembers the log position (term and index) committed at each Raft log index.
 #[derive(Debug, Default)]
 pub(super) struct StateMachineSafety {
     committed: BTreeMap<u64, LogPosition>,
-    /// For each node, the index up to which its current process has been checked.
+    /// For each node, the Raft log index up to which its current process has been checked.
     compared: BTreeMap<u32, u64>,
 }
 
