@@ -29,7 +29,7 @@ use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, SeenNode};
 
 const HOUR_MS: u64 = 3_600_000;
-/// Maximum size of the saved state, which covers thousands of pages and 96 snapshots.
+/// Maximum size of the site's state file. It fits thousands of page digests and 96 snapshots.
 const FILE_BYTES_MAX: u64 = 256 << 20;
 /// The placeholder for the mirror's address in displayed commands, if `--address` is not given.
 const UNKNOWN_ADDRESS: &str = "URL";
@@ -40,22 +40,23 @@ pub struct MirrorSite {
     disk: Arc<dyn Disk>,
     file: PathBuf,
     address: String,
-    /// `None` until the first update has loaded the saved state.
+    /// The digests of the pages written so far, or `None` until the first update has loaded the saved state.
     files: Option<MirrorFiles>,
-    /// The root over admitted voters from the Voting seal.
+    /// The Merkle root over all admitted voters, as recorded in the Voting seal.
     admitted_root: Option<Digest>,
     /// Whether the files of admitted voters have been written. They never change.
     has_admitted: bool,
     moments: Arc<Moments>,
     /// The state that the mirror currently shows.
     shown: Option<Arc<PublishedState>>,
-    /// Whether the state being published is the first after an act or seal, and so should be kept as a snapshot.
+    /// Whether the state being published is the first after a legal act or stage seal, and so should be kept as a
+    /// snapshot.
     follows_decision: bool,
     record_index: Arc<RecordIndex>,
     /// The protocol entries by leaf, for the pages that compare them with paper copies.
     protocols: Arc<BTreeMap<u64, Vec<u8>>>,
     views: Views,
-    /// The time of the last entry read.
+    /// The time of the last ledger entry read, in Unix milliseconds.
     last_ms: u64,
 }
 
@@ -70,7 +71,7 @@ struct SavedState {
     shown: Option<SavedSnapshot>,
 }
 
-/// A snapshot: a published checkpoint and its view.
+/// A snapshot for historical pages: a published checkpoint and the figures that the site showed for it.
 #[derive(Debug, Serialize, Deserialize)]
 struct SavedSnapshot {
     note: String,
@@ -264,7 +265,7 @@ impl crate::mirror::SiteGenerator for MirrorSite {
     }
 }
 
-/// The root over admitted voters in the entry of a Voting seal.
+/// Extracts the Merkle root over all admitted voters from a Voting seal's entry.
 fn admitted_root_of(entry: &[u8]) -> Option<Digest> {
     VotingSeal::of_record(&record_of(&Entry::from_bytes(entry).ok()?)?).ok()?.seal.admitted_root.0
 }

@@ -25,7 +25,7 @@ pub struct NewBeginning {
     pub position: LogPosition,
     /// The surviving replicas and their addresses, including learners.
     pub members: Vec<Member>,
-    /// The members that vote.
+    /// The members that vote in Raft elections.
     pub voters: BTreeSet<NodeId>,
     /// The application's snapshot metadata for `position`. Replicas that join later use it to catch up.
     pub snapshot: Bytes,

@@ -26,7 +26,7 @@ const SILENCE_MIN: Duration = Duration::from_secs(1);
 pub struct Config {
     /// This replica's id.
     pub node: NodeId,
-    /// The cluster it belongs to. Messages and files from another cluster are rejected.
+    /// The cluster that this replica belongs to. Messages and files from another cluster are rejected.
     pub cluster: ClusterId,
     /// A folder dedicated to the log. The caller must lock it, so that only one process uses it at a time.
     pub folder: PathBuf,

@@ -66,7 +66,7 @@ struct Replica {
     last_heard: LastHeard,
     newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     log_was_new: bool,
-    /// While set, this replica answers no peer. It only ever changes from true to false.
+    /// While set, this replica does not respond to any peer. It only ever changes from true to false.
     apart: Arc<AtomicBool>,
     signals: Signals,
     fatal: watch::Receiver<Option<Fatal>>,

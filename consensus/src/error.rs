@@ -57,7 +57,7 @@ pub enum ProposeError {
     TooLarge {
         /// The payload's size.
         bytes: usize,
-        /// The limit.
+        /// The maximum payload size, in bytes.
         max: usize,
     },
     /// Consensus has stopped on this node. Other nodes may still have committed the proposal.
@@ -143,9 +143,9 @@ pub enum MembershipError {
     Lagging {
         /// The learner.
         node: NodeId,
-        /// How many entries it is behind.
+        /// How many entries the learner is behind the leader.
         lag: u64,
-        /// How many entries it is allowed to be behind.
+        /// How many entries a learner may be behind and still be promoted.
         max: u64,
     },
     /// A leader cannot demote or remove itself, so it is transferring leadership. Repeat the request on the next

@@ -72,7 +72,7 @@ impl fmt::Display for LogPosition {
 pub struct Member {
     /// The replica's id.
     pub id: NodeId,
-    /// The address of its peer listener. Only the [`Dialer`](crate::Dialer) interprets it.
+    /// The address of the replica's listener for peer connections. Only the [`Dialer`](crate::Dialer) interprets it.
     pub address: String,
 }
 
@@ -122,7 +122,7 @@ pub enum Role {
     Follower,
     /// Asks for votes.
     Candidate,
-    /// Sequences proposals.
+    /// Accepts proposals and decides their order in the log.
     Leader,
     /// Stopped, by [`Consensus::shutdown`](crate::Consensus::shutdown) or by a fatal error.
     Stopped,
@@ -144,17 +144,17 @@ pub struct MemberStatus {
 pub struct Status {
     /// This node's id.
     pub id: NodeId,
-    /// Its current role.
+    /// This node's current role.
     pub role: Role,
-    /// The highest term it knows.
+    /// The highest term that this node has seen.
     pub term: u64,
     /// The current leader, which may be this node.
     pub leader: Option<Member>,
-    /// Index of the last entry in its log.
+    /// The index of the last entry in this node's log.
     pub last_log_index: Option<u64>,
-    /// The last entry that it knows to be committed.
+    /// The last entry that this node knows to be committed.
     pub committed: Option<LogPosition>,
-    /// The last entry that it has applied.
+    /// The last entry that this node has applied.
     pub applied: Option<LogPosition>,
     /// The current members, sorted by id. Empty before [`Consensus::initialize`](crate::Consensus::initialize).
     pub members: Vec<MemberStatus>,

@@ -284,8 +284,8 @@ fn frontier(bytes: &[u8]) {
     }
 }
 
-/// Fuzzes the loading of a saved state. The first two bytes give the offset at which its head ends and its journal
-/// begins.
+/// Fuzzes the loading of a saved state. The first two bytes give the offset at which the input is split into the
+/// state's head file and its journal file.
 fn saved_state(bytes: &[u8]) {
     let Some((cut, bytes)) = bytes.split_first_chunk::<2>() else { return };
     let (head, mut journal) = bytes.split_at(usize::from(u16::from_be_bytes(*cut)).min(bytes.len()));

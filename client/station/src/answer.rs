@@ -4,38 +4,38 @@ use super::{Desk, format_time_of_day};
 use tamga_ledger::verdict::Refusal;
 use tamga_words::{Language, say};
 
-/// The instruction that the desk shows for a voter.
+/// The instruction that the identification desk shows to the clerk for one voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DeskAnswer {
-    /// Admitted now: hand out the ballot of this constituency.
+    /// The voter has just been admitted. Hand out the ballot of this constituency.
     Ballot {
         /// The constituency whose ballot the voter gets.
         constituency: u32,
         /// Whether the voter is registered in another constituency.
         remote: bool,
     },
-    /// Admitted earlier, at this desk, and the ballot was not handed out.
+    /// The voter was admitted earlier at this desk, but has not received the ballot yet.
     StillDue {
         /// When the voter was admitted, in Unix milliseconds.
         at_ms: u64,
         /// The constituency whose ballot the voter gets.
         constituency: u32,
     },
-    /// Admitted earlier at this desk, and already given the ballot.
+    /// The voter was admitted earlier at this desk, and has already received the ballot.
     HadBallot {
         /// When the voter was admitted, in Unix milliseconds.
         at_ms: u64,
     },
-    /// Admitted earlier, at another station.
+    /// The voter was admitted earlier at another station.
     Elsewhere,
-    /// Admitted earlier in this unit, on the machine that this one replaced. Only the paper list shows whether the
-    /// voter received the ballot.
+    /// The voter was admitted earlier in this unit, on the machine that this one replaced. Only the paper list shows
+    /// whether the voter received the ballot.
     SeePaperList {
         /// The constituency whose ballot the voter gets if they have not signed the paper list.
         constituency: u32,
     },
-    /// On the list of another station of this constituency.
+    /// The voter is on the roll of another station in this constituency.
     OtherStation {
         /// The station's number.
         station: u32,

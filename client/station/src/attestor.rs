@@ -7,7 +7,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Attestation, AttestedVoter};
 use tamga_ledger::record::UnitId;
 
-/// The source of an attestation request, and how the voter was recognised.
+/// The unit and device that request an attestation, and how the voter was recognised.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct AttestationRequest {
     /// The unit where the voter is present.

@@ -24,15 +24,15 @@ pub(crate) enum ReportBody<'a> {
     Setup(UnitId, Setup),
 }
 
-/// The voter whose ballot was announced last. It counts as handed out when the next voter arrives, and can be withdrawn
-/// until then.
+/// The voter for whom the desk last told the clerk to hand out a ballot. The ballot counts as handed out when the next
+/// voter arrives. Until then, the clerk can report that it was not.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AnnouncedBallot {
     pub(crate) voter: RollLeaf,
     pub(crate) at_ms: u64,
 }
 
-/// The voter whom an answer is about.
+/// The voter whom one of the desk's answers is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AnswerSubject {
     pub(crate) voter: RollLeaf,
@@ -45,7 +45,7 @@ pub(crate) struct AnswerSubject {
 const RETRY_WINDOW_MS: u64 = 2 * 60_000;
 
 impl Desk {
-    /// Records that the last announced ballot was handed out.
+    /// Records that the most recently admitted voter has received their ballot.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
@@ -53,7 +53,8 @@ impl Desk {
         self.update_last_visit(*self.last_announced.lock().await, VisitState::Due, VisitState::Given)
     }
 
-    /// Records that the last announced ballot was not handed out and is still due, even if it had been assumed to be.
+    /// Records that the most recently admitted voter has not received their ballot and is still due one, even if the
+    /// desk had assumed otherwise.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
@@ -64,8 +65,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Whether [`keep_ballot`](Self::keep_ballot) would apply: a ballot was announced and no other voter has come
-    /// since.
+    /// Whether [`keep_ballot`](Self::keep_ballot) would apply: the desk has told the clerk to hand out a ballot, and no
+    /// other voter has come since.
     #[must_use]
     pub fn can_keep_ballot(&self) -> bool {
         self.last_announced.try_lock().is_ok_and(|last| last.is_some())
@@ -93,7 +94,8 @@ impl Desk {
         Ok(true)
     }
 
-    /// Marks the last announced ballot as handed out once enough time has passed, even if no other voter has come.
+    /// Marks the most recently admitted voter's ballot as handed out once enough time has passed, even if no other
+    /// voter has come.
     pub(crate) fn hand_out_after_timeout(&self, last: Option<AnnouncedBallot>) -> Result<(), DeskError> {
         let late = last.filter(|last| self.now_ms().abs_diff(last.at_ms) > RETRY_WINDOW_MS);
         self.update_last_visit(late, VisitState::Due, VisitState::Given)

@@ -37,7 +37,7 @@ pub struct CardInvalid;
 impl StationCard {
     const FORMAT: &str = "tamga-station-card/v1";
 
-    /// Creates and signs the card for the device that holds `record`.
+    /// Creates and signs the card for the device that holds the signing key `record`.
     #[must_use]
     pub fn make(unit: UnitId, record: &SigningKey, tls_spki_sha256: Digest) -> Self {
         let mut card = Self {

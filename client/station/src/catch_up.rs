@@ -20,7 +20,7 @@ use tamga_ledger::kinds::{ActEffect, Body as _, IdentificationVoid, Kind, LegalA
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 
-/// The kind name of ballot batches. Scanners sign these, and they are irrelevant here.
+/// The name of the record kind for ballot batches. Scanners sign these, and the desk ignores them.
 const BATCH: &str = "ballot-batch";
 
 #[derive(Deserialize)]
@@ -98,7 +98,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Returns whether a node says that the scanner's last batch is missing. Returns `false` if no node answers.
+    /// Returns whether a node says that the scanner's last ballot batch is missing. Returns `false` if no node answers.
     pub(crate) async fn lacks_last_batch(&self) -> bool {
         if self.day().is_offline() {
             return false;
@@ -108,8 +108,8 @@ impl Desk {
         units.iter().any(|one| one.unit == self.unit() && one.batches_complete == Some(false))
     }
 
-    /// Corrects the number of voters admitted in this unit so far, as own and other constituencies. Members use this on
-    /// a replacement machine.
+    /// Corrects the number of voters admitted in this unit so far. `counted` is
+    /// `[own constituency, other constituencies]`. Members use this on a replacement machine.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the station journal cannot be written.
@@ -233,8 +233,8 @@ impl Day {
         self.reports.sort_by_key(|report| report.leaf.unwrap_or(u64::MAX));
     }
 
-    /// Derives how many voters were admitted elsewhere, by subtracting this machine's admissions from the published
-    /// counts.
+    /// Derives how many voters were admitted on the unit's other machines, by subtracting this machine's admissions
+    /// from the published counts.
     fn count_elsewhere(&mut self, counted: [u32; 2], checkpoint: &CheckpointSummary) {
         let mut elsewhere = counted;
         for visit in self.visits.values() {

@@ -51,13 +51,13 @@ pub struct MemberFigures {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Count {
-    /// The form's code.
+    /// The code of the protocol form that is being filled in.
     #[n(0)]
     pub form: String,
-    /// The members' separate entries. There are at most two.
+    /// The figures as each member typed them in independently. At most two members do so.
     #[n(1)]
     pub typed: Vec<MemberFigures>,
-    /// Figures that were resolved by checking the paper protocol again.
+    /// The figures that the members settled by rechecking the paper protocol.
     #[n(2)]
     pub settled: Figures,
     /// The encoded draft that members sign. Empty until it has been drafted.
@@ -97,7 +97,8 @@ struct MemberSignature {
 }
 
 impl Count {
-    /// Returns the figure that was resolved or that both entries agree on, or `None` if there is none yet.
+    /// Returns a field's figure if both members typed the same value or it was settled by a recheck, and otherwise
+    /// `None`.
     #[must_use]
     pub fn figure(&self, field: Field) -> Option<u32> {
         let [first, second] = self.typed.as_slice() else { return None };
@@ -106,7 +107,7 @@ impl Count {
         self.settled.get(&field).copied().or(same)
     }
 
-    /// Returns the fields in which the two entries differ and that have not been resolved.
+    /// Returns the fields that the two members typed differently and that have not been rechecked yet.
     #[must_use]
     pub fn unresolved_fields(&self) -> Vec<Field> {
         let typed = || self.typed.iter().flat_map(|typed| typed.figures.keys().copied());
@@ -114,7 +115,8 @@ impl Count {
         all.into_iter().filter(|field| self.typed.len() == 2 && self.figure(*field).is_none()).collect()
     }
 
-    /// Returns the agreed and resolved figures. They are complete once no field is unresolved.
+    /// Returns the figures that both members typed identically or that were settled by a recheck. They are complete
+    /// once no field is unresolved.
     #[must_use]
     pub fn figures(&self) -> Figures {
         let all = self.typed.iter().flat_map(|typed| typed.figures.keys());
@@ -212,8 +214,8 @@ impl Desk {
 
     /// Returns the layout of the unit's protocol, or `None` if the election has no form.
     ///
-    /// It uses the form that members have started to fill in, or else `form`. It covers the constituencies whose
-    /// ballots were handed out, and those in `also`.
+    /// The layout uses the form that members have started to fill in, or else `form`. It covers the constituencies
+    /// whose ballots were handed out, and those in `also`.
     #[must_use]
     pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
         let day = self.day();
@@ -244,8 +246,8 @@ impl Desk {
             .collect()
     }
 
-    /// Stores one member's figures and returns whether they were accepted. Only two entries are accepted, and they must
-    /// come from different members.
+    /// Stores one member's figures and returns whether they were accepted. Only two sets of figures are accepted, and
+    /// they must come from different members.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.

@@ -85,7 +85,7 @@ pub struct ListedVoter {
     pub admitted_ms: Option<u64>,
 }
 
-/// One unit's desk, which serves one voter at a time.
+/// A unit's identification desk, which admits one voter at a time.
 pub struct Desk {
     unit: UnitId,
     station: Station,
@@ -101,7 +101,8 @@ pub struct Desk {
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     folder: PathBuf,
-    /// The voter whose ballot was announced last. Holding this lock also keeps identifications from overlapping.
+    /// The voter for whom the clerk was last told to hand out a ballot. Holding this lock also keeps identifications
+    /// from overlapping.
     pub(crate) last_announced: tokio::sync::Mutex<Option<AnnouncedBallot>>,
     /// How far this machine's clock is ahead of the nodes', judging by their answers.
     clock_ahead_ms: AtomicU64,
@@ -113,7 +114,7 @@ pub struct Desk {
     pub(crate) next_unread_leaf: AtomicU64,
     /// Whether the ledger has been read since the program started.
     pub(crate) has_read_ledger: AtomicBool,
-    /// The progress of reading the election's holders, and its legal acts.
+    /// The election's legal acts, and how far the ledger has been searched for acts and Holders records.
     pub(crate) facts: Mutex<LedgerFacts>,
 }
 
@@ -262,7 +263,7 @@ impl Desk {
         self.now_ms().saturating_sub(self.clock_ahead_ms.load(Ordering::Relaxed)).max(self.node_time_lower_bound_ms())
     }
 
-    /// Returns the nodes' time if this machine's clock is wrong.
+    /// Returns the nodes' estimated time if this machine's clock is wrong, and otherwise `None`.
     #[must_use]
     pub fn right_time_ms(&self) -> Option<u64> {
         Some(self.node_time_ms()).filter(|right_ms| self.now_ms().abs_diff(*right_ms) > CLOCKS_DIFFER_MS)

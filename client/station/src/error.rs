@@ -37,6 +37,6 @@ pub enum ReportOutcome {
     Kept,
     /// The ledger refused the report.
     Refused(Refusal),
-    /// The nodes rejected it, so nothing was recorded.
+    /// The nodes rejected the report, so nothing was recorded.
     NotTaken(String),
 }

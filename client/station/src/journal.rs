@@ -37,7 +37,7 @@ pub struct Visit {
     /// This station's records about the voter, newest last. There can be several if the connection failed midway.
     #[n(3)]
     pub records: Vec<RecordId>,
-    /// The leaves of these records, as far as they are known.
+    /// The leaf indexes of this station's records about the voter, where known.
     #[n(4)]
     pub leaves: Vec<u64>,
     /// A [`VisitState`] value, or a more specific refusal: 4 if the voter was already admitted elsewhere, and 5 if they
@@ -49,15 +49,15 @@ pub struct Visit {
     pub listed: Option<[u8; 16]>,
 }
 
-/// The state of a visit.
+/// The state of a voter's visit to the station.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub enum VisitState {
     /// The identification has been built, and its verdict is not known yet.
     Asked = 0,
-    /// Admitted; the ballot is due.
+    /// The voter was admitted and has not received the ballot yet.
     Due = 1,
-    /// Admitted; the ballot was handed out.
+    /// The voter was admitted and has received the ballot.
     Given = 2,
     /// The voter was not admitted.
     Refused = 3,
@@ -98,7 +98,7 @@ pub struct Conflict {
     /// The time of the voter's visit, in milliseconds since the Unix epoch.
     #[n(0)]
     pub at_ms: u64,
-    /// The leaf of this station's entry.
+    /// The leaf index of this station's identification of the voter.
     #[n(1)]
     pub leaf: u64,
     /// The leaf of the voter's earlier admission elsewhere, or `None` if the ledger refused the identification.
@@ -116,20 +116,20 @@ pub struct MemberReport {
     /// The id of the report's record.
     #[n(0)]
     pub record: RecordId,
-    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 are unit
-    /// setups: see [`MemberReport::setup`].
+    /// A [`Phase`] value, or 0 if the report says that a voter left without a ballot. Values above 100 are `UnitSetup`
+    /// records, such as a report of a failed scanner: see [`MemberReport::setup`].
     #[n(1)]
     pub phase: u8,
-    /// When it was signed, in milliseconds since the Unix epoch.
+    /// When the report was signed, in milliseconds since the Unix epoch.
     #[n(2)]
     pub at_ms: u64,
-    /// Its leaf in the ledger, or `None` until that is known.
+    /// The report's leaf in the ledger, or `None` until that is known.
     #[n(3)]
     pub leaf: Option<u64>,
     /// The ledger's refusal code, or 0 if it did not refuse.
     #[n(4)]
     pub refusal: u16,
-    /// Whether it was signed elsewhere: on the command line or on another machine.
+    /// Whether the report was signed elsewhere: on the command line or on another machine.
     #[n(5)]
     pub elsewhere: Option<bool>,
     /// The identification of the voter who left without a ballot, or `None` if the report is about the unit.
@@ -154,19 +154,19 @@ pub struct Elsewhere {
     /// The number of voters from the unit's own constituency, and from other constituencies.
     #[n(0)]
     pub admitted: [u32; 2],
-    /// The time that the count runs up to, in milliseconds since the Unix epoch.
+    /// The time up to which admissions were counted, in milliseconds since the Unix epoch.
     #[n(1)]
     pub at_ms: u64,
 }
 
-/// The content of the station journal.
+/// The content of the station journal: this machine's own account of election day.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Day {
     /// The reports that members have signed, in order.
     #[n(0)]
     pub reports: Vec<MemberReport>,
-    /// The voters' visits, by roll leaf.
+    /// The voters' visits, keyed by the value that represents each voter in the ledger's roll.
     #[n(1)]
     pub visits: BTreeMap<RollLeaf, Visit>,
     /// The conflicts that the commission must resolve.
@@ -178,14 +178,14 @@ pub struct Day {
     /// The number of voters on the paper list, according to the opening (zero) report.
     #[n(4)]
     pub list_total: Option<u32>,
-    /// The most recently reported counters.
+    /// The unit's ballot counters, as the members last reported them.
     #[n(5)]
     pub counters: Option<Counters>,
     /// The hand-count protocol.
     #[n(6)]
     pub count: Option<Count>,
-    /// The voters whom a failed machine had admitted here, as stated by the members: from the unit's own constituency,
-    /// and from others.
+    /// The number of voters whom a failed machine had admitted here, as stated by the members:
+    /// `[own constituency, other constituencies]`.
     #[n(7)]
     pub before: Option<[u32; 2]>,
     /// The voters whom other machines admitted here, according to the ledger.
@@ -200,7 +200,7 @@ pub struct Day {
     /// The protocol that `count` corrects. It stays in force if the members abandon the correction.
     #[n(11)]
     pub corrected: Option<Count>,
-    /// Identifications that were in flight when the connection failed, and whose voters have since got a ballot
+    /// Identifications that were in flight when the connection failed, and whose voters were then given a ballot
     /// offline.
     #[n(12)]
     pub unanswered: Option<Vec<RecordId>>,
@@ -263,9 +263,9 @@ impl Day {
         self.last_phase_among(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
     }
 
-    /// Returns the earlier numbers that the ledger will compare with a report of this phase: the seals from when the
-    /// box went out or voting was suspended, or the serial numbers in use. Returns `None` if nothing is compared or
-    /// this machine does not know them.
+    /// Returns the seal or serial numbers from earlier reports that the ledger will compare with a new report of
+    /// `phase`. These are the seals applied when the box went out or voting was suspended, or the serial numbers in
+    /// use. Returns `None` if nothing is compared or this machine does not know them.
     #[must_use]
     pub fn named_before(&self, phase: Phase) -> Option<Vec<&String>> {
         let mut named: Option<Vec<&String>> = None;
@@ -373,15 +373,15 @@ impl Day {
         self.unanswered.iter_mut().for_each(|all| all.retain(|one| one != record));
     }
 
-    /// Returns the number of voters admitted in this unit, from its own and from other constituencies.
+    /// Returns the number of voters admitted in this unit, as `[own constituency, other constituencies]`.
     #[must_use]
     pub fn admitted(&self) -> [u32; 2] {
         let elsewhere = self.before.or(self.elsewhere.map(|elsewhere| elsewhere.admitted));
         self.admitted_here_plus(elsewhere.unwrap_or_default())
     }
 
-    /// Returns the admitted voters using only the ledger's count for other machines, or `None` if that has not been
-    /// read.
+    /// Returns the number of voters admitted in this unit, taking the count for other machines from the ledger rather
+    /// than from the members. Returns `None` if that count has not been read.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))
@@ -392,7 +392,7 @@ impl Day {
         [own + own_elsewhere, other + other_elsewhere]
     }
 
-    /// Returns the number of voters admitted on this machine, from its own and from other constituencies.
+    /// Returns the number of voters admitted on this machine, as `[own constituency, other constituencies]`.
     fn admitted_here(&self) -> [u32; 2] {
         let mut admitted = [0; 2];
         for visit in
@@ -409,8 +409,7 @@ impl Day {
         reports.filter_map(|report| report.about).any(|identification| visit.records.contains(&identification))
     }
 
-    /// Returns the number of admitted voters who left without a ballot, from the unit's own and from other
-    /// constituencies.
+    /// Returns the number of admitted voters who left without a ballot, as `[own constituency, other constituencies]`.
     #[must_use]
     pub fn without_ballot(&self) -> [u32; 2] {
         let mut left = [0; 2];

@@ -18,11 +18,11 @@ pub(crate) enum LineQuantity {
     Spoiled,
 }
 
-/// The known line titles, as they appear in forms.
+/// The titles of the protocol form lines that the station can fill in itself.
 const TITLES: &str = include_str!("../../data/known-lines.txt");
 
 impl LineQuantity {
-    /// Parses a meaning's name in the titles file.
+    /// Parses a quantity's name as it is written in `known-lines.txt`.
     fn from_name(name: &str) -> Option<Self> {
         Some(match name {
             "listed" => Self::Listed,
@@ -36,7 +36,8 @@ impl LineQuantity {
     }
 }
 
-/// Returns what a line counts, or `None` if no title is recognised or two titles disagree.
+/// Returns what a form line counts, or `None` if its title is not recognised in any language or two translations
+/// disagree.
 pub(crate) fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
     let titles = [&line.title.ky, &line.title.ru, &line.title.en].map(|title| normalise_title(title));
     let rows = || TITLES.lines().filter_map(|row| row.split_once(": "));

@@ -19,10 +19,11 @@ use tamga_ledger::state::RecordedAct;
 use tamga_ledger::tree::LeafIndex;
 use zeroize::Zeroizing;
 
-/// The saved Holders record: an authentication tag, then the record's leaf, then the record.
+/// The name of the file that saves the Holders record. It contains an authentication tag, then the record's leaf, then
+/// the record.
 const HOLDERS_FILE: &str = "holders";
 
-/// The facts that were read since the program started.
+/// The legal acts that were read from the ledger since the program started, and how far the ledger has been searched.
 #[derive(Debug, Default)]
 pub(crate) struct LedgerFacts {
     /// The accepted acts in ledger order, or `None` until they have been read.
@@ -79,7 +80,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Returns the verified entries that a node lists for a kind, from leaf `from` on, in ledger order.
+    /// Returns the verified entries of one record kind, as listed by a node, in ledger order starting at leaf `from`.
     async fn read_entries(&self, kind: &str, mut from: u64) -> Result<Vec<(u64, Entry)>, DeskError> {
         let mut entries = Vec::new();
         loop {
@@ -118,8 +119,8 @@ impl Desk {
         Some((u64::from_be_bytes(*leaf), ShareRecipients::from_record(record)?))
     }
 
-    /// Authenticates the file with the device's key. Otherwise someone with access to the disk could substitute their
-    /// own encryption keys and read the unit's shares.
+    /// Computes the holders file's authentication tag with the device's key. Otherwise someone with access to the disk
+    /// could substitute their own encryption keys and read the unit's shares.
     fn holders_tag(&self, content: &[u8]) -> blake3::Hash {
         let key = Zeroizing::new(blake3::derive_key("tamga station holders v1", self.key.as_bytes()));
         blake3::Hasher::new_keyed(&key).update(self.builder().election().as_ref()).update(content).finalize()

@@ -16,14 +16,15 @@
 
 use tamga_ledger::ids::KeyId;
 
-/// The gap between one machine's consecutive numbers.
+/// The gap between one machine's consecutive sequence numbers.
 const LANES: u64 = 8;
-/// Numbers stop growing with the clock this many hours after opening.
+/// The lowest sequence number that a machine picks rises every hour, until this many hours after the station opens.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 
-/// The inputs that determine a machine's lane.
+/// The inputs that determine a machine's lane: the sequence numbers that it picks and the station's other machines
+/// avoid.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SequenceLane {
     pub(crate) unit: u32,
@@ -35,7 +36,8 @@ pub(crate) struct SequenceLane {
 }
 
 impl SequenceLane {
-    /// Returns the author's next number in this lane. `used` is the highest known number, locally or in the ledger.
+    /// Returns the author's next sequence number on this machine. `used` is the highest known number, locally or in the
+    /// ledger.
     pub(crate) fn next(&self, used: u64, now_ms: u64) -> u64 {
         let unit = u64::from(self.unit.is_multiple_of(2));
         let device = u64::from(self.device.0[0] % 2);
@@ -53,7 +55,7 @@ impl SequenceLane {
 mod tests {
     use super::*;
 
-    /// Returns whether the ledger would accept all these numbers in this order.
+    /// Returns whether the ledger would accept all these sequence numbers in this order.
     fn are_all_accepted(numbers: &[u64]) -> bool {
         let mut used = Vec::new();
         let mut highest = 0;

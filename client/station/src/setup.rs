@@ -16,7 +16,7 @@ use tamga_ledger::tree::LeafIndex;
 const SETUP_OFFSET: u8 = 100;
 
 impl MemberReport {
-    /// Returns the unit's number and the stated fact, if this report is a unit setup.
+    /// If this report is a `UnitSetup` record, returns the unit's number and what it states, such as a failed scanner.
     #[must_use]
     pub fn setup(&self) -> Option<(u32, Setup)> {
         let setup = Setup::from_number(self.phase.checked_sub(SETUP_OFFSET)?)?;
@@ -29,13 +29,14 @@ impl MemberReport {
 }
 
 impl Day {
-    /// Returns the setups of one of the station's units that the ledger has not refused, oldest first.
+    /// Returns what the `UnitSetup` records say about one of the station's units, oldest first. Refused records are
+    /// skipped.
     fn setups(&self, unit: UnitId) -> impl DoubleEndedIterator<Item = Setup> {
         let setups = self.reports.iter().filter(|report| report.refusal == 0).filter_map(MemberReport::setup);
         setups.filter(move |(number, _)| *number == unit.unit).map(|(_, setup)| setup)
     }
 
-    /// Adds an accepted record to the reports if it is a new setup of one of this station's units.
+    /// Adds an accepted record to the reports if it is a new `UnitSetup` record for one of this station's units.
     pub(crate) fn apply_setup(&mut self, id: RecordId, record: &Record, at_ms: u64, leaf: LeafIndex, station: u32) {
         let Scope::Unit(unit) = record.scope else { return };
         let is_known = self.reports.iter().any(|report| report.record == id);

@@ -22,13 +22,13 @@ pub struct Field {
     pub place: u32,
 }
 
-/// The typed figures, by field.
+/// The figures that were typed in from the paper protocol, by field.
 pub type Figures = BTreeMap<Field, u32>;
 
 /// The layout of a unit's paper protocol: the form, and the constituencies whose ballots were counted.
 #[derive(Debug, Clone)]
 pub struct Sheet<'a> {
-    /// The form, with its lines and relations.
+    /// The protocol form, with its lines and control relations.
     pub form: &'a Form,
     /// The constituency whose counts the station shows, if there is one.
     pub own: Option<&'a Constituency>,
@@ -44,12 +44,12 @@ pub(crate) struct DividedVotes {
     pub(crate) hidden: CountsByConstituency,
 }
 
-/// A relation that does not hold.
+/// A control relation of the protocol form that the typed figures violate.
 #[derive(Debug, Clone)]
 pub struct Remark<'a> {
     /// The field next to which the message is shown.
     pub field: Field,
-    /// Whether the protocol cannot be signed until the relation holds.
+    /// Whether the control relation is mandatory, so that the protocol cannot be signed until it holds.
     pub hard: bool,
     relation: &'a Relation,
     sides: Sides,
@@ -70,7 +70,7 @@ impl<'a> Sheet<'a> {
         self.form.lines.iter().any(|line| line_quantity(line).is_some())
     }
 
-    /// Returns the fields whose figures appear in the remark's relation.
+    /// Returns the fields whose figures appear in the violated control relation.
     #[must_use]
     pub fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
         let terms = || remark.relation.left.iter().chain(&remark.relation.right);
@@ -85,7 +85,8 @@ impl<'a> Sheet<'a> {
         Some(Field { constituency: 0, place: u32::try_from(place).ok()? })
     }
 
-    /// Returns the relations that do not hold. Those that need an untyped figure are skipped.
+    /// Returns the control relations that the figures violate. Relations that need a figure which has not been typed
+    /// yet are skipped.
     #[must_use]
     pub fn remarks(&self, figures: &Figures) -> Vec<Remark<'a>> {
         let votes = self.own.and_then(|own| {
@@ -125,7 +126,8 @@ impl<'a> Sheet<'a> {
         DividedVotes { shown, hidden }
     }
 
-    /// Builds the record's body. If it shows no counts, the lines that would reveal them are set to 0.
+    /// Builds the body of the protocol record. If the protocol shows no counts, the form lines that would reveal them
+    /// are set to 0.
     pub(crate) fn protocol(&self, figures: &Figures, votes: DividedVotes, cells: Vec<Cell>) -> Protocol {
         let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
         let shown = votes.shown;
@@ -155,7 +157,7 @@ fn fields_of(constituency: u32, count: usize) -> impl Iterator<Item = Field> {
 }
 
 impl Remark<'_> {
-    /// Describes the broken relation for the members who are typing.
+    /// Describes the violated control relation for the members who are typing in the protocol.
     #[must_use]
     pub fn text(&self, language: Language) -> String {
         let side = |terms: &[Term], sum: u128| {

@@ -13,7 +13,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::IdentificationSecret;
 
 impl Desk {
-    /// Resends the unanswered identifications and acts on their verdicts.
+    /// Resends the identifications that were in flight when the connection dropped, and acts on their verdicts.
     ///
     /// # Errors
     /// [`DeskError::Device`] if the station is offline. They are retried later.

@@ -69,7 +69,7 @@ pub struct OfflineVoterList {
     key: Zeroizing<[u8; 32]>,
     /// Each voter's lookup hash and masked tag, sorted by hash.
     voters: Vec<([u8; LOOKUP_HASH_BYTES], [u8; 32])>,
-    /// The names in the same order, or empty if there are none.
+    /// The voters' names, in the order of `voters`. Empty if the list has no names.
     names: Vec<String>,
 }
 
@@ -102,7 +102,7 @@ impl OfflineVoterList {
         Self::make_of(RollFile::new(table), keys, station, entropy)
     }
 
-    /// Like [`make`](Self::make), but for a table with specific columns or a sheet selected.
+    /// Like [`make`](Self::make), but for a table whose columns or worksheet the caller has selected.
     ///
     /// # Errors
     /// The same as for [`make`](Self::make).

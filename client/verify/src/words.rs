@@ -305,7 +305,7 @@ fn custody(body: &Custody, language: Language) -> String {
     text
 }
 
-/// Returns the display name of a key holder class.
+/// Returns the display name of the role that a key is registered for.
 pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -> &'static str {
     match class {
         Some(HolderClass::Organisation) => language.say("organisation"),

@@ -140,7 +140,8 @@ fn member(id: u64) -> Member {
     Member { id: NodeId(id), address: format!("host-{id}:1") }
 }
 
-/// The expected state after a step. It may be visible from disk operation `asked` on, and must be from `told` on.
+/// The expected state after a step of the scenario. After a crash, it may be visible from disk operation number `asked`
+/// onwards, and must be visible from number `told` onwards.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,
@@ -283,7 +284,7 @@ fn every_crash_of_a_replica_whose_members_change_and_whose_log_is_purged_keeps_b
 /// A scenario in which a replica follows node 2, installs its snapshots and receives the entries after them.
 struct Follower {
     disk: SimDisk,
-    /// For each acknowledged step, the length of the disk journal and the applied index.
+    /// For each acknowledged step, the number of disk operations so far and the applied index.
     told: Vec<(usize, u64)>,
 }
 

@@ -11,7 +11,8 @@ use crate::error::ProposeError;
 use crate::network::wires::{Wires, cluster, leader, propose};
 use crate::types::Role;
 
-/// Shorter than the leader's lease of three seconds, which followers would otherwise wait for.
+/// The time allowed for replacing a hung leader. It is shorter than the leader's lease of three seconds, which
+/// followers would otherwise wait for.
 const REPLACED_WITHIN: Duration = Duration::from_secs(2);
 
 /// Starts three replicas and hangs the disk of the leader, whose index is returned with them.

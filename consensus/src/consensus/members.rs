@@ -106,7 +106,7 @@ impl Consensus {
         self.change(ChangeMembers::AddNodes([(member.id.0, BasicNode { addr: member.address })].into()), true).await
     }
 
-    /// Promotes a learner that has caught up to a voter. Does nothing if it is already a voter.
+    /// Promotes a learner to a voter, provided that it has caught up. Does nothing if it is already a voter.
     ///
     /// # Errors
     /// Returns [`MembershipError::Lagging`] until the learner has caught up and responds. A non-member is refused.

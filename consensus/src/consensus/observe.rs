@@ -12,7 +12,7 @@ pub struct EntrySeen {
     pub position: LogPosition,
     /// The entry's kind.
     pub kind: EntryKind,
-    /// CRC-32C of its payload.
+    /// The CRC-32C of the entry's payload.
     pub digest: u32,
 }
 

@@ -122,8 +122,9 @@ mod tests {
         let took = replaced(&running[followers[0]], slow).await;
         assert!(took > Duration::from_millis(3_000), "{took:?}");
     }
-    /// Once a lease has been ended, openraft only renews it with the next vote. Without our own lease, the second false
-    /// alarm would find a majority with no lease at all.
+    /// Once openraft's leader lease has been ended early, it is only renewed by the next vote. If replicas did not
+    /// track the leader's heartbeats themselves, a second false alarm would find a majority with no lease, and depose a
+    /// healthy leader.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_lives_survives_one_false_alarm_after_the_other() {
         let wires = Arc::new(Wires::default());

@@ -19,9 +19,10 @@ use crate::types::{Member, NodeId, Role, Status};
 /// Delays in milliseconds between probes of the leader's address after its streams have closed. One probe is not
 /// enough, because an exiting process may close its connections before it stops listening.
 const PROBE_DELAYS_MS: [u64; 5] = [0, 20, 50, 100, 300];
-/// How long each follower's turn lasts before the next one starts an election.
+/// How long each follower gets to replace a lost leader before the next follower starts an election.
 const TURN: Duration = Duration::from_millis(600);
-/// Election attempts per turn. The other followers may notice the loss slightly later and reject the first ones.
+/// How many elections a follower attempts during its turn. The other followers may notice the loss of the leader
+/// slightly later and reject the first ones.
 const ATTEMPTS: u32 = 4;
 
 impl Consensus {

@@ -26,7 +26,7 @@ type Request = AppendEntriesRequest<TypeConfig>;
 /// How many requests of one stream may wait for their reply. Bounds what a slow follower holds in memory.
 const IN_FLIGHT_MAX: usize = 16;
 
-/// Returns whether the request's commit belongs to a later leader than its vote.
+/// Returns whether the request's commit position was written by a later leader than the one named in its vote.
 ///
 /// openraft builds such a request if leadership changes between its check of the vote and its read of the commit. A
 /// follower that still has the old vote would apply its own uncommitted entries, which the later leader has replaced.
@@ -34,7 +34,7 @@ pub(super) fn has_later_commit(request: &Request) -> bool {
     request.leader_commit.is_some_and(|commit| commit.leader_id > request.vote.leader_id)
 }
 
-/// Returns whether the request is empty although committed entries follow its position.
+/// Returns whether an append request has no entries even though there are committed entries after its `prev_log_id`.
 fn lacks_committed_entries(request: &Request) -> bool {
     let previous = request.prev_log_id.map(|id| id.index);
     let committed = request.leader_commit.map(|id| id.index);
@@ -48,7 +48,8 @@ fn lacks_committed_entries(request: &Request) -> bool {
 pub(super) struct Pipeline<S> {
     requests: S,
     envelope: proto::Envelope,
-    /// `None` once the stream has ended. Ending early loses nothing: openraft resends unacknowledged entries.
+    /// The channel into the gRPC call, or `None` once the stream has ended. Ending early loses nothing: openraft
+    /// resends unacknowledged entries.
     outbox: Option<mpsc::UnboundedSender<proto::AppendRequest>>,
     /// The position at which each unanswered request ends, oldest first.
     unanswered: VecDeque<Option<LogId>>,
@@ -94,10 +95,11 @@ impl<S: Stream<Item = Request> + Unpin> Pipeline<S> {
         }
     }
 
-    /// Records that the oldest request was acknowledged up to `matching`, and returns whether openraft may see that.
+    /// Records that the oldest request was acknowledged up to `matching`, and returns whether the acknowledgement may
+    /// be passed on to openraft.
     ///
-    /// It may not while a later request that ends at the same position is unanswered. The reply to that request
-    /// acknowledges the same entries, so withholding this one delays them by at most a round trip.
+    /// It must be withheld while a later request that ends at the same position is unanswered. The reply to that
+    /// request acknowledges the same entries, so withholding this one delays them by at most a round trip.
     pub(super) fn acknowledge(&mut self, matching: Option<LogId>) -> bool {
         self.unanswered.pop_front();
         self.unanswered.front().is_none_or(|end| *end > matching)

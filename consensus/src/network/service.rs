@@ -57,12 +57,12 @@ pub(crate) struct Gate {
     pub(crate) node: NodeId,
     pub(crate) require_peer_identity: bool,
     pub(crate) local: Local,
-    /// Set while this replica does not participate yet.
+    /// Set while this replica is still waiting to participate in the cluster.
     pub(crate) apart: Arc<AtomicBool>,
     pub(crate) blocked_peers: BlockedPeers,
     /// Checks the payloads that a leader proposes.
     pub(crate) observer: Option<Arc<dyn Observer>>,
-    /// How many streams of entries are open.
+    /// The number of open streams on which leaders send entries to this replica.
     pub(crate) streams: watch::Sender<usize>,
     pub(crate) last_heard: LastHeard,
     /// Publishes the term and id of the newest leader to [`Local::newest_leader`].
@@ -103,7 +103,7 @@ pub(crate) struct LastHeard {
 #[derive(Debug, Clone, Copy)]
 struct LastMessage {
     at: Instant,
-    /// Whether the replica has been marked as lost since then.
+    /// Whether the replica has been marked as lost since this message arrived.
     lost: bool,
 }
 
@@ -179,7 +179,7 @@ impl Gate {
         Ok(())
     }
 
-    /// Records that a request of `leader` in `term` is passed to openraft.
+    /// Records that a request from `leader` in `term` is being passed to openraft.
     fn record_leader(&self, term: u64, leader: NodeId) {
         self.newest_leader.send_if_modified(|newest| {
             let before = *newest;

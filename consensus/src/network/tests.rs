@@ -188,7 +188,8 @@ async fn a_leader_whose_proposal_is_refused_is_shunned_and_what_may_be_committed
     service.vote(vote(good(), 2, Some(PEER))).await.unwrap();
 }
 
-/// A sender with this bug makes a follower apply an entry that the later leader has replaced (openraft #2245).
+/// Reproduces openraft #2245: an append whose commit position comes from a later leader would make a follower apply an
+/// entry which that leader has replaced.
 #[tokio::test(start_paused = true)]
 async fn an_append_with_the_commit_of_a_later_leader_is_refused_and_commits_nothing() {
     // Within one term, a higher node id also counts as a later leader.

@@ -34,7 +34,7 @@ const FILE_BYTES_MAX: u64 = (MEMBERSHIP_BYTES_MAX + SNAPSHOT_BYTES_MAX + 1024) a
 const MEMBERSHIP_MAGIC: &[u8; 8] = b"TAMGAMEM";
 const SNAPSHOT_MAGIC: &[u8; 8] = b"TAMGASNP";
 
-/// The contents of the files that could be read.
+/// The contents of a replica's membership and snapshot files, where they exist.
 #[derive(Debug, Default)]
 pub(super) struct StoredMetadata {
     pub(super) membership: Option<StoredMembership>,
@@ -62,8 +62,8 @@ impl MetadataFiles {
         Ok(StoredMetadata { membership, snapshot })
     }
 
-    /// Returns the newest snapshot that the application has reached. If that is the offer, it is saved as the snapshot,
-    /// so that its membership is not lost when the next offer overwrites it.
+    /// Returns the newest snapshot that the application has reached. If that is the one another replica offered, it is
+    /// saved as the current snapshot, so that its membership is not lost when the next offer overwrites it.
     pub(super) async fn adopt_offer_if_reached(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;

@@ -23,7 +23,7 @@ use crate::error::{Fatal, InstallError};
 /// The outcome of a snapshot offer.
 #[derive(Debug)]
 pub(crate) enum OfferOutcome {
-    /// openraft's answer.
+    /// openraft's response to the offered snapshot, to be returned to the leader.
     Answer(SnapshotResponse<TypeConfig>),
     /// The snapshot is not installed yet, for the given reason. The leader should retry.
     Later(String),

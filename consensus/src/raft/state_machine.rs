@@ -44,11 +44,12 @@ pub(crate) struct Signals {
     pub(crate) failed: watch::Sender<Option<Fatal>>,
     /// The position of the snapshot that is being installed.
     pub(crate) installing: watch::Sender<Option<LogPosition>>,
-    /// Set to abort an installation.
+    /// Set to abort a snapshot installation.
     pub(crate) stop: watch::Sender<bool>,
     /// Set once openraft has stopped. Entries that are still unapplied are replayed at the next start.
     pub(crate) over: watch::Sender<bool>,
-    /// Everything that writes for the state machine holds a receiver. Once none is left, there are no more writes.
+    /// Tracks pending writes. Every task that writes for the state machine holds a receiver, so once none is left,
+    /// writing has finished.
     pub(crate) writers: watch::Sender<()>,
 }
 
@@ -66,7 +67,8 @@ impl Default for Signals {
 
 /// Wraps the application with the state that openraft needs.
 pub(crate) struct StateMachine {
-    /// Never locked, only accessed with `get_mut`. The mutex is there so that the application need not be `Sync`.
+    /// The application. The mutex is never locked, only accessed with `get_mut`, and is there so that the application
+    /// need not be `Sync`.
     application: Mutex<Box<dyn Application>>,
     /// The membership history, oldest first. The last one is current; older ones are kept while a snapshot may need
     /// them.
@@ -245,7 +247,7 @@ impl StateMachine {
         Some(Snapshot { meta, snapshot: bytes })
     }
 
-    /// Returns a snapshot without application bytes, which only records how far the log was purged.
+    /// Returns a snapshot without the application's metadata. It only records how far the log was purged.
     fn bare(&self) -> Snapshot {
         let meta = SnapshotMeta { last_log_id: self.known.map(position_to_raft), last_membership: self.membership() };
         Snapshot { meta, snapshot: Bytes::new() }
@@ -364,8 +366,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok(())
     }
 
-    /// Returns the snapshot for a replica that needs purged entries. A snapshot without application bytes is replaced
-    /// as soon as the application can supply a usable one.
+    /// Returns the snapshot for a replica that needs purged entries. A snapshot without the application's metadata is
+    /// replaced as soon as the application can supply a usable one.
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let Some(current) = self.snapshot.get() else { return Ok(None) };
         if !usable(&current)

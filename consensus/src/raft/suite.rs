@@ -44,7 +44,7 @@ impl Application for Plain {
     }
 }
 
-/// The storage backend for a run of the suite.
+/// The storage backend for a run of openraft's storage test suite.
 enum StoreKind {
     Memory,
     Folder { segment_bytes: u64, cache_bytes: usize },

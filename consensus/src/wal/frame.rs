@@ -14,7 +14,8 @@ pub(crate) const fn frame_bytes(body: usize) -> usize {
     (FRAME_HEADER_BYTES + body + 1).next_multiple_of(ALIGN)
 }
 
-/// Turns `out` into a complete frame for `offset` in the segment. `out` must hold space for the header, then the body.
+/// Turns `out` into a complete frame for `offset` in the segment. `out` must contain space for the header, followed by
+/// the body.
 pub(crate) fn seal(seed: u32, offset: u64, number: u64, out: &mut Vec<u8>) {
     debug_assert!(out.len() >= FRAME_HEADER_BYTES);
     let body = out.len() - FRAME_HEADER_BYTES;
@@ -114,7 +115,8 @@ fn complete(seed: u32, segment: &[u8], offset: usize, header: Header) -> Option<
     good.then_some(((header.number, body), end))
 }
 
-/// Returns whether a valid frame starts in `from..to`. A payload cannot imitate one, because the salt is unknown to it.
+/// Returns whether a valid frame starts in `from..to`. A payload cannot imitate a frame, because its author does not
+/// know the segment's checksum salt.
 fn any_frame(seed: u32, segment: &[u8], from: usize, to: usize) -> bool {
     next_good(seed, segment, from, to).is_some()
 }

@@ -48,10 +48,10 @@ pub(crate) struct WalDeps {
     pub(crate) blocking: Arc<dyn BlockingExecutor>,
 }
 
-/// A callback that runs once, when its step is durable or the log has failed.
+/// A callback that runs once, when the queued log operation is durable or the log has failed.
 pub(crate) type Done = Box<dyn FnOnce(Result<(), Fatal>) + Send>;
 
-/// A step queued for the writer.
+/// A log operation (a step) that is queued for the writer.
 pub(super) enum Op {
     Append { entries: Vec<WalEntry>, done: Option<Done> },
     Vote { vote: RaftVote, done: Done },
@@ -64,7 +64,7 @@ pub(super) enum Op {
 pub(super) struct QueuedStep {
     pub(super) step: u64,
     pub(super) op: Op,
-    /// The number of [`WalState::queue_permits`] permits that this step holds.
+    /// The number of [`WalState::queue_permits`] permits that this queued operation holds.
     pub(super) permits: u32,
 }
 
@@ -81,7 +81,7 @@ pub(super) struct WalState {
 
 /// Maximum amount of data queued for the writer, in KiB.
 const QUEUE_KIB_MAX: u32 = 64 * 1024;
-/// Maximum size of the entries in one step. This also bounds the size of a frame.
+/// Maximum size of the entries in one queued append operation. This also bounds the size of a frame.
 pub(super) const STEP_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 impl WalState {
@@ -229,14 +229,14 @@ impl Wal {
         self.wait(wait).await
     }
 
-    /// Records the commit position. It is written with the next step or after a short idle period, since losing it only
-    /// delays a restarted node.
+    /// Records the commit position. It is written with the next log operation or after a short idle period, since
+    /// losing it only delays a restarted node.
     pub(crate) fn save_committed(&self, committed: Option<LogPosition>) -> Result<(), Fatal> {
         self.step(Op::Committed(committed), |view| view.committed = committed)
     }
 
     /// Drops the entries after `after`, without waiting for durability. That is safe: if a crash loses the truncation,
-    /// it also loses all later steps, and the dropped entries were never committed.
+    /// it also loses all later operations, and the dropped entries were never committed.
     pub(crate) fn truncate(&self, after: Option<u64>) -> Result<(), Fatal> {
         if planted::is("truncation-lost") {
             self.shared.view().truncate(after);
@@ -252,7 +252,7 @@ impl Wal {
         self.wait(wait).await
     }
 
-    /// Writes what is queued and stops the writer. Later steps fail.
+    /// Writes what is queued and stops the writer. Later operations fail.
     pub(crate) async fn close(&self) -> Result<(), Fatal> {
         let (done, wait) = waiter();
         self.step(Op::Close { done }, |_| ())?;
@@ -320,7 +320,7 @@ impl Wal {
     }
 }
 
-/// Where an entry was found.
+/// Where an entry can be read from: the in-memory cache or a segment file.
 enum EntrySource {
     Cached(WalEntry),
     Placed(u64, Location),
@@ -375,8 +375,8 @@ impl EntrySource {
     }
 }
 
-/// Splits entries into steps of at most [`STEP_BYTES_MAX`]. Always returns at least one step, and a step is only empty
-/// if `entries` is.
+/// Splits entries into groups of at most [`STEP_BYTES_MAX`], one per append operation. Always returns at least one
+/// group, and a group is only empty if `entries` is.
 fn split(entries: Vec<WalEntry>) -> Vec<Vec<WalEntry>> {
     let mut steps: Vec<Vec<WalEntry>> = vec![Vec::new()];
     let mut bytes = 0;

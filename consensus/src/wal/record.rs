@@ -36,7 +36,7 @@ pub(crate) enum WalRecord {
     Truncate(Option<u64>),
     /// Removes the entries up to and including this one.
     Purge(LogPosition),
-    /// The current vote and marks, repeated in the first frame of each segment.
+    /// The current vote, commit position and purge position, which are repeated in the first frame of each segment.
     Head {
         vote: Option<RaftVote>,
         committed: Option<LogPosition>,

@@ -22,7 +22,7 @@ pub(crate) struct RecoveredLog {
     pub(crate) segments: BTreeMap<u64, WalSegment>,
     /// The sequence number of the segment to append to.
     pub(crate) active: u64,
-    /// The offset in that segment at which to append.
+    /// The offset in the active segment at which to append.
     pub(crate) offset: u64,
     /// Number of the next frame.
     pub(crate) frame: u64,

@@ -107,7 +107,7 @@ pub struct NewIdentity {
 pub enum LogRemedy {
     /// The log is undamaged.
     Nothing,
-    /// This many frames and headers can be fixed in place.
+    /// The log can be repaired in place, by fixing this many frames and headers.
     InPlace(usize),
     /// The log is rewritten to start after `purge`.
     BeginBehind {

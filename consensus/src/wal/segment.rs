@@ -29,7 +29,7 @@ pub(crate) struct SegmentHeader {
     pub(crate) cluster: ClusterId,
     pub(crate) node: NodeId,
     pub(crate) sequence: u64,
-    /// Number of its first frame.
+    /// The number of the segment's first frame.
     pub(crate) first_frame: u64,
     pub(crate) salt: [u8; 8],
     /// The creation time. It is only for people inspecting the file.
@@ -166,7 +166,7 @@ pub(crate) struct Spare {
 }
 
 impl From<WalSegment> for Spare {
-    /// Converts a purged segment. The result must still be zeroed.
+    /// Converts a purged segment into a spare file. The file must still be zeroed.
     fn from(WalSegment { path, file, capacity, .. }: WalSegment) -> Self {
         Self { path, file, capacity }
     }
@@ -223,7 +223,8 @@ fn zero(spare: Spare) -> Result<Spare, WalError> {
     Ok(spare)
 }
 
-/// Takes a purged segment out of the log by renaming it to a spare, which the next start would remove.
+/// Takes a purged segment out of the log by renaming it as a spare file. Leftover spare files are removed at the next
+/// start.
 pub(crate) fn retire(
     disk: &dyn Disk,
     folder: &Path,
@@ -236,7 +237,7 @@ pub(crate) fn retire(
     Ok(WalSegment { path, ..segment })
 }
 
-/// Renames a spare to be the reserve, which is kept across restarts.
+/// Renames a spare file to make it the reserve: the file that is set aside for a full disk and kept across restarts.
 pub(crate) fn reserve(disk: &dyn Disk, folder: &Path, spare: Spare, unique: [u8; 8]) -> Result<Spare, WalError> {
     let path = name_of(folder, RESERVE, unique);
     disk.rename(&spare.path, &path).map_err(io("naming", &path))?;
@@ -245,7 +246,8 @@ pub(crate) fn reserve(disk: &dyn Disk, folder: &Path, spare: Spare, unique: [u8;
     Ok(Spare { path, ..spare })
 }
 
-/// Finds and zeroes the reserve from the previous run. Removes extra reserves and those of the wrong size.
+/// Finds and zeroes the reserve file that the previous run set aside for a full disk. Removes extra reserves and those
+/// of the wrong size.
 pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Result<Option<Spare>, WalError> {
     let mut found = None;
     for name in disk.list(folder).map_err(io("listing", folder))? {

@@ -49,13 +49,14 @@ pub(crate) struct DiskSpace {
 
 /// A request from the writer to the segment pool.
 pub(super) enum PoolRequest {
-    /// Supply a spare of at least `need` bytes now.
+    /// Supply a zero-filled file for the next segment, of at least `need` bytes now.
     Take { need: u64, reply: oneshot::Sender<Result<Spare, WalError>> },
     /// Remove or recycle these purged segments, which are listed oldest first.
     Retire(Vec<WalSegment>),
     /// Reply once all earlier requests are done.
     Finish(oneshot::Sender<()>),
-    /// Reply once all earlier requests are done and, if disk space allows, the spare and the reserve are prepared.
+    /// Reply once all earlier requests are done and, if disk space allows, the next segment's file and the reserve file
+    /// are prepared.
     #[cfg(test)]
     WaitIdle(oneshot::Sender<()>),
 }
@@ -70,7 +71,7 @@ pub(super) struct SegmentPool {
     retired: VecDeque<WalSegment>,
     /// Free bytes at the last measurement.
     free: u64,
-    /// Whether the last attempt to create the spare or the reserve failed for lack of space.
+    /// Whether the last attempt to create the next segment's file or the reserve file failed for lack of space.
     lacks: MissingFiles,
 }
 
@@ -154,7 +155,8 @@ impl SegmentPool {
         Ok(())
     }
 
-    /// Prepares the reserve or the spare if one is missing and disk space allows. Returns whether it created a file.
+    /// Prepares the reserve file or the next segment's file if one is missing and disk space allows. Returns whether it
+    /// created a file.
     async fn fill(&mut self) -> Result<bool, WalError> {
         let (missing, keep) = match (&self.reserve, &self.spare) {
             (None, _) => (Use::Reserve, self.full_bytes()),
@@ -171,7 +173,8 @@ impl SegmentPool {
         Ok(filled)
     }
 
-    /// Returns a spare of at least `need` bytes, falling back to the reserve if necessary.
+    /// Returns a zero-filled file of at least `need` bytes for the next segment. If necessary, uses the reserve file
+    /// that is set aside for a full disk.
     async fn take(&mut self, need: u64) -> Result<Spare, WalError> {
         if let Some(spare) = self.spare.take() {
             if spare.capacity() >= need {
@@ -241,7 +244,7 @@ impl SegmentPool {
         self.measure().await
     }
 
-    /// Adopts the previous run's reserve and zeroes it again, in case that run stopped while using it.
+    /// Adopts the previous run's reserve file and zeroes it again, in case that run stopped while using it.
     async fn adopt_reserve(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let capacity = self.settings.segment_bytes;
@@ -290,7 +293,7 @@ impl SegmentPool {
         }
     }
 
-    /// Free space below which the disk is full.
+    /// Returns the amount of free space, in bytes, below which the disk counts as full.
     const fn full_bytes(&self) -> u64 {
         self.settings.disk_reserve_bytes / 4
     }

@@ -26,7 +26,7 @@ pub(crate) struct Location {
     pub(crate) length: u32,
 }
 
-/// The effect of a durable step on `locations`.
+/// How a log operation changes the entries' disk locations once it is durable.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum LocationChange {
     Entry { index: u64, location: Location },
@@ -86,12 +86,12 @@ impl View {
         self.first == self.next
     }
 
-    /// Returns whether the log has never held an entry, a vote or a mark.
+    /// Returns whether the log has never held an entry, a vote, a commit position or a purge position.
     pub(crate) const fn is_untouched(&self) -> bool {
         self.is_empty() && self.vote.is_none() && self.committed.is_none() && self.purged.is_none()
     }
 
-    /// Indexes of the live entries.
+    /// Returns the index range of the entries that are currently in the log.
     pub(crate) const fn range(&self) -> Range<u64> {
         self.first..self.next
     }
@@ -101,7 +101,7 @@ impl View {
         if self.is_empty() { self.purged } else { self.position(self.next - 1) }
     }
 
-    /// Position of the live entry at `index`.
+    /// Returns the position of the entry at `index`, if it is currently in the log.
     pub(crate) fn position(&self, index: u64) -> Option<LogPosition> {
         if !self.range().contains(&index) {
             return None;
@@ -122,12 +122,12 @@ impl View {
         lasts.into_iter().filter_map(|index| self.position(index)).collect()
     }
 
-    /// Indexes of the live membership entries up to `index`.
+    /// Returns the indexes of the membership entries that are currently in the log, up to `index`.
     pub(crate) fn memberships_up_to(&self, index: u64) -> Vec<u64> {
         self.memberships.range(..=index).copied().collect()
     }
 
-    /// Counts backwards from `upto` how many live entries fit within both `entries_max` and `bytes_max`.
+    /// Returns how many entries, counting backwards from `upto`, fit within both `entries_max` and `bytes_max`.
     pub(crate) fn entries_within(&self, upto: u64, entries_max: u64, bytes_max: u64) -> u64 {
         let mut bytes = 0u64;
         let newest_first = (self.first..self.next.min(upto.saturating_add(1))).rev();
@@ -139,19 +139,19 @@ impl View {
         within.count() as u64
     }
 
-    /// Length of the record of a live entry.
+    /// Returns the length in bytes of the record that stores the entry at `index`.
     fn bytes_of(&self, index: u64) -> u64 {
         let placed = || self.location(index).map_or(0, |location| location.length.into());
         self.cached(index).map_or_else(placed, |entry| entry_record_bytes(entry) as u64)
     }
 
-    /// Number of the last step that was queued.
+    /// Returns the number of the last log operation that was queued.
     #[cfg(feature = "testing")]
     pub(crate) const fn version(&self) -> u64 {
         self.step
     }
 
-    /// Allocates the next step number.
+    /// Allocates the number of the next log operation.
     pub(crate) const fn next_step(&mut self) -> u64 {
         self.step += 1;
         self.step
@@ -166,7 +166,8 @@ impl View {
         }
     }
 
-    /// Appends an entry to the live part. The entry must satisfy [`continues`](Self::continues).
+    /// Appends an entry to the in-memory state, before it is durable. The entry must satisfy
+    /// [`continues`](Self::continues).
     pub(crate) fn append(&mut self, step: u64, entry: WalEntry) {
         let LogPosition { term, leader, index } = entry.position;
         if self.is_empty() {
@@ -183,7 +184,7 @@ impl View {
         self.cache.push_back((step, entry));
     }
 
-    /// Drops the entries after `after` from the live part, or all entries for `None`.
+    /// Drops the entries after `after` from the in-memory state, or all entries for `None`.
     pub(crate) fn truncate(&mut self, after: Option<u64>) {
         let next = after.map_or(self.first, |after| after.saturating_add(1)).max(self.first);
         if next >= self.next {
@@ -201,7 +202,7 @@ impl View {
         }
     }
 
-    /// Drops the entries up to and including `upto` from the live part.
+    /// Drops the entries up to and including `upto` from the in-memory state.
     pub(crate) fn purge(&mut self, upto: LogPosition) {
         if self.purged.is_some_and(|purged| purged.index >= upto.index) {
             return;
@@ -223,7 +224,7 @@ impl View {
         }
     }
 
-    /// Updates the placed part for a record that has become durable.
+    /// Updates the entries' disk locations for a record that has become durable.
     pub(crate) fn place(&mut self, placed: LocationChange) {
         match placed {
             LocationChange::Entry { index, location } => {
@@ -245,7 +246,7 @@ impl View {
         }
     }
 
-    /// Records that all steps up to `step` are durable, and shrinks the cache towards its limit.
+    /// Records that all log operations up to number `step` are durable, and shrinks the cache towards its limit.
     pub(crate) fn mark_durable(&mut self, step: u64) {
         self.placed_step = self.placed_step.max(step);
         while self.cache_bytes > self.cache_bytes_max

@@ -22,12 +22,12 @@ use super::view::{Location, LocationChange};
 use crate::error::Fatal;
 use crate::types::LogPosition;
 
-/// How long a pending commit mark waits for other steps before it is written on its own.
+/// How long a pending commit mark waits for other log operations before it is written on its own.
 const IDLE: Duration = Duration::from_millis(200);
 /// Space reserved for the `Head` record at the start of a segment.
 const HEAD_BYTES_MAX: usize = 128;
 
-/// The durable vote and marks, which are repeated at the start of each segment.
+/// The durable vote, commit position and purge position, which are repeated at the start of each segment.
 #[derive(Debug, Default)]
 struct Marks {
     vote: Option<RaftVote>,
@@ -49,7 +49,7 @@ pub(super) struct WalWriter {
     pool: mpsc::UnboundedSender<PoolRequest>,
 }
 
-/// The records and callbacks of a batch of steps.
+/// The records and callbacks of a batch of log operations.
 #[derive(Default)]
 struct Batch {
     records: Vec<WalRecord>,
@@ -105,7 +105,7 @@ impl WalWriter {
         let _ = finished.await;
     }
 
-    /// Closes the queue and fails `done` and all queued steps with `fatal`.
+    /// Closes the queue and fails `done` and all queued operations with `fatal`.
     fn refuse(mut self, done: Vec<Done>, fatal: &Fatal) {
         self.shared.queue_permits.close();
         self.steps.close();
@@ -116,7 +116,7 @@ impl WalWriter {
         batch.done.into_iter().for_each(|done| done(Err(fatal.clone())));
     }
 
-    /// Waits for a step and then takes all queued steps, up to a frame's worth.
+    /// Waits for a log operation and then takes all queued ones, up to as many as fit in a frame.
     ///
     /// Returns an empty list when a pending commit mark should be written on its own, and `None` when all handles are
     /// gone and nothing is left to write.
@@ -142,8 +142,8 @@ impl WalWriter {
         Some(queued)
     }
 
-    /// Converts steps into records. A commit mark is only included if a frame is being written anyway, or if the log is
-    /// idle or closing.
+    /// Converts queued operations into records. A commit mark is only included if a frame is being written anyway, or
+    /// if the log is idle or closing.
     fn batch(&mut self, queued: Vec<QueuedStep>) -> Batch {
         let idle = queued.is_empty();
         let mut batch = Batch::default();
@@ -224,7 +224,7 @@ impl WalWriter {
         Ok(())
     }
 
-    /// Updates the view and the marks with the records of a durable frame.
+    /// Updates the log's in-memory state and the durable vote and positions with the records of a durable frame.
     fn place(&mut self, records: Vec<WalRecord>, places: Vec<Location>, last_step: u64) {
         let mut highest = None;
         let mut view = self.shared.view();
@@ -309,7 +309,8 @@ impl WalWriter {
 }
 
 impl Batch {
-    /// Adds a step to the batch. A commit mark is returned instead, because the caller handles it separately.
+    /// Adds a queued operation to the batch. A commit mark is returned instead, because the caller handles it
+    /// separately.
     fn take(&mut self, queued: QueuedStep) -> Option<Option<LogPosition>> {
         self.last_step = queued.step;
         self.permits = self.permits.saturating_add(queued.permits);

@@ -31,7 +31,7 @@ pub enum CardError {
     /// A field has an invalid value.
     #[error("{0}")]
     Content(&'static str),
-    /// A proof that does not verify: the card's author does not have this key.
+    /// A proof of possession does not verify, so the card's author does not have this key.
     #[error(
         "the {key} key of {holder} did not sign this card: whoever made it does not have the key, or the card was altered"
     )]
@@ -59,16 +59,16 @@ pub struct NodeCard {
     pub log_key: PublicKey,
     /// The key that signs promises and refusals.
     pub promise_key: PublicKey,
-    /// The key that signs batches.
+    /// The key that signs the batches of records that the node proposes.
     pub batch_key: PublicKey,
-    /// SubjectPublicKeyInfo of its TLS key, hexadecimal DER.
+    /// The SubjectPublicKeyInfo of the node's TLS key, as hex-encoded DER.
     pub tls_spki: String,
-    /// `host:port` at which other nodes reach it. Cards of earlier versions have none.
+    /// The `host:port` at which other nodes reach this node. Cards of earlier versions have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
-    /// A proof of possession for each key, in the order above, except the TLS key.
+    /// Proofs of possession for the cosigner, log, promise and batch keys, in that order.
     pub proofs: Vec<Signature>,
-    /// ECDSA (P-256, SHA-256) by the TLS key, hexadecimal DER.
+    /// The proof of possession for the TLS key: an ECDSA signature (P-256, SHA-256), as hex-encoded DER.
     pub tls_proof: String,
 }
 

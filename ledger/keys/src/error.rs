@@ -37,7 +37,7 @@ pub enum KeyFileError {
     Content {
         /// The file's path.
         path: PathBuf,
-        /// The purpose of the key that it should hold.
+        /// The purpose of the key that the file should hold.
         purpose: Purpose,
     },
     /// The file does not contain a holder's share key.

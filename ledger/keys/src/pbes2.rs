@@ -19,9 +19,9 @@ use zeroize::Zeroizing;
 
 use crate::passphrase::Passphrase;
 
-/// Ed25519 (RFC 8410).
+/// The object identifier for Ed25519 (RFC 8410).
 const ED25519: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.101.112");
-/// Plain data (`id-data`, RFC 5652): marks a stored PIN or a symmetric key.
+/// The object identifier for plain data (`id-data`, RFC 5652). It marks a stored PIN or a symmetric key.
 const DATA: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.2.840.113549.1.7.1");
 /// The DER header of the 32-byte octet string nested in the private key field (RFC 8410 §7).
 const SEED_HEAD: [u8; 2] = [0x04, 0x20];
@@ -30,7 +30,7 @@ const BLOCK_SIZE: u16 = 8;
 const PARALLELIZATION: u16 = 5;
 /// The most memory that a file's scrypt parameters may require, in bytes (128 · N · r).
 const SCRYPT_BYTES_MAX: u64 = 256 << 20;
-/// The maximum number of passes over that memory (scrypt's p).
+/// The maximum number of passes that a file may require scrypt to make over its memory (scrypt's p).
 const SCRYPT_PASSES_MAX: u16 = 16;
 /// The maximum iteration count for PBKDF2, the older derivation that OpenSSL may have used.
 const PBKDF2_ROUNDS_MAX: u32 = 10_000_000;

@@ -8,12 +8,12 @@ use tamga_author::registry::{PersonalNumber, RegistryError};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
-/// How long an instance may stay silent before the next one is asked as well.
+/// How long a registry instance may stay silent before the next one is asked as well.
 const ASK_NEXT_AFTER: Duration = Duration::from_millis(1_500);
-/// How long to wait for the other instances once one has answered without an attestation.
+/// How long to wait for the other registry instances once one has answered without an attestation.
 const SECOND_OPINION_WITHIN: Duration = Duration::from_secs(3);
 
-/// An [`Attestor`] that returns the first attestation from any of several instances.
+/// An [`Attestor`] that returns the first attestation from any of several registry instances.
 ///
 /// It starts with the instance that attested last. A voter is only reported as not listed, and a device as refused,
 /// after the other instances have been asked too, because one instance may have missed an amendment or a new key.
@@ -24,7 +24,7 @@ pub struct RegistryFailover {
 }
 
 impl RegistryFailover {
-    /// Creates an attestor that tries the instances in this order.
+    /// Creates an attestor that tries the registry instances in the given order.
     #[must_use]
     pub fn new(instances: Vec<Arc<dyn Attestor>>) -> Self {
         Self { instances, preferred: AtomicUsize::new(0) }
@@ -136,7 +136,7 @@ mod tests {
         RegistryFailover::new(instances.iter().map(|instance| Arc::new(*instance) as Arc<dyn Attestor>).collect())
     }
 
-    /// Asks as the desk does, which gives up after eight seconds.
+    /// Requests an attestation with the same eight-second timeout that the desk uses.
     async fn ask(failover: &RegistryFailover) -> Behaviour {
         let request = AttestationRequest { unit: UnitId { station: 1, unit: 1 }, device: KeyId([0; 16]), method: 4 };
         let number = "10000000000001".parse().unwrap();

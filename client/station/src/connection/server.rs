@@ -60,7 +60,8 @@ pub enum ServerError {
 /// A server that issues attestations to devices.
 pub struct RegistryServer<A> {
     service: AttestationService<A>,
-    /// The cards by their TLS keys, or `None` if the ledger alone decides which devices may ask.
+    /// The devices' cards, keyed by TLS key digest, or `None` if the ledger alone decides which devices may send
+    /// requests.
     cards: Option<BTreeMap<Digest, Arc<StationCard>>>,
     tls: TlsAcceptor,
     metrics: ServerMetrics,
@@ -100,7 +101,7 @@ impl RegistryServer<LedgerRegistry> {
 }
 
 impl<A: RegistryAdapter + 'static> RegistryServer<A> {
-    /// Creates a rehearsal's server for these devices, which does not consult the ledger.
+    /// Creates a rehearsal server that serves only the given devices and does not consult the ledger.
     ///
     /// # Errors
     /// [`ServerError`] if the election is not a rehearsal or the TLS key is unusable.
@@ -155,8 +156,8 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         self
     }
 
-    /// Sets whether a rehearsal with cards refuses unsigned requests. All other servers always refuse them, and an
-    /// invalid signature is never accepted.
+    /// Sets whether a rehearsal server with a list of device cards refuses unsigned requests. All other servers always
+    /// refuse them, and an invalid signature is never accepted.
     #[must_use]
     pub const fn with_signatures_required(mut self, required: bool) -> Self {
         self.service.requires_signatures = required;

@@ -16,7 +16,7 @@ use tamga_ledger::kinds::{AttestedVoter, HolderClass};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::clock::Clock;
 
-/// The registry and the conditions under which it answers.
+/// The registry's attestation service, with the settings that decide which requests it answers.
 pub(super) struct AttestationService<A> {
     pub(super) voters: A,
     pub(super) signer: AttestationSigner,
@@ -28,8 +28,8 @@ pub(super) struct AttestationService<A> {
     pub(super) is_strict: bool,
     pub(super) requires_signatures: bool,
     pub(super) requests_per_minute: NonZeroU32,
-    /// Keyed by device and by whether the request was signed. The two are separate so that someone who has copied only
-    /// the TLS key cannot use up the budget of a station that signs.
+    /// The rate limits, keyed by device and by whether the request was signed. The two are separate so that someone who
+    /// has copied only the TLS key cannot use up the budget of a station that signs.
     pub(super) budgets: Mutex<HashMap<(KeyId, bool), RequestBudget>>,
 }
 
@@ -48,7 +48,7 @@ pub(super) enum Rejection {
 }
 
 impl Rejection {
-    /// Returns the label under which the request is counted.
+    /// Returns the metrics label under which the request is counted.
     pub(super) const fn label(self) -> &'static str {
         match self {
             Self::Malformed => "malformed",
@@ -62,7 +62,8 @@ impl Rejection {
 }
 
 impl IntoResponse for Rejection {
-    /// The texts are fixed. A parser's message could repeat the personal number, and a gateway could log it.
+    /// Builds an HTTP response with a fixed text. A parser's message could repeat the personal number, and a gateway
+    /// could log it.
     fn into_response(self) -> Response {
         let forbidden = |reason: &'static str| (StatusCode::FORBIDDEN, reason).into_response();
         match self {
@@ -147,7 +148,8 @@ impl<A: RegistryAdapter> AttestationService<A> {
         }
     }
 
-    /// Returns whether the request is signed.
+    /// Verifies the request's signature, and returns whether it has one. Fails if the signature is invalid or stale, or
+    /// is required but missing.
     fn check_signature(
         &self,
         key: &PublicKey,

@@ -14,7 +14,7 @@ use tamga_ledger::sign;
 pub(super) const TIME_HEADER: &str = "tamga-time";
 /// The header with the Ed25519 signature, in hexadecimal.
 pub(super) const SIGNATURE_HEADER: &str = "tamga-signature";
-/// How far the signed time may be from the registry's.
+/// How far a request's signing time may differ from the registry's clock.
 const CLOCK_TOLERANCE_MS: u64 = 60_000;
 const DOMAIN: &[u8] = b"tamga/registry-request/v1\n";
 
@@ -23,7 +23,7 @@ const DOMAIN: &[u8] = b"tamga/registry-request/v1\n";
 pub(super) enum SignatureStatus {
     Absent,
     Invalid,
-    /// Genuine, but made for another time: a replay, or a station whose clock is wrong.
+    /// The signature is genuine, but its time is too far off. The request is a replay, or the station's clock is wrong.
     Stale,
     Valid,
 }

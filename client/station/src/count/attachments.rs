@@ -15,11 +15,11 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 
-/// How often a record is offered to nodes that reject it. A node that has not applied the protocol yet rejects its
+/// How many times a record is sent to nodes that reject it. A node that has not applied the protocol yet rejects its
 /// proofs, so the first rejections are not final.
 const REJECTIONS_MAX: u8 = 5;
 
-/// A ProtocolNotice or a CellProof, from its draft to its verdict.
+/// A record that accompanies a protocol (a protocol notice or a cell proof), tracked from its draft to its verdict.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(super) struct Attachment {
@@ -29,7 +29,7 @@ pub(super) struct Attachment {
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     record: Vec<u8>,
-    /// The shares, encrypted for the holders. They are dropped with the record.
+    /// The shares, encrypted for the holders. They are dropped once the ledger has accepted the record.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     ciphertexts: Vec<u8>,
@@ -37,7 +37,7 @@ pub(super) struct Attachment {
     author: Option<KeyId>,
     #[n(4)]
     sequence: u64,
-    /// The constituency and commitment of each cell that it proves. Empty for a notice.
+    /// The constituency and commitment of each cell that this record proves. Empty for a protocol notice.
     #[n(5)]
     cells: Vec<(u32, Commitment)>,
     #[n(6)]
@@ -46,10 +46,10 @@ pub(super) struct Attachment {
     is_accepted: bool,
     #[n(8)]
     rejections: u8,
-    /// The reason for the last rejection, in English.
+    /// The reason, in English, why the nodes last rejected this record.
     #[n(9)]
     reason: String,
-    /// Whether the ledger has upheld a holder's complaint about it.
+    /// Whether the ledger has upheld a holder's complaint about this cell proof.
     #[n(10)]
     has_complaint: bool,
 }
@@ -104,13 +104,13 @@ impl Attachment {
     }
 }
 
-/// How far the proofs of a protocol's hidden cells have got.
+/// The status of the cell proofs for a protocol's hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ProofStatus {
     /// The protocol has no hidden ballots.
     NotNeeded,
-    /// The proofs wait for signatures, for the protocol or for a connection.
+    /// The proofs have not been recorded yet. They are waiting for signatures, for the protocol or for a connection.
     Pending,
     /// The ledger has a proof of every hidden cell.
     Recorded,
@@ -123,7 +123,7 @@ pub enum ProofStatus {
 }
 
 impl ProofStatus {
-    /// Whether the members have to sign a new proof. Until they do, the hidden ballots are in no total.
+    /// Whether the members have to sign a new proof. Until they do, the hidden ballots are left out of all totals.
     #[must_use]
     pub const fn needs_new_proof(&self) -> bool {
         matches!(self, Self::Missing | Self::Rejected(_) | Self::Complaint)
@@ -160,7 +160,7 @@ impl Count {
         }
     }
 
-    /// Returns the number of attachments, which changes whenever a new proof is signed.
+    /// Returns the number of protocol notices and cell proofs, which changes whenever a new proof is signed.
     pub(crate) fn attachment_count(&self) -> usize {
         self.attachments().len()
     }
@@ -169,12 +169,12 @@ impl Count {
         self.attachments.as_deref().unwrap_or_default()
     }
 
-    /// Returns the attachments that have no final outcome yet.
+    /// Returns the protocol notices and cell proofs that have no final outcome yet.
     pub(super) fn pending_attachments(&self) -> impl Iterator<Item = &Attachment> {
         self.attachments().iter().filter(|attachment| attachment.is_pending())
     }
 
-    /// Returns the proofs that outlive this draft, because the ledger has them.
+    /// Returns the cell proofs that the ledger has accepted. They are kept when the draft protocol is discarded.
     pub(super) fn accepted_proofs(&self) -> Option<Vec<Attachment>> {
         let accepted = self.attachments().iter().filter(|attachment| attachment.is_proof() && attachment.is_accepted);
         Some(accepted.cloned().collect::<Vec<_>>()).filter(|accepted| !accepted.is_empty())
@@ -190,7 +190,7 @@ impl Count {
         self.attachments.iter_mut().flatten().find(|attachment| attachment.id == *id)
     }
 
-    /// Signs the pending attachments, and returns the signatures by record id.
+    /// Signs the pending protocol notices and cell proofs, and returns the signatures by record id.
     pub(super) fn sign_attachments(&self, signer: &dyn Signer) -> Result<Vec<(RecordId, Share)>, AuthorError> {
         let key = signer.public_key();
         let unsigned = self.pending_attachments().filter(|one| one.signatures.iter().all(|signed| signed.key != key));
@@ -205,7 +205,7 @@ impl Count {
         }
     }
 
-    /// Counts a node's rejection of an attachment.
+    /// Records that a node rejected a protocol notice or cell proof.
     pub(super) fn reject_attachment(&mut self, id: &RecordId, reason: String) {
         if let Some(attachment) = self.attachment_mut(id) {
             attachment.rejections = attachment.rejections.saturating_add(1);
@@ -213,7 +213,8 @@ impl Count {
         }
     }
 
-    /// Applies the ledger's verdict if it is about one of the attachments. This is idempotent.
+    /// Applies the ledger's verdict if it is about this protocol's notice or one of its cell proofs. This is
+    /// idempotent.
     pub(crate) fn apply_attachment_verdict(&mut self, id: &RecordId, judged: &Judgement) {
         let Some(attachment) = self.attachment_mut(id) else { return };
         match &judged.verdict {
@@ -227,7 +228,7 @@ impl Count {
         attachment.ciphertexts = Vec::new();
     }
 
-    /// Applies an accepted record if it is a complaint about one of the proofs.
+    /// Applies an accepted record if it is a share complaint about one of this protocol's cell proofs.
     pub(crate) fn apply_complaint(&mut self, record: &Record) {
         if record.kind == Kind::ShareComplaint as u16
             && let Ok(complaint) = ShareComplaint::from_bytes(&record.body)
@@ -237,7 +238,8 @@ impl Count {
         }
     }
 
-    /// Returns the highest sequence number that `author` has in the protocol and its attachments, or 0.
+    /// Returns the highest sequence number that `author` has used for the protocol, its notice or its cell proofs, or
+    /// 0.
     pub(crate) fn last_sequence(&self, author: &KeyId) -> u64 {
         let protocol = self.decode_draft().map(|draft| (draft.record().author_key(), draft.record().sequence));
         let attached = self.attachments().iter().map(|attachment| (attachment.author, attachment.sequence));

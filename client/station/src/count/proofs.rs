@@ -45,7 +45,8 @@ impl Desk {
         Ok(drafts.iter().map(Attachment::from_draft).collect())
     }
 
-    /// Proves these cells, and gives each record a sequence number that other machines will not use.
+    /// Drafts the proofs of the given hidden cells, and gives each record a sequence number that other machines will
+    /// not use.
     fn draft_proofs(
         &self,
         signers: &[PublicKey],
@@ -94,7 +95,7 @@ impl Desk {
         self.send_attachments().await
     }
 
-    /// Sends the notice while the protocol waits for the embargo, and the proofs once the ledger has the protocol.
+    /// Sends the protocol notice during the embargo, and the cell proofs once the ledger has the protocol.
     pub(super) async fn send_attachments(&self) -> Result<(), DeskError> {
         let Some(count) = self.day().count.filter(|count| count.is_signed()) else { return Ok(()) };
         let is_held = count.leaf.is_none() && self.node_time_ms() < self.embargo_end_ms();
@@ -109,7 +110,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Passes an attachment to the spool unless it is there already. Returns the reason if the nodes rejected it.
+    /// Queues a protocol notice or cell proof for delivery, unless it is queued already. Returns the reason if the
+    /// nodes rejected it.
     async fn send_attachment(&self, attachment: &Attachment) -> Result<Option<String>, DeskError> {
         let spooled = self.device().stages().into_iter().find(|waiting| waiting.record == attachment.id);
         match (spooled.map(|waiting| waiting.stage), attachment.submission()) {
@@ -125,7 +127,8 @@ impl Desk {
         }
     }
 
-    /// Returns the number of proofs that the signed protocol needs and that are not in the spool or the ledger.
+    /// Returns the number of proofs that the signed protocol needs and that are neither queued for delivery nor in the
+    /// ledger.
     pub(crate) fn proofs_not_sent(&self) -> usize {
         let Some(count) = self.day().count.filter(|count| self.has_rules_4() && count.is_signed()) else { return 0 };
         let spooled = self.device().waiting();
@@ -134,7 +137,7 @@ impl Desk {
     }
 }
 
-/// Returns the openings of the cells whose proofs have a status that `is_wanted` accepts.
+/// Returns the commitment openings of the hidden cells whose proofs have a status that `is_wanted` accepts.
 fn select_openings(count: &Count, openings: &[Opening], is_wanted: impl Fn(&ProofStatus) -> bool) -> Vec<Opening> {
     let status =
         |opening: &Opening| count.cell_status(opening.constituency, &commit(&opening.counts, &opening.blinding));

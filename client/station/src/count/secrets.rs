@@ -17,12 +17,13 @@ use zeroize::Zeroizing;
 
 const SEED: &str = "unit.seed";
 const ENCRYPTED_SEED: &str = "unit.seed.encrypted";
-/// Associated data that keeps the encrypted seed apart from other files for the device's key.
+/// Associated data that distinguishes the encrypted seed from other files that are encrypted to the device's key.
 const SEED_CONTEXT: &[u8] = b"tamga-unit-seed/v1";
 const SEED_BYTES_MAX: u64 = 256;
 const HOLDERS_BYTES_MAX: u64 = 64 * 1024;
 
-/// The file names of the part and of its pending correction, either encrypted or in the clear.
+/// The names of the files that open a protocol's commitments: one for the current protocol and one for a pending
+/// correction. Encrypted and unencrypted files have different names.
 struct PartNames {
     current: &'static str,
     next: &'static str,
@@ -37,13 +38,14 @@ fn invalid(file: &str, error: impl std::fmt::Display) -> io::Error {
 
 impl Desk {
     /// Reads the holders that were installed in the station's folder. A damaged file is an error, so that the station
-    /// never falls back to writing its part in the clear.
+    /// never falls back to writing the openings of its hidden cells unencrypted.
     pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
         let Some(bytes) = self.read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else { return Ok(None) };
         serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
     }
 
-    /// Returns the unit's seed, creating it on first use. A seed that staff have copied into the folder takes priority.
+    /// Returns the secret seed of the unit's commitments, creating it on first use. A seed that staff have copied into
+    /// the folder takes priority.
     pub(super) fn unit_seed(&self, encrypt: bool) -> io::Result<UnitSeed> {
         let mut bytes = Zeroizing::new([0; 32]);
         let key = OpeningKey::from_record_key(&self.key);
@@ -65,7 +67,8 @@ impl Desk {
         Ok(UnitSeed::new(*bytes))
     }
 
-    /// Writes a new draft's part. Removes an earlier draft's part if it was stored the other way (encrypted or not).
+    /// Writes the file that opens a new draft protocol's commitments. Removes an earlier draft's file if one of the two
+    /// is encrypted and the other is not.
     pub(super) fn write_part(
         &self,
         part: &Part,
@@ -83,13 +86,14 @@ impl Desk {
         self.remove_if_present(name(CLEAR))
     }
 
-    /// Removes the part of a correction that the members have abandoned.
+    /// Removes the file that opens the commitments of a correction which the members have abandoned.
     pub(super) fn discard_next_part(&self) -> io::Result<()> {
         self.remove_if_present(CLEAR.next)?;
         self.remove_if_present(SEALED.next)
     }
 
-    /// Replaces the part with that of an accepted correction. It is safe to repeat after a crash.
+    /// Replaces the file that opens the protocol's commitments with the file of an accepted correction. It is safe to
+    /// repeat after a crash.
     pub(super) fn promote_next_part(&self) -> io::Result<()> {
         let files = self.disk().list(self.folder())?;
         for (names, other) in [(CLEAR, SEALED), (SEALED, CLEAR)] {

@@ -16,7 +16,7 @@ use tamga_ledger::sign::Signer;
 const AFTER_EMBARGO_MS: u64 = 60_000;
 
 impl Desk {
-    /// Drafts the record for these members to sign. The first signer is its author.
+    /// Drafts the protocol record for these members to sign. The first signer is its author.
     ///
     /// Under rules version 4, the proofs of its hidden counts are drafted with it. Under earlier versions, the openings
     /// of those counts are written to disk before the draft is stored.
@@ -121,7 +121,7 @@ impl Desk {
         self.embargo_end_ms().saturating_add(AFTER_EMBARGO_MS)
     }
 
-    /// Whether there is a signed protocol that has not been passed to the device yet.
+    /// Whether there is a signed protocol that has not been queued for delivery yet.
     pub(crate) fn has_unsent_protocol(&self) -> bool {
         let count = self.day().count.filter(|count| count.is_signed() && count.leaf.is_none());
         count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
@@ -148,7 +148,8 @@ impl Desk {
         Ok(Some(outcome))
     }
 
-    /// Once a correction is in the ledger, replaces the earlier protocol's part with the correction's.
+    /// Once a correction is in the ledger, replaces the file that opens the earlier protocol's commitments with the
+    /// correction's file.
     pub(crate) fn promote_corrected_part(&self) -> io::Result<()> {
         // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
         let journal = self.journal();

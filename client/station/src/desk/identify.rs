@@ -257,7 +257,7 @@ impl Desk {
     }
 }
 
-/// Returns the answer that follows from an earlier visit, or `None` if the ledger must be asked again.
+/// Returns the desk's answer for a voter based on their earlier visit, or `None` if the ledger must be asked again.
 fn answer_from_visit(visit: &Visit) -> Option<DeskAnswer> {
     let Visit { at_ms, constituency, .. } = *visit;
     match visit.progress() {

@@ -150,7 +150,8 @@ impl Desk {
         }
     }
 
-    /// Applies to the journal the verdicts of records that still await receipts, such as those stored while offline.
+    /// Updates the station journal with the verdicts on records that still await receipts, such as those stored while
+    /// offline.
     pub(super) fn apply_pending_verdicts(&self) -> io::Result<()> {
         let stages = self.device.stages();
         self.journal().update(|day| {

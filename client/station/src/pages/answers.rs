@@ -11,12 +11,13 @@ use std::sync::{MutexGuard, PoisonError};
 use tamga_author::registry::PersonalNumber;
 use tamga_platform::entropy::random_bytes;
 
-/// How many answers are remembered. A page with an older one can change nothing.
+/// How many of the desk's answers are remembered. A browser page that shows an older answer can no longer change
+/// anything.
 const ANSWERS_MAX: usize = 8;
-/// How many trailing digits of the personal number label an answer.
+/// How many trailing digits of the personal number are shown with the desk's answer, to tell voters apart.
 const LABEL_DIGITS: usize = 3;
 
-/// The state of an answer's ballot, as the clerk or the device has reported it.
+/// Whether a voter's ballot was handed out, as reported by the clerk or the identification device.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum BallotState {
     Unconfirmed,
@@ -41,7 +42,7 @@ pub(super) struct LoggedAnswer {
     /// The answer's serial number, counted from 1 since the program started.
     pub(super) serial: u64,
     pub(super) at_ms: u64,
-    /// The last digits of the personal number; empty if the input was not one.
+    /// The last digits of the personal number; empty if the input was not a personal number.
     pub(super) last_digits: String,
     pub(super) answer: DeskAnswer,
     pub(super) state: BallotState,
@@ -143,8 +144,8 @@ impl PageState {
         }
     }
 
-    /// Records whether the voter of this answer has the ballot, and returns whether the answer now says so. Nothing
-    /// changes if the answer is unknown or no longer controls the ballot.
+    /// Records whether the ballot was handed out to the voter whom answer `id` is about, and returns whether the logged
+    /// answer now agrees. Nothing changes if the answer is unknown or can no longer be used to report on the ballot.
     pub(super) async fn record_ballot(&self, id: &str, handed_out: bool) -> Result<bool, DeskError> {
         // Wait for any identification in progress first: it may supersede this answer.
         let mut last_announced = self.desk().last_announced.lock().await;

@@ -135,7 +135,8 @@ fn elsewhere_notice(day: &Day, language: Language) -> Option<String> {
     })
 }
 
-/// Renders the running balance, which the ballot boxes and the printer should match.
+/// Renders the running totals of admitted voters and issued ballots, which the ballot boxes and the printer should
+/// match.
 fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
     let [own, other] = day.admitted();
     let due = day.due();
@@ -251,7 +252,8 @@ async fn post_setup(
     respond_to_form(&site, language, setup::sign_form(&site, &fields, language).await)
 }
 
-/// Responds to a form that is not a phase report: redirects on success, or shows the page with the error.
+/// Responds to a submitted form other than a report of a unit's phase (such as opening or closing): redirects on
+/// success, or shows the page with the error.
 fn respond_to_form(site: &PageState, language: Language, result: Result<(), String>) -> Response {
     match result {
         Ok(()) => Redirect::to(&format!("/{}/day", language_code(language))).into_response(),

@@ -41,7 +41,7 @@ enum Method {
 
 #[derive(Serialize)]
 struct IdentifyResponse {
-    /// Names this answer in a later request about the ballot.
+    /// The id of this response. The device quotes it when it reports whether the ballot was handed out.
     id: String,
     answer: &'static str,
     /// Whether a ballot is to be printed and handed out.
@@ -50,7 +50,7 @@ struct IdentifyResponse {
     text: Texts,
 }
 
-/// The headline and the reason in each language, for the device's display.
+/// The headline and the explanation of the desk's answer in each language, for the device's display.
 #[derive(Serialize)]
 struct Texts {
     ky: [String; 2],
@@ -74,7 +74,8 @@ async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Id
 #[serde(deny_unknown_fields)]
 struct Ballot {
     handed_out: bool,
-    /// The id of the answer that this refers to. Defaults to the voter whom the device identified last.
+    /// The id of the identification response that this report refers to. Defaults to the voter whom the device
+    /// identified last.
     id: Option<String>,
 }
 

@@ -47,7 +47,7 @@ async fn script() -> Response {
 struct Fields {
     #[serde(default)]
     number: String,
-    /// The id of the answer that the page shows; empty if it shows none. A request without this field means the
+    /// The id of the desk's answer that the page shows; empty if it shows none. A request without this field means the
     /// current answer.
     answer: Option<String>,
 }

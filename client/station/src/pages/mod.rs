@@ -60,7 +60,7 @@ pub struct SitePlan {
     pub disk: Arc<dyn Disk>,
     /// The language of the first page.
     pub language: Language,
-    /// The address of the public site (`http://host:port`), for the code on the printed protocol.
+    /// The address of the public site (`http://host:port`), for the QR code on the printed protocol.
     pub site: Option<String>,
     /// The browser's access token, which is part of the start URL: 32 random bytes, new for each run.
     pub browser_token: String,
@@ -84,7 +84,7 @@ struct PageState {
 struct Notices {
     /// The last signed report and its outcome.
     signed: Option<(Phase, ReportOutcome)>,
-    /// The ledger's remark about the protocol, if any.
+    /// The notice to show after the last protocol form, if any. It lists the flags that the ledger raised.
     remark: Option<String>,
 }
 

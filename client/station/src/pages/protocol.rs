@@ -31,7 +31,8 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/{language}/protocol/print", get(print))
 }
 
-/// Serves the live validation script. Without it, relations are checked once a member submits all figures.
+/// Serves the live validation script. Without it, the protocol's control relations are only checked when a member
+/// submits all figures.
 async fn script() -> Response {
     ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], include_str!("protocol.js")).into_response()
 }
@@ -41,7 +42,7 @@ fn field_name(field: Field) -> String {
     format!("f{}-{}", field.constituency, field.place)
 }
 
-/// Returns the sheet selected by the form fields or query parameters.
+/// Returns the protocol layout selected by the submitted fields or query parameters.
 pub(super) fn sheet<'a>(site: &'a PageState, params: &Fields) -> Option<Sheet<'a>> {
     let also = params.get("also").map_or("", String::as_str);
     let also: Vec<u32> =
@@ -58,7 +59,7 @@ async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Quer
     render_page(&site, language, "/protocol", &render_current_step(&site, language, &params, notice))
 }
 
-/// Renders the next step of the workflow.
+/// Renders the next step of entering and signing the protocol.
 fn render_current_step(
     site: &PageState,
     language: Language,
@@ -136,7 +137,7 @@ fn positions(constituency: &Constituency, language: Language) -> Vec<String> {
     names.chain([language.say("Against all").to_owned(), language.say("Invalid ballots").to_owned()]).collect()
 }
 
-/// Renders a field with its label, and a message if a relation does not hold.
+/// Renders a field with its label, and a message if its figure breaks a control relation.
 fn render_field(
     (field, title): (Field, &str),
     value: Option<String>,
@@ -258,7 +259,8 @@ fn render_sheet_choices(site: &PageState, language: Language, sheet: &Sheet<'_>,
     }
 }
 
-/// Renders the fields on which the two members disagree, or that break a relation, for rechecking against the paper.
+/// Renders the fields on which the two members disagree, or that break a control relation, for rechecking against the
+/// paper.
 fn render_reconciliation(language: Language, sheet: &Sheet<'_>, count: &Count, sent: Option<&Fields>) -> Markup {
     let open = count.unresolved_fields();
     let figures = count.figures();

@@ -137,7 +137,7 @@ impl ReportForm<'_> {
     }
 }
 
-/// Renders the checkbox for signing despite a warning. It keeps its state if signing fails, since otherwise the same
+/// Renders the checkbox for signing despite a warning. It stays ticked if signing fails, since otherwise the same
 /// warning would stop the members again.
 fn render_override(sheet: &ReportForm<'_>, name: &str, text: &str) -> Markup {
     let ticked = sheet.typed.is_some_and(|typed| typed.contains_key(name));
@@ -299,7 +299,8 @@ fn render_balance(sheet: &ReportForm<'_>) -> Markup {
     sheet.form(sheet.language.say("Report the balance"), &html! { (sheet.figures()) (render_figures_override(sheet)) })
 }
 
-/// Renders the override for seal or serial numbers that differ from earlier ones, after a failed submission.
+/// Renders the "sign anyway" checkbox for seal or serial numbers that differ from earlier ones. It only appears after a
+/// failed submission.
 fn render_numbers_override(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     html! {
         @if sheet.typed.is_some() && day.named_before(sheet.phase).is_some() {
@@ -308,7 +309,7 @@ fn render_numbers_override(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     }
 }
 
-/// Renders the override for figures that do not add up, after a failed submission.
+/// Renders the "sign anyway" checkbox for figures that do not add up. It only appears after a failed submission.
 fn render_figures_override(sheet: &ReportForm<'_>) -> Markup {
     html! {
         @if sheet.typed.is_some() {
@@ -435,7 +436,8 @@ fn voters_who_left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> 
     left.map(ballot).collect()
 }
 
-/// Whether a report can come next, as [`render_report_forms`] offers it and the ledger judges it.
+/// Whether a report of this phase may be the unit's next one. This matches both [`render_report_forms`] and the
+/// ledger's rules.
 fn can_follow(kind: Phase, day: &Day) -> bool {
     match kind {
         Phase::Open => !day.has_begun(),

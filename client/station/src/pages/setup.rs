@@ -14,14 +14,15 @@ use tamga_words::{Language, say};
 
 const SCANNER_FAILED: &str = "scanner_failed";
 const UNUSED: &str = "unused";
-/// Distinguishes the separate form's fields from those of the reports, which use the numbers of phases.
+/// The number that distinguishes the fields of the scanner and mobile box form from those of the report forms, which
+/// use their phase numbers.
 const FORM: u8 = 100;
 
 fn box_field(unit: UnitId) -> String {
     format!("box{}", unit.unit)
 }
 
-/// Returns the title of a setup in the list of reports.
+/// Returns the title that the list of reports shows for a `UnitSetup` record, such as "Mobile box 2 was not used".
 pub(super) fn title(unit: u32, setup: Setup, language: Language) -> String {
     match setup {
         Setup::Scanner => say!(language, "Unit {unit} has a ballot scanner", unit),
@@ -31,7 +32,8 @@ pub(super) fn title(unit: u32, setup: Setup, language: Language) -> String {
     }
 }
 
-/// Renders the questions. `typed` holds the values of a failed submission.
+/// Renders the questions about a failed scanner and unused mobile boxes. `typed` holds the values of a failed
+/// submission.
 pub(super) fn questions(site: &PageState, language: Language, typed: Option<&Fields>) -> Markup {
     let has = |name: &str, value: &str| typed.and_then(|typed| typed.get(name)).is_some_and(|sent| sent == value);
     html! {
@@ -58,7 +60,8 @@ pub(super) fn questions(site: &PageState, language: Language, typed: Option<&Fie
     }
 }
 
-/// Renders the same questions for a unit that has closed, in case the members gave a wrong answer.
+/// Renders the questions about a failed scanner and unused mobile boxes for a unit that has closed, in case the members
+/// gave a wrong answer.
 pub(super) fn form_after_closing(site: &PageState, language: Language) -> Markup {
     let title = language.say("Report a failed scanner or an unused mobile box");
     html! {
@@ -75,8 +78,8 @@ pub(super) fn form_after_closing(site: &PageState, language: Language) -> Markup
     }
 }
 
-/// Fails if the unit would close before its scanner's last batch. The closing report would be flagged, and the Voting
-/// seal would wait for the batch.
+/// Fails if the unit would close before its scanner has sent its last ballot batch. The closing report would be
+/// flagged, and the Voting seal would wait for the batch.
 pub(super) async fn check_last_batch(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
     let expects_batch = site.desk().can_report_scanner_failure() && !fields.contains_key(SCANNER_FAILED);
     if expects_batch && site.desk().lacks_last_batch().await {
@@ -88,7 +91,8 @@ pub(super) async fn check_last_batch(site: &PageState, fields: &Fields, language
     Ok(())
 }
 
-/// Signs and sends a record for each answer that needs one. Stops at the first that the ledger rejects.
+/// Signs and sends a record for each failed scanner or unused mobile box that the form reports. Stops at the first that
+/// the ledger rejects.
 pub(super) async fn sign_answers(
     site: &PageState,
     fields: &Fields,

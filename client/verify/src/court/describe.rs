@@ -20,7 +20,7 @@ use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
-/// Renders a verified bundle as plain text.
+/// Renders a verified court bundle as plain text.
 #[must_use]
 pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> String {
     let mut text = format!("{}\n", subject(&bundle.subject, language));
@@ -45,7 +45,7 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
     text
 }
 
-/// Renders a verified bundle as one HTML page in three languages, without scripts, images or external resources.
+/// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
 #[must_use]
 pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
     sheet(&subject(&bundle.subject, Language::Ky), |language| section(bundle, verified, language))
@@ -122,10 +122,10 @@ fn voters<'a>(items: impl Iterator<Item = &'a VerifiedItem>, language: Language)
     voters
 }
 
-/// Resolves keys to their holders, using the registrations and the carried keys in the bundle.
+/// Finds out who owns each signing key, using the key registrations and carried keys in the court bundle.
 struct Signers<'a> {
     trust: &'a Trust,
-    /// The class number and scope of each key.
+    /// The role (as a `HolderClass` number) and the scope that each key was registered with.
     granted: BTreeMap<KeyId, (u8, Scope)>,
 }
 
@@ -178,7 +178,8 @@ impl<'a> Signers<'a> {
     }
 }
 
-/// Names a key's class and place. A territorial key's scope holds a territory's number, not a constituency's.
+/// Describes the role of a key's owner and where they serve. A territorial key's scope holds a territory's number, not
+/// a constituency's.
 fn describe_role(class: Option<HolderClass>, scope: Scope, language: Language) -> String {
     let place = match (class, scope) {
         (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
@@ -189,7 +190,7 @@ fn describe_role(class: Option<HolderClass>, scope: Scope, language: Language) -
     format!("{}, {place}", class_word(class, language))
 }
 
-/// Returns a row of the claims table: leaf and time, the record's contents, its signers, and the verdict.
+/// Returns one record's row for the court page: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
     let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let words = item.record.as_ref().and_then(|record| describe_record(record, &verified.definition, language));
@@ -309,8 +310,8 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
     revocations(verified).into_iter().map(to_row).collect()
 }
 
-/// Returns a row per custody event elsewhere for the equipment that the requested entries name or were signed by: leaf,
-/// time (formatted by `time`) and description.
+/// Returns one row for each custody event that was not itself requested, but concerns equipment that is named in a
+/// requested entry or signed one. A row has the leaf, the time (formatted by `time`) and a description.
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;

@@ -55,7 +55,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
     Some(figures)
 }
 
-/// Describes the subject's location, if the definition has it.
+/// Describes the location of the place that a court bundle is about, if the definition has it.
 pub(super) fn describe_location(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {
     let constituency = |number: u32| {
         if is_single_office(definition) {

@@ -21,7 +21,7 @@ use tamga_ledger::tree::{
     TwinConsistencyProof,
 };
 
-/// Maximum number of entries in a bundle, which is enough for a constituency.
+/// Maximum number of entries in a court bundle, which is enough for a constituency.
 const ITEMS_MAX: usize = 1 << 20;
 
 /// A request for a court bundle.
@@ -36,7 +36,7 @@ pub struct BundleRequest<'a> {
     pub tool: String,
 }
 
-/// Why a bundle cannot be made.
+/// Why a court bundle cannot be made.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("court_bundle")]
 #[non_exhaustive]
@@ -47,10 +47,10 @@ pub enum MakeError {
     /// The assembled bundle does not verify, so the source served false data. No bundle is returned.
     #[error("what the source shows does not make a bundle that holds: {0}")]
     Court(#[from] CourtError),
-    /// The published ledger has no entries about the subject.
+    /// The published ledger has no entries about the requested station, constituency or records.
     #[error("the published checkpoint covers nothing about that")]
     Nothing,
-    /// The subject has too many entries for one bundle.
+    /// The request matches too many entries for one court bundle.
     #[error("more than {ITEMS_MAX} entries are about that; ask for a station or for records")]
     TooMany,
 }
@@ -65,7 +65,7 @@ impl From<SourceError> for MakeError {
 struct GatheredEntry {
     entry: Vec<u8>,
     asked: bool,
-    /// The keys needed to verify its signatures.
+    /// The keys needed to verify the entry's signatures.
     signers: Vec<KeyId>,
     kind: Option<Kind>,
 }
@@ -235,9 +235,9 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
     found
 }
 
-/// Returns the serial numbers of equipment that the requested entries name in custody events or phase reports, or that
-/// holds a key which signed one of them. A piece's earlier history, or its loss, is recorded under other places and
-/// would otherwise be missed.
+/// Returns the serial numbers of the equipment involved in the requested entries: items named in their custody events
+/// or phase reports, and items whose keys signed them. An item's earlier history, or its loss, is recorded under other
+/// places and would otherwise be missed.
 fn involved_serials(found: &BTreeMap<u64, GatheredEntry>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
     let mut serials = BTreeSet::new();
     for found in found.values() {

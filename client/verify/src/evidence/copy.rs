@@ -6,7 +6,7 @@ use tamga_ledger::evidence::LedgerCopy;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
 
-/// A source, read as a ledger of a fixed size.
+/// A view of a source that treats its ledger as having a fixed number of entries.
 pub struct SourceCopy<'a> {
     files: LedgerFiles<'a>,
     size: TreeSize,

@@ -159,7 +159,7 @@ fn audit_new_entries(
 pub struct Update {
     /// The checkpoint that the mirror shows now.
     pub checkpoint: VerifiedCheckpoint,
-    /// The trust state at that checkpoint.
+    /// The organisations' keys and the trust policy in force at the mirror's current checkpoint.
     pub trust: Trust,
     /// The mirror's previous size, or `None` if it is new.
     pub before: Option<TreeSize>,
@@ -194,7 +194,7 @@ impl Mirror {
 
     /// Updates the mirror to the source's checkpoint. `progress` receives the stage, the work done and the total work.
     ///
-    /// This writes a superseded set of plain pages. To publish the same site as the nodes, call
+    /// This writes the old, basic set of pages. To publish the same site as the nodes, call
     /// [`update_with`](Self::update_with) with `tamga_client::site::MirrorSite`.
     ///
     /// # Errors

@@ -43,7 +43,7 @@ pub fn pages(about: &PageContext<'_>, results: &ResultsView, definition: &Defini
     pages_with(about, results, None, definition)
 }
 
-/// Like [`pages`]. Since rules version 4, the winners are those of the certain result.
+/// Like [`pages`], but takes the winners from the certain result under rules version 4 and later.
 pub(super) fn pages_with(
     about: &PageContext<'_>,
     results: &ResultsView,

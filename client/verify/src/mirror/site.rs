@@ -11,7 +11,8 @@ pub type Put<'a> = dyn FnMut(&str, &[u8]) -> Result<(), MirrorError> + 'a;
 
 /// Generates a mirror's human-readable pages from audited data.
 pub trait SiteGenerator {
-    /// Selects the `published` checkpoint sizes at which the site needs the state, in ascending order.
+    /// Selects, from the `published` checkpoint sizes, those at which the site needs the ledger's state. Returns them
+    /// in ascending order.
     ///
     /// `ledger` has not been audited yet. `before` is the mirror's current size, or `None` for a new mirror.
     ///
@@ -27,7 +28,7 @@ pub trait SiteGenerator {
         Ok(Vec::new())
     }
 
-    /// Receives the audited state at one of the sizes selected by `moments`.
+    /// Receives the audited state at one of the checkpoint sizes that the `moments` method selected.
     fn moment(&mut self, ledger: &VerifiedSource<'_>, state: &State) {
         let _ = (ledger, state);
     }
@@ -43,7 +44,7 @@ pub trait SiteGenerator {
     fn forget(&mut self) {}
 }
 
-/// The generator of the superseded plain pages.
+/// The generator of the mirror's old, basic pages, which the nodes' full site has replaced.
 pub(super) struct PlainSite;
 
 impl SiteGenerator for PlainSite {

@@ -25,7 +25,7 @@ pub enum AlarmKind {
     Invalid,
     /// A source's tiles or entries do not match its checkpoint.
     FalseFiles,
-    /// Judging the entries again gives a different result from the one recorded in the ledger.
+    /// Auditing the entries gives a different result from the one recorded in the ledger.
     Finding,
     /// An author used a sequence number twice. This is no longer reported, because it also happens to honest authors
     /// and the ledger refuses the second record.
@@ -98,9 +98,9 @@ pub enum Event {
     Checkpoint {
         /// The checkpoint's size.
         size: u64,
-        /// The organisations that cosigned it.
+        /// The organisations that cosigned the checkpoint.
         organisations: Vec<String>,
-        /// The source that served it first.
+        /// The source that served the checkpoint first.
         source: String,
         /// The time on the monitor's clock, in milliseconds (UTC).
         at_ms: u64,

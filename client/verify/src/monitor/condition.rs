@@ -4,12 +4,13 @@
 use super::{AlarmKind, Event, Monitor, SourceView};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 
-/// The last entry may precede its first cosignature by this multiple of the allowed skew. Sequencing, cutting and
-/// cosigning take time, and cosigners already refuse to sign at the skew itself.
+/// A checkpoint's last entry may be older than the checkpoint's first cosignature by this multiple of the allowed clock
+/// skew. Sequencing entries, creating the checkpoint and cosigning it take time, and cosigners already refuse to sign
+/// once the difference reaches the allowed skew.
 const LATE_FACTOR: u64 = 2;
 
-/// A gap between rounds that exceeds both this and `PAUSE_FACTOR` times the previous gap means that the machine was
-/// asleep.
+/// A gap between polling rounds that exceeds both this and `PAUSE_FACTOR` times the previous gap means that the machine
+/// was asleep.
 const PAUSE_MS: u64 = 900_000;
 const PAUSE_FACTOR: u64 = 3;
 
@@ -87,7 +88,7 @@ impl Monitor {
         self.set(AlarmKind::StaleTime, "cosigners", text, now_ms, events);
     }
 
-    /// Compares the last entry's sequenced time with the time of the first cosignature.
+    /// Raises an alarm if the time of a checkpoint's last entry is too far from the time of its first cosignature.
     pub(super) fn check_timestamps(
         &mut self,
         newest: &VerifiedCheckpoint,

@@ -83,7 +83,8 @@ impl Default for MonitorOptions {
 
 /// A monitor of one election.
 pub struct Monitor {
-    /// The trust state, derived from the pinned digest and every decision that a source has proven.
+    /// The organisations' keys and the trust policy, derived from the pinned genesis digest and every governance
+    /// decision that a source has proven.
     trust: Trust,
     /// The governance decisions proven so far, as saved in the monitor's folder.
     history: History,
@@ -100,15 +101,16 @@ pub struct Monitor {
     standing: BTreeMap<(AlarmKind, String), u64>,
     /// When each condition, such as a lagging source or a missing cosigner, was first seen.
     since_ms: BTreeMap<(AlarmKind, String), u64>,
-    /// The size that each source must reach to count as caught up: the newest size when it last caught up.
+    /// The ledger size that each source must reach to count as caught up. It is the largest size that was known when
+    /// that source last caught up.
     due: BTreeMap<String, u64>,
-    /// The time of the last round, and the gap between it and the round before.
+    /// The time of the last polling round, and the gap between it and the round before.
     last_poll: (u64, u64),
-    /// The contradictions already reported, as hashes of the two notes' texts.
+    /// The contradictions already reported, as hashes of the two checkpoints' texts.
     accused: BTreeSet<[u8; 32]>,
     /// The number of evidence files written by this process.
     files: u32,
-    /// Checkpoints that were compared with the newest, by size.
+    /// The checkpoints already checked for consistency with the newest checkpoint, by size.
     known: BTreeMap<u64, UnverifiedCheckpoint>,
     /// When the newest checkpoint was first seen by this process.
     newest_seen_ms: u64,
@@ -155,7 +157,7 @@ impl Monitor {
         })
     }
 
-    /// Returns the current trust state.
+    /// Returns the organisations' keys and the trust policy that the monitor currently trusts.
     #[must_use]
     pub const fn trust(&self) -> &Trust {
         &self.trust

@@ -12,7 +12,7 @@ use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_ledger::trust::Trust;
 
-/// The maximum number of files checked in the folder.
+/// The maximum number of files that are checked in the folder of promises.
 const FILES_MAX: usize = 100_000;
 
 /// Whether a promise has been kept.

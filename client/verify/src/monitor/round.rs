@@ -28,7 +28,7 @@ pub struct Round {
     pub organisations: Vec<String>,
     /// The number of organisations in the trust policy.
     pub organisations_of: usize,
-    /// The time of that checkpoint's latest cosignature, in seconds since the Unix epoch.
+    /// The time of the latest cosignature on the largest verified checkpoint, in seconds since the Unix epoch.
     pub cosigned_s: Option<u64>,
     /// The time of the round, in milliseconds (UTC).
     pub at_ms: u64,
@@ -104,7 +104,7 @@ impl Monitor {
     }
 
     /// Picks a source that serves the newest checkpoint. Prefers the one that served it first, and avoids the one whose
-    /// entries have just failed.
+    /// entries could not be audited last time.
     fn source_of_newest<'a>(&self, sources: &'a [Box<dyn Source>], views: &[SourceView]) -> Option<&'a dyn Source> {
         let size = Some(self.size());
         let mut fitting: Vec<&Box<dyn Source>> =
@@ -197,8 +197,8 @@ impl Monitor {
         }
     }
 
-    /// Compares a checkpoint with a known one of the same size, or else with the newest. It must not be adopted if this
-    /// fails.
+    /// Compares a checkpoint with a known checkpoint of the same size, or else with the newest one. If this fails, the
+    /// checkpoint must not be adopted.
     fn compare_with(
         &mut self,
         newest: &VerifiedCheckpoint,

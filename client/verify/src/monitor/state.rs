@@ -15,7 +15,7 @@ use tamga_ledger::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::disk::Disk;
 
-/// Maximum size of the state file, which holds a note per source and the settled promises.
+/// Maximum size of the state file, which holds one checkpoint per source and the promises whose outcome is known.
 const STATE_BYTES_MAX: u64 = 16 << 20;
 /// The file that holds the governance decisions which the monitor has verified.
 const HISTORY_FILE: &str = "history";
@@ -49,7 +49,7 @@ pub enum MonitorError {
     Trust(#[from] TrustError),
 }
 
-/// The verified state. Checkpoints are verified again when they are loaded.
+/// The state that the monitor saves between runs. Checkpoints are verified again when they are loaded.
 #[derive(Debug, Default)]
 pub(super) struct MonitorState {
     newest: Option<VerifiedCheckpoint>,
@@ -146,7 +146,8 @@ pub(super) fn write_history(disk: &dyn Disk, folder: &Path, history: &History) -
     disk.replace(&folder.join(HISTORY_FILE), &history.to_bytes())
 }
 
-/// Loads entry 0 and the trust state it establishes. On the first run, fetches it from a source and saves it.
+/// Loads the genesis entry, with the keys and the trust policy that it establishes. On the first run, fetches it from a
+/// source and saves it.
 pub(super) fn genesis(
     disk: &dyn Disk,
     folder: &Path,

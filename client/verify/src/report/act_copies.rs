@@ -12,7 +12,8 @@ use tamga_ledger::kinds::{ActEffect, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{RecordedAct, in_force};
 
-/// An act that is in force although another copy of it has been cancelled or suspended.
+/// A legal act that was recorded more than once, and is still in force although one of its copies has been cancelled or
+/// suspended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct SurvivingCopy {
@@ -20,7 +21,7 @@ pub struct SurvivingCopy {
     pub number: String,
     /// The leaf of the copy that is in force.
     pub leaf: u64,
-    /// The record id of that copy, in hexadecimal.
+    /// The record id of the copy that is in force, in hexadecimal.
     pub record: String,
     /// The leaf of a copy that has been cancelled or suspended.
     pub set_aside_leaf: u64,

@@ -26,11 +26,11 @@ pub enum AnomalyKind {
     SecondAttempt,
     /// A voter was identified offline despite having been admitted before.
     OfflineConflict,
-    /// Other identifications that were refused.
+    /// An identification was refused for a reason other than a second attempt to vote.
     IdentificationRefused,
     /// A record was made outside the station's polling hours.
     AfterHours,
-    /// Counters of a unit that do not add up, or differ from the ledger's.
+    /// A unit's counters do not add up, or differ from the ledger's.
     BalanceBroken,
     /// There are more ballots than voters.
     PapersAboveVoters,
@@ -40,9 +40,9 @@ pub enum AnomalyKind {
     NumberGap,
     /// A protocol fails a mandatory control relation between its lines.
     RelationBroken,
-    /// A protocol that replaces an earlier one.
+    /// A protocol replaced an earlier one.
     Correction,
-    /// The machine and hand counts differ, or a protocol does not match the batches.
+    /// The machine and hand counts differ, or a protocol does not match the scanner's ballot batches.
     CountsDiffer,
     /// Members recorded a dissenting opinion.
     Dissent,
@@ -70,11 +70,11 @@ pub enum AnomalyKind {
     RollFlagged,
     /// A unit was closed by the commission, reopened after closing, or never opened.
     UnitFlagged,
-    /// Other records that were refused.
+    /// A record was refused for a reason that no other kind covers.
     OtherRefused,
-    /// Other broken rules.
+    /// A record was flagged for a reason that no other kind covers.
     OtherFlagged,
-    /// An entry is dated before the previous one. The detail is the size of the step, in milliseconds.
+    /// An entry is dated before the previous one. The finding's `detail` is the difference, in milliseconds.
     TimeSetBack,
 }
 
@@ -150,15 +150,15 @@ impl AnomalyKind {
 pub struct AnomalyFinding {
     /// The entry's leaf.
     pub leaf: u64,
-    /// When it was sequenced, in milliseconds since the Unix epoch.
+    /// When the entry was added to the ledger, in milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// The station that it concerns, if any.
+    /// The station that the entry concerns, if any.
     pub station: Option<u32>,
-    /// The unit that it concerns, if any.
+    /// The unit that the entry concerns, if any.
     pub unit: Option<u32>,
     /// The name of the refusal, flag or other irregularity.
     pub code: &'static str,
-    /// A number whose meaning depends on the code, or 0 if the code has none.
+    /// A number whose meaning depends on the finding's `code`, or 0 if the code has none.
     pub detail: u64,
     /// The leaves of records that show that the unit was not at fault, because another unit had already identified one
     /// of its voters.
@@ -187,7 +187,7 @@ pub struct Anomalies {
     pub never_closed: Vec<String>,
     /// Units whose hand-count protocol is still missing.
     pub without_hand_protocol: Vec<String>,
-    /// Units still in an offline phase.
+    /// Units that declared themselves offline and have not reported being back online.
     pub still_offline: Vec<String>,
     /// Voters who are on two or more rolls, formatted as `leaf: stations`. Under rules version 1 they block the Roll
     /// seal. Under version 2 they can vote once.
@@ -255,7 +255,7 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
     missing.map(|id| id.to_string()).collect()
 }
 
-/// Returns the leaves of the offline collisions that explain a unit's flag.
+/// Returns the leaves of the records that explain a unit's flag by showing that two units identified the same voter.
 fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
     let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {

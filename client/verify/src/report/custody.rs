@@ -15,24 +15,24 @@ use tamga_ledger::submission::record_of;
 /// One piece of equipment in the inventory report.
 #[derive(Debug, Clone, Serialize)]
 pub struct PieceLine {
-    /// Serial number.
+    /// The item's serial number.
     pub serial: String,
     /// The type of equipment.
     pub item: EquipmentKind,
-    /// Its custody status.
+    /// The item's custody status.
     pub stand: CustodyStatus,
-    /// Its location.
+    /// The item's location.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
-    /// The name of the store.
+    /// The name of the storage site where the item is kept.
     pub place: String,
-    /// The key of the person responsible for it.
+    /// The key of the person responsible for the item.
     pub holder: KeyId,
-    /// Whether it carries physical seals.
+    /// Whether the item carries physical seals.
     pub sealed: bool,
-    /// The key that it holds, and whether that key is still unrevoked.
+    /// The signing key stored in the item, and whether that key is still valid (not revoked).
     pub key: Option<(KeyId, bool)>,
-    /// The checklist items that failed or have not been checked since it was last deployed.
+    /// The checks that failed or have not been carried out since the equipment was last deployed.
     pub missing: Vec<&'static str>,
     /// The leaf index of the item's last custody event.
     pub leaf: u64,
@@ -41,35 +41,35 @@ pub struct PieceLine {
 /// The equipment inventory at one ledger size.
 #[derive(Debug, Clone, Serialize)]
 pub struct Inventory {
-    /// The number of pieces in each custody status.
+    /// The number of equipment items in each custody status.
     pub counts: BTreeMap<String, u64>,
-    /// All pieces, sorted by serial number.
+    /// All equipment items, sorted by serial number.
     pub pieces: Vec<PieceLine>,
-    /// Lost pieces whose keys are still valid and should be revoked.
+    /// Lost equipment items whose keys are still valid and should be revoked.
     pub lost_and_valid: Vec<String>,
-    /// Pieces deployed in a unit that does not report using them.
+    /// Equipment items deployed in a unit that does not report using them.
     pub unused: Vec<String>,
-    /// Pieces that a unit reports using but that are not deployed there, as (unit, serial number).
+    /// Equipment items that a unit reports using but that are not deployed there, as (unit, serial number).
     pub unknown: Vec<(UnitId, String)>,
 }
 
-/// One event in a piece's history.
+/// One event in the history of a piece of equipment.
 #[derive(Debug, Clone, Serialize)]
 pub struct Event {
     /// The record's leaf index.
     pub leaf: u64,
-    /// The sequenced time, in milliseconds (UTC).
+    /// When the record was added to the ledger, in milliseconds (UTC).
     pub time_ms: u64,
-    /// The custody event, or `None` if this is a phase report that names the piece.
+    /// The custody event, or `None` if this is a unit's phase report (such as its opening) that names the equipment.
     pub event: Option<CustodyEvent>,
-    /// The phase, if this is a phase report.
+    /// The phase that a unit reported, such as opening or closing, or `None` if this is a custody event.
     pub phase: Option<Phase>,
     /// The record's scope.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
-    /// The name of the store.
+    /// The name of the storage site that the custody event names.
     pub place: String,
-    /// For a handover, the previous and the new holder.
+    /// For a handover, the keys of the person who handed the equipment over and the person who received it.
     pub handed: Option<(KeyId, KeyId)>,
     /// The seals that were applied or found.
     pub seals: Vec<String>,

@@ -16,7 +16,7 @@ use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
 /// The name of the workbook that has every table as a sheet.
 pub const WORKBOOK_FILE: &str = "tables.xlsx";
 
-/// The provenance that every row includes.
+/// The election and checkpoint that the figures come from. Every exported row includes them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stamp {
     /// The election's id, hexadecimal.
@@ -82,7 +82,8 @@ struct TableBuilder<'a> {
     language: Language,
 }
 
-/// Builds a cell with the value's JSON name for programs, and its label for people.
+/// Builds a table cell that shows the value's JSON name in machine-readable output, and its label in human-readable
+/// output.
 fn code<T: serde::Serialize + Copy>(value: Option<T>, words: impl FnOnce(T) -> &'static str) -> Cell {
     let Some(value) = value else { return Cell::Empty };
     let name = serde_json::to_value(value).ok();
@@ -106,7 +107,7 @@ fn share_cell(shares: &Shares, place: usize) -> Cell {
     }
 }
 
-/// Returns a candidate's cells for "elected", "seated" and "second round", by a certain result.
+/// Returns a candidate's "elected", "seated" and "second round" table cells, based on the certain result.
 fn certain_standing(result: &CertainResult, row: &ConstituencyResult, position: u32) -> [Cell; 3] {
     let is_named = |named: &[ElectedCandidate]| named.iter().any(|one| one.position == position);
     let is_elected = is_named(&result.elected);
@@ -116,7 +117,8 @@ fn certain_standing(result: &CertainResult, row: &ConstituencyResult, position: 
     [is_elected, is_seated, advances].map(|holds| unless_open(is_known, holds))
 }
 
-/// Returns the same cells by the tally of rules versions 1 to 3.
+/// Returns a candidate's "elected", "seated" and "second round" table cells, based on the tally of rules versions 1 to
+/// 3.
 fn tally_standing(row: &ConstituencyResult, position: u32) -> [Cell; 3] {
     let elected = row.elected();
     let round = row.standing.second_round.as_ref();
@@ -155,8 +157,8 @@ impl TableBuilder<'_> {
         self.certain?.official(number)
     }
 
-    /// Builds a table whose rows start with their provenance. The human-readable version moves those columns to the
-    /// end.
+    /// Builds a table whose rows start with the election and checkpoint that they come from. The human-readable version
+    /// moves those columns to the end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
         let language = self.language;
         let stamp = self.stamp;

@@ -45,7 +45,7 @@ fn title(title: &Title) -> Value {
     text(&[("ky", &title.ky), ("ru", &title.ru), ("en", &title.en)])
 }
 
-/// Tags a name with an undetermined language, because the ledger does not record which one it is in.
+/// Marks a name's language as undetermined, because the ledger does not record it.
 fn plain(name: &str) -> Value {
     text(&[("und", name)])
 }
@@ -82,8 +82,8 @@ pub fn nist_report(
     build_report(results, None, definition, election, stamp, made_ms)
 }
 
-/// Like [`nist_report`]. Since rules version 4, it also names each winner whose own seat is certain, gives the causes
-/// of open seats in its notes, and reports the territories.
+/// Like [`nist_report`]. Since rules version 4, it also names each winner whose own seat is certain, explains in its
+/// notes why other seats are undecided, and reports the territories.
 #[must_use]
 pub fn nist_report_with(
     results: &ResultsView,
@@ -352,7 +352,7 @@ fn contest(
     )
 }
 
-/// Returns one position's shown hand counts for each territory.
+/// Returns each territory's published hand count for one ballot position.
 fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) -> Vec<Value> {
     let count = |result: &TerritoryResult| {
         let shown = result.constituencies.iter().find(|shown| shown.constituency == number)?;
@@ -363,8 +363,8 @@ fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) 
     territories.iter().filter_map(count).collect()
 }
 
-/// Returns one position's hand and machine counts, for the constituency and each unit. Counts that the ledger does not
-/// show are omitted or marked as suppressed.
+/// Returns one ballot position's hand and machine counts, for the constituency and each unit. Counts that the ledger
+/// does not show are omitted or marked as suppressed.
 fn vote_counts(number: u32, place: usize, row: &ConstituencyResult, units: &[&UnitResult]) -> Vec<Value> {
     let count = |fields: Value| typed_object("VoteCounts", fields);
     let at = |counts: &[u64]| counts.get(place).copied();

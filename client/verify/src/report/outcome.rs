@@ -38,7 +38,8 @@ pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Lan
 
 /// Summarises the whole election for an audit. Returns nothing before the voting is sealed.
 ///
-/// With several constituencies, only the winners of each decided one are given, because its causes no longer matter.
+/// If there are several constituencies, a decided one only lists its winners, because its uncounted ballots no longer
+/// matter.
 #[must_use]
 pub fn summary_lines(certain: &CertainView, definition: &Definition, language: Language) -> Vec<String> {
     let results = &certain.constituencies;
@@ -65,7 +66,7 @@ pub fn summary_lines(certain: &CertainView, definition: &Definition, language: L
     lines
 }
 
-/// Returns the heading of a certain result under rules versions 1 to 3.
+/// Returns the note that marks a certain result as advisory only, which it is under rules versions 1 to 3.
 #[must_use]
 pub const fn advisory_note(language: Language) -> &'static str {
     language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")

@@ -10,13 +10,13 @@ use tamga_ledger::state::State;
 pub struct Program {
     /// The node's id.
     pub node: u32,
-    /// Its organisation.
+    /// The organisation that runs the node.
     pub organisation: String,
     /// The executable's SHA-256 digest in hex, or `None` if the node has made no statement.
     pub sha256: Option<String>,
     /// The version of the release that contains this executable, or `None` if no release does.
     pub release: Option<String>,
-    /// The leaf index of the node's statement.
+    /// The leaf index of the record in which the node states which software it runs.
     pub leaf: Option<u64>,
 }
 

@@ -32,18 +32,18 @@ pub struct UnitReport {
     pub identified_remote: u32,
     /// Admitted voters who got no ballot.
     pub without_ballot: usize,
-    /// The number of ballots in the unit's batches.
+    /// The number of ballots in the batches that the unit's scanner has recorded.
     pub papers: u64,
-    /// Counters of the last balance or final report.
+    /// The counters from the unit's last interim balance report or its final report.
     pub reported: Option<Counters>,
-    /// The reconciliation checks that those counters fail.
+    /// The reconciliation checks that the unit's last reported counters fail.
     pub discrepancies: Vec<Discrepancy>,
     /// The discrepancies explained by voters whom another unit had already identified, each with the leaves of the
     /// second identifications.
     pub explained: BTreeMap<BalanceCheck, Vec<u64>>,
-    /// Voters whom this unit and another one identified.
+    /// The voters who were identified both by this unit and by another one.
     pub collisions: Vec<Collision>,
-    /// Phase reports, in the order they were recorded.
+    /// The unit's phase reports, such as opening and closing, in the order they were recorded.
     pub phases: Vec<PhaseLine>,
     /// Protocols, including superseded ones, in the order they were recorded.
     pub protocols: Vec<Version>,
@@ -60,20 +60,20 @@ pub struct PresentMember {
     pub role: u8,
 }
 
-/// A recorded phase report.
+/// A unit's recorded report of a phase of election day, such as opening or closing.
 #[derive(Debug, Clone, Serialize)]
 pub struct PhaseLine {
     /// The record's leaf index.
     pub leaf: u64,
-    /// The sequenced time, in milliseconds (UTC).
+    /// When the report was added to the ledger, in milliseconds (UTC).
     pub time_ms: u64,
     /// The reported phase.
     pub phase: Phase,
-    /// The seal numbers that it lists.
+    /// The seal numbers that the report lists.
     pub seals: Vec<String>,
-    /// The serial numbers that it lists.
+    /// The equipment serial numbers that the report lists.
     pub equipment: Vec<String>,
-    /// Members present.
+    /// The members whom the report lists as present.
     pub roles: Vec<PresentMember>,
     /// The codes of the flags in the record's verdict.
     pub flags: Vec<u16>,
@@ -84,20 +84,20 @@ pub struct PhaseLine {
 pub struct Version {
     /// The record's leaf index.
     pub leaf: u64,
-    /// The sequenced time, in milliseconds (UTC).
+    /// When the protocol was added to the ledger, in milliseconds (UTC).
     pub time_ms: u64,
-    /// Its record id.
+    /// The protocol's record id.
     pub id: String,
     /// The short code printed on the paper protocol.
     pub code: String,
     /// The contents of the paper protocol's QR code.
     pub qr: String,
-    /// The count that the protocol is based on.
+    /// Whether the figures come from the scanner's count or the hand count.
     pub basis: Option<ProtocolBasis>,
     /// Whether this is the current version. It then counts (or, for a machine protocol, is shown) unless an act says
     /// otherwise.
     pub in_force: bool,
-    /// The code for why it replaces an earlier version (FORMAT.md §5), or 0 if no reason was given.
+    /// The reason code for replacing an earlier version of the protocol (FORMAT.md §5), or 0 if no reason was given.
     pub explanation: u32,
     /// The number of signers.
     pub signed: usize,
@@ -105,7 +105,7 @@ pub struct Version {
     pub dissenting: usize,
     /// The codes of the flags in the record's verdict.
     pub flags: Vec<u16>,
-    /// Leaf of the version that it replaces.
+    /// The leaf index of the protocol version that this one replaces.
     pub replaces: Option<u64>,
     /// The figures that differ from the replaced version.
     pub changes: Vec<FigureChange>,
@@ -115,7 +115,7 @@ pub struct Version {
 /// in text and in JSON.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProtocolFigure {
-    /// A line, by its code.
+    /// A line of the protocol form, identified by its code.
     Line(String),
     /// A ballot position in the counts for the unit's own constituency, starting at 1.
     Position(u32),
@@ -155,15 +155,15 @@ pub struct FigureChange {
 pub struct CountersignLine {
     /// The record's leaf index.
     pub leaf: u64,
-    /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
+    /// The leaf index of the countersigned protocol, if that protocol was in force at the time.
     pub protocol: Option<u64>,
-    /// The author's key class.
+    /// The role that the countersigner's key is registered for, such as observer or member.
     pub by: HolderClass,
-    /// The author's finding.
+    /// The countersigner's finding about the protocol.
     pub finding: CountersignFinding,
-    /// Whether the copy was compared with a protocol.
+    /// Whether the countersigner's paper copy was compared with a protocol.
     pub compared: bool,
-    /// The number of figures on the copy that differ from the protocol.
+    /// The number of figures on the countersigner's paper copy that differ from the protocol.
     pub differing: u64,
 }
 
@@ -278,11 +278,11 @@ fn countersign_line(one: &tamga_ledger::state::RecordedCountersign) -> Countersi
 pub struct TableReport {
     /// The record's leaf index.
     pub leaf: u64,
-    /// Its record id.
+    /// The summary table's record id.
     pub id: String,
     /// The constituency, or `None` for a nationwide table.
     pub constituency: Option<u32>,
-    /// The number of protocols and tables that it sums.
+    /// The number of protocols and tables that the summary table adds up.
     pub sources: usize,
     /// Whether every figure matches its sum, every source is in force and every unit is covered.
     pub holds: bool,

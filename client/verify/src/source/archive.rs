@@ -9,7 +9,7 @@ const PAGE: usize = 256;
 /// An unverified page of checkpoints, as listed by a source.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CheckpointListing {
-    /// Sizes and notes, ascending by size.
+    /// Each checkpoint's size and signed text, in ascending order of size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
     /// The size at which the next page starts, or `None` if this is the last page.
     pub next: Option<TreeSize>,
@@ -18,13 +18,14 @@ pub struct CheckpointListing {
 /// An unverified page of archived checkpoints.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ArchivePage {
-    /// Sizes and notes, ascending by size.
+    /// Each checkpoint's size and signed text, in ascending order of size.
     pub notes: Vec<(TreeSize, Vec<u8>)>,
     /// Sizes that the index lists but whose checkpoints are missing.
     pub missing: Vec<TreeSize>,
 }
 
-/// A cursor over an archive. It keeps one page in memory, plus the index if the source is a static copy.
+/// A cursor over a source's archive of published checkpoints. It keeps one page in memory, plus the index if the source
+/// is a static copy.
 pub struct Archive<'a> {
     files: LedgerFiles<'a>,
     upto: TreeSize,
@@ -118,7 +119,8 @@ fn index(files: LedgerFiles<'_>) -> Result<Option<Vec<TreeSize>>, SourceError> {
     sizes(&bytes).map(Some).ok_or_else(fault)
 }
 
-/// Parses an index. Returns `None` unless it is a list of ascending sizes, one per line.
+/// Parses a static copy's index of checkpoint sizes. Returns `None` unless it is a list of ascending sizes, one per
+/// line.
 pub(crate) fn sizes(bytes: &[u8]) -> Option<Vec<TreeSize>> {
     // Accept only the canonical form. A leading zero could disguise which size is meant.
     let line = |line: &str| {

@@ -41,9 +41,9 @@ pub enum DownloadError {
     /// The folder holds a copy with more entries.
     #[error("the folder holds a copy with {here} entries, but the source's checkpoint has {there}; use another folder")]
     Smaller {
-        /// Entries in the copy.
+        /// The number of entries in the existing copy.
         here: TreeSize,
-        /// Entries at the source.
+        /// The number of entries that the source has.
         there: TreeSize,
     },
 }
@@ -245,8 +245,8 @@ impl Downloader<'_> {
         }
     }
 
-    /// Fetches a bundle. In a standalone copy, also fetches its hash tiles again if they do not match, since one side
-    /// must be damaged.
+    /// Fetches an entry bundle. Unless the download builds on a base copy, also fetches the bundle's hash tiles again
+    /// if they do not match it, since either the bundle or the tiles must be damaged.
     fn copy_entries(&self, path: TilePath) -> Result<FileCounts, DownloadError> {
         let mut taken = self.copy_file(Resource::Entries(path))?;
         let is_plain = self.base.is_none() && path.width() == TileWidth::Full;

@@ -8,7 +8,8 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::record::Record;
 use tamga_words::Language;
 
-/// A node's response to a draft. It is only this node's prediction: the ledger judges the record when it is submitted.
+/// A node's response to a draft record. It is only this node's prediction: the ledger judges the record when it is
+/// submitted.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct DraftAnswer {
     /// The sequence number to use for the record, or for the first record of a series.
@@ -19,8 +20,8 @@ pub struct DraftAnswer {
     /// The flags that the record would be recorded with.
     #[serde(default, deserialize_with = "or_none")]
     pub flags: Vec<Objection>,
-    /// For an otherwise complete Voting seal, the root over the admitted voters. Only disclosed for the commission's
-    /// key.
+    /// For an otherwise complete Voting seal, the Merkle root over the admitted voters. It is only disclosed for drafts
+    /// by the commission's key.
     #[serde(default)]
     pub admitted_root: Option<Digest>,
 }
@@ -28,9 +29,9 @@ pub struct DraftAnswer {
 /// A refusal or flag, as reported by a node.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Objection {
-    /// Its numeric code (docs/reference/RULES.md §15).
+    /// The numeric code of the refusal or flag (docs/reference/RULES.md §15).
     pub code: u16,
-    /// Its machine-readable name.
+    /// The machine-readable name of the refusal or flag.
     #[serde(default)]
     pub name: Option<String>,
     /// A description in English.
@@ -45,7 +46,7 @@ fn or_none<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Vec<Obje
     Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }
 
-/// A request to check and number a draft record.
+/// A request for a node to check a draft record and assign it a sequence number.
 #[derive(Debug, Clone, Copy)]
 pub struct DraftQuestion<'a> {
     /// The record, without signatures.
@@ -53,10 +54,10 @@ pub struct DraftQuestion<'a> {
     /// How many consecutive sequence numbers the author needs, including this record's. 0 if the record is already
     /// numbered.
     pub numbers: u32,
-    /// A reservation for these numbers, signed by one of the record's signers ([`tamga_ledger::reservation`]). It draws
-    /// on a reserve that unauthenticated callers cannot exhaust.
+    /// A reservation for the sequence numbers, signed by one of the record's signers ([`tamga_ledger::reservation`]).
+    /// It draws on a separate pool of numbers that unauthenticated callers cannot exhaust.
     pub reservation: Option<&'a [u8]>,
-    /// The language for the descriptions of objections.
+    /// The language in which the node should describe refusals and flags.
     pub language: Language,
 }
 

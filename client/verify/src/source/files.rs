@@ -100,7 +100,8 @@ impl<'a> LedgerFiles<'a> {
         Ok(FetchOutcome::Absent)
     }
 
-    /// Returns the files that have this partial file as a prefix: the full one and the newest one.
+    /// Returns the files that begin with the contents of this partial tile or bundle: its full version, and its version
+    /// at the source's current size.
     fn wider(&self, resource: Resource) -> Vec<Resource> {
         let full = resource.to_full();
         if full == resource {
@@ -229,7 +230,7 @@ fn split_bundle(bytes: &[u8], due: usize, place: &str) -> BundleContents {
     BundleContents { entries, whole, fault }
 }
 
-/// Truncates a wider file to the contents of the partial file `resource`.
+/// Truncates a later, longer version of a tile or bundle to the contents of the partial file `resource`.
 pub(super) fn truncate_to_partial(resource: &Resource, mut bytes: Vec<u8>) -> Vec<u8> {
     match resource {
         Resource::Tile(_, path) => bytes.truncate(path.width().count() * 32),

@@ -39,13 +39,14 @@ pub(super) fn bodies_match(disk: &dyn Disk, folder: &Path, path: TilePath) -> bo
         && pairs.all(|(entry, body)| body_matches(entry, body))
 }
 
-/// Returns whether all non-empty bodies match their entries. Nodes erase bodies once the ledger is archived.
+/// Returns whether all non-empty confidential bodies match their entries. Nodes erase bodies once the ledger is
+/// archived.
 pub(crate) fn bodies_belong(entries: &[u8], bodies: &[u8]) -> bool {
     let (Ok(bodies), Ok(entries)) = (decode_bundle(bodies), decode_bundle(entries)) else { return false };
     entries.iter().zip(&bodies).all(|(entry, body)| body.is_empty() || body_matches(entry, body))
 }
 
-/// Returns whether any body in the earlier bundle is empty in the later one.
+/// Returns whether any confidential body in the earlier bundle is empty in the later one.
 pub(crate) fn bodies_are_erased(earlier: &[u8], later: &[u8]) -> bool {
     let (Ok(earlier), Ok(later)) = (decode_bundle(earlier), decode_bundle(later)) else { return false };
     earlier.iter().zip(&later).any(|(earlier, later)| !earlier.is_empty() && later.is_empty())
@@ -58,7 +59,7 @@ fn body_matches(entry: &[u8], body: &[u8]) -> bool {
     }
 }
 
-/// Returns the digest of the body that nodes publish for this entry. They never publish shares.
+/// Returns the digest of the confidential body that nodes publish for this entry. They never publish shares.
 fn expected_digest(entry: &[u8]) -> Option<tamga_ledger::ids::Digest> {
     let (class, digest) = stored_body(&Entry::from_bytes(entry).ok()?)?;
     (class == ConfidentialClass::UntilVotingSeal).then_some(digest)

@@ -89,7 +89,7 @@ pub enum Resource {
     Checkpoint,
     /// The genesis entry.
     Genesis,
-    /// The organisations' decisions with their proofs.
+    /// The organisations' governance decisions, with their proofs.
     History,
     /// The sizes of all published checkpoints, in a static copy.
     ArchiveIndex,
@@ -165,7 +165,7 @@ pub enum FetchOutcome {
 pub struct LeafPage {
     /// The leaves of the records.
     pub leaves: Vec<u64>,
-    /// The page covers the leaves before this one.
+    /// The leaf index at which the page ends (exclusive).
     pub end: u64,
 }
 

@@ -119,8 +119,8 @@ pub(super) fn is_refused(error: &ureq::Error) -> bool {
 struct TlsConnector {
     known: Arc<TrustedKeys>,
     strict: bool,
-    /// Built on first use, because loading the system's root certificates takes milliseconds and plain HTTP does not
-    /// need them.
+    /// The TLS configuration. It is built on first use, because loading the system's root certificates takes
+    /// milliseconds and plain HTTP does not need them.
     config: OnceLock<Arc<ClientConfig>>,
 }
 
@@ -209,13 +209,13 @@ impl Transport for TlsTransport {
     }
 }
 
-/// Implements the table in the module docs. The handshake signature is always verified, which proves that the server
-/// holds the key.
+/// Decides whether to accept a server's certificate, following the table in the module documentation. The handshake
+/// signature is always verified, which proves that the server holds the key.
 #[derive(Debug)]
 struct Verifier {
     known: Arc<TrustedKeys>,
     strict: bool,
-    /// `None` if the system has no root certificates.
+    /// The verifier that uses the system's root certificates, or `None` if the system has none.
     system: Option<Arc<WebPkiServerVerifier>>,
     provider: Arc<CryptoProvider>,
 }

@@ -104,7 +104,7 @@ impl ProofBundle {
         Ok(Self { genesis: raw.genesis, receipt, history: History::default() })
     }
 
-    /// Derives the trust state from the genesis entry and the history.
+    /// Derives the keys and the trust policy from the genesis entry and the governance decisions.
     ///
     /// # Errors
     /// Returns [`super::VerifyError`] if the genesis entry is not the pinned one or the history does not verify.

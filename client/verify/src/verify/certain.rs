@@ -15,7 +15,7 @@ pub struct CertainView {
 }
 
 impl CertainView {
-    /// Computes the view under the acts now in force.
+    /// Computes the certain results and the territories' results under the legal acts now in force.
     #[must_use]
     pub fn new(state: &State) -> Self {
         let legal = state.legal();
@@ -28,7 +28,7 @@ impl CertainView {
         self.constituencies.iter().any(|result| !result.advisory)
     }
 
-    /// Looks up a constituency's certain result, whether or not it is advisory.
+    /// Looks up a constituency's certain result, whether it is official or only advisory.
     #[must_use]
     pub fn constituency(&self, number: u32) -> Option<&CertainResult> {
         self.constituencies.iter().find(|result| result.constituency == number)

@@ -40,8 +40,8 @@ pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
     if refuted { FailureKind::Refuted } else { FailureKind::Unchecked }
 }
 
-/// A source that publishes a checkpoint also supplies the decisions needed to verify it, so missing signatures refute
-/// it.
+/// Returns whether a checkpoint error proves the data false. Missing signatures do, because a source that publishes a
+/// checkpoint must also supply the governance decisions needed to verify it.
 const fn checkpoint(error: &CheckpointVerifyError) -> bool {
     matches!(
         error,
@@ -86,7 +86,8 @@ const fn history(error: &HistoryError) -> bool {
     }
 }
 
-/// An accusation that fails verification is refuted. A malformed file, or evidence about another election, is not.
+/// Returns whether an error proves an evidence file false. A failed verification does, but a malformed file or evidence
+/// about another election does not.
 const fn evidence(error: &EvidenceError) -> bool {
     match error {
         EvidenceError::Codec(_) | EvidenceError::Content(_) | EvidenceError::OtherElection(_) => false,

@@ -38,9 +38,9 @@ pub enum VerifyError {
         pinned: ElectionId,
         /// The election that the data belongs to.
         found: ElectionId,
-        /// That election's title.
+        /// The title of the election that the data belongs to.
         title: Box<Title>,
-        /// Whether that election is a rehearsal.
+        /// Whether the election that the data belongs to is a rehearsal.
         rehearsal: bool,
     },
     /// Entry 0 is not the pinned genesis record.
@@ -71,7 +71,7 @@ pub enum VerifyError {
     /// The file is not a proof.
     #[error(transparent)]
     NoReceipt(#[from] NoReceipt),
-    /// A file is neither a bundle nor a receipt.
+    /// The file is neither a proof bundle nor a receipt.
     #[error(transparent)]
     BundleFile(#[from] BundleFileError),
     /// The file is not a well-formed court bundle.
@@ -103,7 +103,7 @@ pub enum VerifyError {
         /// Size of the checkpoint.
         size: TreeSize,
     },
-    /// No entry has this record.
+    /// The ledger has no entry for the requested record.
     #[error("record {record} is not among the {size} entries that the published checkpoint covers")]
     NoSuchRecord {
         /// The record asked for.
@@ -114,9 +114,9 @@ pub enum VerifyError {
     /// The entry at the leaf holds another record.
     #[error("leaf {leaf} holds record {found}, not {asked}: the source named a false leaf")]
     OtherRecord {
-        /// The leaf.
+        /// The leaf index that was checked.
         leaf: LeafIndex,
-        /// The record found at that leaf.
+        /// The record that the entry actually holds.
         found: RecordId,
         /// The record asked for.
         asked: RecordId,

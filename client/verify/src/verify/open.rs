@@ -9,11 +9,12 @@ use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::{Trust, TrustError};
 
-/// A source, together with its trust state and verified checkpoint.
+/// A source, together with its verified checkpoint and the keys and trust policy that verified it.
 pub struct VerifiedSource<'a> {
     /// Access to the source's files.
     pub files: LedgerFiles<'a>,
-    /// The trust state, derived from the pinned digest and every governance decision that the source provides.
+    /// The organisations' keys and the trust policy, derived from the pinned genesis digest and every governance
+    /// decision that the source provides.
     pub trust: Trust,
     /// The governance decisions with their proofs.
     pub history: History,
@@ -25,7 +26,7 @@ pub struct VerifiedSource<'a> {
     pub scratch: Option<Scratch>,
 }
 
-/// Derives the trust state from entry 0, which must be the pinned genesis record.
+/// Derives the initial keys and trust policy from entry 0, which must be the pinned genesis record.
 ///
 /// # Errors
 /// Returns [`VerifyError::OtherElection`] if the entry is the valid genesis record of another election, and

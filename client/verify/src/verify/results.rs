@@ -14,9 +14,11 @@ use tamga_ledger::tally::{
 /// Cumulative turnout at one official reporting time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct HourTurnout {
-    /// The time's label. The last row is always labelled `final` and has the total so far, even while polls are open.
+    /// The label of the reporting time. The last row is always labelled `final` and has the total so far, even while
+    /// polls are open.
     pub label: String,
-    /// Whether this time is still in the future, in which case the figures are the current ones. Tables omit such rows.
+    /// Whether this reporting time is still in the future, in which case the figures are the current ones. Tables omit
+    /// such rows.
     pub to_come: bool,
     /// Voters admitted so far with a ballot for the station's own constituency.
     pub local: u64,
@@ -39,7 +41,7 @@ pub struct ResultsView {
     pub wrong_station: u64,
     /// Offline identifications of voters who had already been admitted.
     pub conflicts: u64,
-    /// The number of ballots in all batches.
+    /// The number of ballots in all batches that the scanners have recorded.
     pub papers: u64,
     /// Turnout at each official reporting time.
     pub turnout: Vec<HourTurnout>,
@@ -53,7 +55,7 @@ pub struct ResultsView {
     pub units: Vec<UnitResult>,
     /// Units whose machine and hand counts differ, largest difference first.
     pub differences: Vec<Difference>,
-    /// How many units' counts could be compared, out of those that have their own constituency.
+    /// How many units' machine and hand counts could be compared, out of the units that have their own constituency.
     pub compared: Coverage,
     /// Legal acts, in the order they were recorded.
     pub acts: Vec<ActView>,
@@ -68,18 +70,18 @@ pub struct ResultsView {
 pub struct ConstituencyView {
     /// The constituency's number.
     pub constituency: u32,
-    /// One share per candidate, followed by "against all". They are shares of the valid votes under rules versions 1
-    /// to 3, and of the base that the definition names since version 4.
+    /// Each candidate's share of the vote, followed by that of "against all". Under rules versions 1 to 3 the
+    /// denominator is the number of valid votes. Since version 4 the definition chooses it.
     pub shares: Shares,
-    /// How many units the shares are based on.
+    /// How many units the vote shares are based on.
     pub coverage: Coverage,
     /// By how many votes each candidate won or missed a seat, or `None` while the outcome is undetermined.
     pub margins: Option<Vec<Margin>>,
-    /// The places whose annulment or reinstatement would change a seat or the second round.
+    /// The stations and units whose annulment or reinstatement would change a seat or the second round.
     pub flips: Vec<Flip>,
-    /// Units whose own-constituency hand counts are outstanding.
+    /// Units that have not yet delivered the hand count for their own constituency.
     pub missing_by_hand: Vec<UnitId>,
-    /// Units whose own-constituency machine counts are outstanding.
+    /// Units that have not yet delivered the machine count for their own constituency.
     pub missing_by_machine: Vec<UnitId>,
 }
 
@@ -88,29 +90,29 @@ pub struct ConstituencyView {
 pub struct ActView {
     /// The record's leaf index.
     pub leaf: u64,
-    /// Its record's id.
+    /// The id of the act's record.
     pub id: String,
-    /// The leaf's sequenced time, in milliseconds (UTC).
+    /// When the act was added to the ledger, in milliseconds (UTC).
     pub recorded_ms: u64,
     /// The reference number assigned by the issuer.
     pub number: String,
     /// The date given by the issuer.
     pub date: String,
-    /// The issuer, or `None` if its number is unknown.
+    /// The kind of body that issued the act, or `None` if its code is not recognised.
     pub issuer: Option<Issuer>,
-    /// The issuer's number if there are several of that kind, otherwise 0.
+    /// The number of the issuing body if there are several bodies of its kind, and otherwise 0.
     pub issuer_number: u32,
-    /// The machine-readable name of its effect.
+    /// The machine-readable name of the act's effect.
     pub effect: &'static str,
-    /// Its subject.
+    /// The place or the other act that this act applies to.
     pub about: ActSubject,
-    /// When it takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
+    /// When the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     pub effective_ms: u64,
-    /// Whether it can no longer be appealed.
+    /// Whether the act can no longer be appealed.
     pub final_act: bool,
-    /// Whether it is in force at this ledger size.
+    /// Whether the act is in force at this ledger size.
     pub in_force: bool,
-    /// Digest of its document.
+    /// The digest of the act's document.
     pub document: String,
 }
 

@@ -17,7 +17,7 @@ pub struct RecordedRoll {
     pub list_version: u32,
     /// The number of amendments applied.
     pub amendments: u32,
-    /// The voters' roll leaves.
+    /// The values that represent the station's voters in the ledger, each derived from a voter's tag.
     pub leaves: BTreeSet<RollLeaf>,
 }
 

@@ -9,7 +9,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::Record;
 use tamga_words::say;
 
-/// Describes a record of one of these kinds, and returns `None` for any other.
+/// Describes a record of a kind that rules version 4 adds, and returns `None` for any other.
 pub(super) fn describe(record: &Record, language: Language) -> Result<Option<String>, CodecError> {
     let body = record.body.as_slice();
     Ok(Some(match Kind::from_number(record.kind) {

@@ -18,7 +18,7 @@ pub(super) enum SalvagedRecord {
     Sound { record: WalRecord, at: usize, length: usize, put_right: bool },
     /// A corrupt record that is certainly an entry, with the unverified index it contains.
     Entry { stated: u64 },
-    /// A corrupt commit mark, purge mark or entry without a payload.
+    /// A corrupt record that is a commit mark, a purge mark or an entry without a payload.
     Small,
 }
 

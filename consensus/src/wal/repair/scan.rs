@@ -20,9 +20,9 @@ const GAP_MAX: u64 = 1 << 24;
 /// Where an entry can be read from.
 #[derive(Debug, Clone)]
 pub(super) enum EntrySlot {
-    /// On disk: segment, offset and length of its record.
+    /// The entry is on disk, in a record with this segment, offset and length.
     Placed { position: LogPosition, segment: u64, offset: usize, length: usize },
-    /// In memory, because its record on disk needed a correction.
+    /// The entry is held in memory, because its record on disk needed a correction.
     Held(WalEntry),
     /// The entry is lost.
     Lost,
@@ -60,11 +60,11 @@ pub(super) struct LogScan {
     pub(super) purged: Option<LogPosition>,
     pub(super) slots: BTreeMap<u64, EntrySlot>,
     lost: BTreeSet<u64>,
-    /// Entries up to this one may have been truncated and replaced.
+    /// Entries up to this index are suspect, because they may have been truncated and replaced.
     doubtful: Option<u64>,
-    /// Whether more entries may have been lost at the end.
+    /// Whether more entries may have been lost at the end of the log.
     end_doubtful: bool,
-    /// Paths and seeds of the segments.
+    /// The path and checksum seed of each segment, by sequence number.
     pub(super) segments: BTreeMap<u64, (PathBuf, u32)>,
     /// Number of the next frame.
     pub(super) frame: u64,

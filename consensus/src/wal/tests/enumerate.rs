@@ -5,7 +5,7 @@ use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 
 use super::*;
 
-/// Small enough for several segment switches and a purge of whole segments.
+/// A segment size small enough that the test switches segments several times and purges whole segments.
 const SEGMENT_BYTES: u64 = 2_048;
 
 /// The log's expected contents after a step.
@@ -16,7 +16,8 @@ struct LogContents {
     purged: Option<LogPosition>,
 }
 
-/// A step of the scenario, with the disk journal's length when it was requested and when it was acknowledged.
+/// A step of the scenario, with the number of disk operations so far when it was requested and when it was
+/// acknowledged.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,

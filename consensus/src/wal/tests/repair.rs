@@ -19,7 +19,7 @@ fn repair(disk: &MemDisk, applied: Option<LogPosition>) -> Result<LogRemedy, Log
     repair_log(disk, &place(), &repair)
 }
 
-/// Frames of a segment: offset and length.
+/// Returns the offset and length of each frame in a segment.
 fn frames(bytes: &[u8]) -> Vec<(usize, usize)> {
     let mut found = Vec::new();
     let mut at = 512;

@@ -35,7 +35,7 @@ struct SubmitAllOutput {
     stopped: Option<RejectedRecord>,
     /// The size of a published checkpoint that covers the last record that got a verdict.
     published: Option<u64>,
-    /// Organisations whose signature was missing when waiting ended.
+    /// The organisations that had not cosigned yet when the wait for publication ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     waits_for: Vec<String>,
 }
@@ -141,7 +141,8 @@ pub(crate) fn submit_all(
     }
 }
 
-/// Reports a list that was not signed because it is known to be refused, as if its first record had been refused.
+/// Reports a list of records that was left unsigned because the ledger would refuse it, as if its first record had been
+/// refused.
 pub(crate) fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
     let verdict = format!("refused: {refusal}");
     let stopped = RejectedRecord { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };
@@ -178,7 +179,7 @@ fn format_verdicts(content: &SubmitAllOutput, language: Language) -> String {
     format!("{text}\n  {at} {}{id}: {verdict}", position + 1)
 }
 
-/// Formats the list's publication status.
+/// Formats whether a published checkpoint covers the submitted records yet.
 fn format_list_publication(content: &SubmitAllOutput, language: Language) -> String {
     match (content.published, language) {
         (Some(size), _) => say!(language, "  published: the checkpoint of size {size} covers them", size),

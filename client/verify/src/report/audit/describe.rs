@@ -100,7 +100,7 @@ const fn describe_failure(check: Check, language: Language) -> &'static str {
     }
 }
 
-/// Describes a step back in the ledger's time.
+/// Describes an entry that is dated before the previous entry.
 #[must_use]
 pub fn step_back_sentence(step: &StepBack, language: Language) -> String {
     let leaf = step.leaf;

@@ -17,7 +17,7 @@ use tamga_ledger::time::StepBack;
 pub struct AuditPage<'a> {
     /// The election's name.
     pub title: &'a Title,
-    /// The pinned digest.
+    /// The genesis digest that the audit started from.
     pub election: &'a str,
     /// Whether the election is a rehearsal.
     pub rehearsal: bool,
@@ -35,25 +35,25 @@ pub struct AuditPage<'a> {
     pub report: &'a Report,
 }
 
-/// Renders the page.
+/// Renders the audit report as an HTML page.
 #[must_use]
 pub fn page(about: &AuditPage<'_>) -> String {
     page_with(about, &[])
 }
 
-/// Renders the page, including the programs that the nodes claim to run.
+/// Renders the audit page, including the programs that the nodes claim to run.
 #[must_use]
 pub fn page_with(about: &AuditPage<'_>, programs: &[Program]) -> String {
     page_with_steps(about, programs, &[])
 }
 
-/// Renders the page, including the nodes' programs and any steps back in the ledger's time.
+/// Renders the audit page, including the nodes' programs and any entries that are dated before the previous entry.
 #[must_use]
 pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: &[StepBack]) -> String {
     sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
 }
 
-/// Renders the page with everything that the audited state shows, including the result if the audit passed.
+/// Renders the audit page with everything that the audited state shows, including the result if the audit passed.
 #[must_use]
 pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainView) -> String {
     let programs = programs(state);

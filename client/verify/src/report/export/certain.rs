@@ -7,13 +7,14 @@ use tamga_ledger::tally::{CertainResult, ElectedCandidate, TerritoryResult};
 use tamga_tables::write::{Cell, Column, Table as Sheet};
 use tamga_words::{Language, results as words};
 
-/// Builds a cell with a JSON name for programs, and its wording for people.
+/// Builds a table cell that shows `slug` in machine-readable output, and its translated label in human-readable output.
 fn labelled_cell(slug: &str, word: fn(&str, Language) -> &str, language: Language) -> Cell {
     Cell::Code(slug.to_owned(), word(slug, language).to_owned())
 }
 
 impl TableBuilder<'_> {
-    /// Builds the tables that apply. An advisory result is exported only if it has uncounted ballots to report.
+    /// Builds the tables of the certain result and of the territories, where they apply. A certain result that is only
+    /// advisory (rules versions 1 to 3) is exported only if it has uncounted ballots to report.
     pub(super) fn certain_tables(&self, certain: &CertainView) -> Vec<(&'static str, Sheet)> {
         let mut tables = Vec::new();
         if certain.constituencies.iter().any(|result| !result.advisory || !result.bound.causes.is_empty()) {
@@ -26,7 +27,8 @@ impl TableBuilder<'_> {
         tables
     }
 
-    /// Builds a cell with ballot positions for programs, and the candidates' names for people.
+    /// Builds a table cell that lists candidates: by ballot position in machine-readable output, and by name in
+    /// human-readable output.
     fn candidates_cell(&self, constituency: u32, positions: &[u32]) -> Cell {
         let known = self.definition.constituency(constituency);
         let Some(known) = known.filter(|_| !positions.is_empty()) else { return Cell::Empty };

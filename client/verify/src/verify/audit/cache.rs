@@ -33,7 +33,7 @@ use tamga_platform::disk::{Disk, Open};
 
 /// The maximum size of the `audit` file, which holds up to a thousand findings of a few hundred bytes each.
 const FILE_BYTES_MAX: u64 = 16 << 20;
-/// The buffer size for reading the journal.
+/// The buffer size for reading the audit cache's `journal` file.
 const READ_BYTES: usize = 1 << 20;
 /// The number of entries between saves, which is a few seconds of work.
 const SAVE_INTERVAL_ENTRIES: u64 = 1 << 18;
@@ -53,7 +53,7 @@ pub struct AuditCache {
     /// The timestamp to save, in milliseconds since the Unix epoch.
     now_ms: Option<u64>,
     afresh: bool,
-    /// The time that the loaded run had confirmed.
+    /// The latest time on which the ledger and a cosigner's clock agreed, as saved by the previous run.
     pub(super) confirmed_time: ConfirmedTime,
 }
 
@@ -86,13 +86,13 @@ struct CacheIndex {
     version: u32,
     election: ElectionId,
     slot: HeadSlot,
-    /// The number of entries read, which is the size of the state in the slot.
+    /// The number of entries read, which is the size of the saved state.
     entries: u64,
     reading: ReadPosition,
     progress: Progress,
     #[serde(default)]
     confirmed_time: ConfirmedTime,
-    /// The BLAKE3 digest of the current head. Present only in an authenticated cache.
+    /// The BLAKE3 digest of the current head file (`head-a` or `head-b`). Present only in an authenticated cache.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     head: Option<String>,
     /// When the file was saved, in milliseconds since the Unix epoch.
@@ -146,7 +146,7 @@ impl AuditCache {
         self.file().ok().flatten()?.time_ms
     }
 
-    /// Saves progress after every `entries` entries, not counting those still in flight.
+    /// Saves progress after every `entries` entries, not counting those that are still being processed.
     #[must_use]
     pub const fn saving_every(mut self, entries: u64) -> Self {
         self.every = entries;
@@ -182,7 +182,7 @@ impl AuditCache {
         Ok(Scratch::new(Arc::clone(&self.disk), &self.folder))
     }
 
-    /// Makes the next save rewrite the journal from the start.
+    /// Makes the next save rewrite the cache's `journal` file from the start.
     pub(super) fn forget(&mut self) {
         self.mark = Mark::new();
     }

@@ -41,7 +41,7 @@ pub struct AuditOutcome {
     pub report: Report,
     /// The state that the rules produce at the checkpoint. Results are computed from it.
     pub state: State,
-    /// The state at the earlier size that was asked for.
+    /// The state at an earlier ledger size, if the caller asked for one.
     pub earlier: Option<State>,
     /// Whether confidential bodies were available.
     pub confidential: bool,
@@ -178,7 +178,8 @@ fn resume(
 struct CacheUse<'m> {
     /// The cache to save progress to.
     cache: Option<&'m mut AuditCache>,
-    /// An earlier run's state, if it went further than the source does. The records that both have are compared.
+    /// An earlier run's state, if that run read more entries than the source has now. The records that both have are
+    /// compared.
     known: Option<(State, Progress)>,
 }
 
@@ -255,7 +256,8 @@ fn has_unpublished_entries(auditor: &Auditor) -> bool {
     auditor.findings().iter().any(|finding| other.contains(&finding.check))
 }
 
-/// Fails if the scratch file has failed, so that nothing is reported or saved based on a faulty disk.
+/// Fails if an I/O error has occurred on the audit's temporary file, so that nothing is reported or saved based on a
+/// faulty disk.
 fn check_scratch(auditor: &Auditor) -> Result<(), VerifyError> {
     auditor.state().ids_failure().map_or(Ok(()), |why| Err(VerifyError::Scratch(why.to_owned())))
 }

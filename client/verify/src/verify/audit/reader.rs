@@ -8,10 +8,10 @@ use std::vec::IntoIter;
 use tamga_ledger::audit::{Check, Chunk, Finding};
 use tamga_ledger::tree::{Blake3Tree, LeafHashes, Sha256Tree, TILE_WIDTH, TreeSize};
 
-/// Maximum number of bundles per chunk, which is enough to keep all cores busy.
+/// Maximum number of entry bundles that are read in one chunk, which is enough to keep all cores busy.
 const BUNDLES_AT_ONCE: u64 = 16;
-/// The size limit for a chunk, so that memory use does not depend on entry size. With two chunks in flight, memory use
-/// is about eight times this. A single bundle of roll chunks can be 14 MB.
+/// The size limit for a chunk of entries, so that memory use does not depend on entry size. With two chunks in flight,
+/// memory use is about eight times this. A single bundle of roll chunks can be 14 MB.
 const BYTES_AT_ONCE: usize = 4 << 20;
 
 /// The reader's position and status.
@@ -24,7 +24,7 @@ pub(super) struct ReadPosition {
     pub(super) confidential: bool,
     /// Whether a bundle had invalid tiles. From then on, entries are not compared with tiles.
     pub(super) unsound: bool,
-    /// Whether a bundle was truncated, which ends the copy.
+    /// Whether a bundle was truncated, in which case no later entries are read.
     #[serde(skip)]
     pub(super) ended: bool,
 }

@@ -22,10 +22,10 @@ const ASK_NEXT_AFTER: Duration = Duration::from_secs(2);
 /// Only an unreachable server is skipped. Data that fails verification is still reported, because that is what
 /// auditors need to know.
 pub(crate) struct FallbackSource {
-    /// Never empty.
+    /// The servers to read from. The list is never empty.
     servers: Vec<Arc<dyn Source>>,
     current: AtomicUsize,
-    /// The size that the last checkpoint claimed.
+    /// The ledger size that the most recently fetched checkpoint claimed.
     checkpoint_size: AtomicU64,
 }
 
