@@ -16,7 +16,8 @@ use crate::inquiry::INQUIRY_VALIDITY_MS;
 use crate::sign::{Domain, SignedMessage, Signer, SignerError};
 use crate::state::State;
 
-/// Maximum number of records in one request. Their ciphertexts take less than 1 MiB.
+/// Maximum number of cell proof records that a holder can ask for in one request. Their encrypted shares take less than
+/// 1 MiB.
 pub const SHARE_REQUEST_RECORDS_MAX: usize = 32;
 /// Maximum size of a signed request, in bytes.
 const SHARE_REQUEST_BYTES_MAX: usize = 2_048;
@@ -65,7 +66,7 @@ pub enum ShareRequestError {
     /// The encoding is not canonical.
     #[error("the request for shares is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The purpose or version is unknown, or there are too many records.
+    /// The request's purpose or version is unknown, or there are too many records.
     #[error("the request for shares has an unknown version or too many records")]
     Content,
     /// The request is addressed to another election or node.
@@ -120,7 +121,8 @@ impl VerifiedShareRequest {
         &self.records
     }
 
-    /// Returns the requesting holder's ciphertext from a class S body, which is a concatenation of equally long ones.
+    /// Returns the requesting holder's encrypted shares from a cell proof's confidential body, which is the
+    /// concatenation of one equally long ciphertext per holder.
     #[must_use]
     pub fn select<'b>(&self, body: &'b [u8]) -> Option<&'b [u8]> {
         let length = body.len().checked_div(self.holder_count).filter(|length| *length > 0)?;

@@ -128,7 +128,7 @@ impl Authentic {
         &self.signed
     }
 
-    /// The header.
+    /// Returns the decoded record, without its signatures.
     #[must_use]
     pub const fn record(&self) -> &Record {
         &self.record
@@ -140,7 +140,7 @@ impl Authentic {
         &self.id
     }
 
-    /// The body.
+    /// Returns the record's parsed body.
     #[must_use]
     pub const fn content(&self) -> &Content {
         &self.content
@@ -152,7 +152,8 @@ impl Authentic {
         &self.confidential
     }
 
-    /// Verifies the proof of a CellProof and returns whether it is valid. Returns `None` for any other kind.
+    /// If this record is a cell proof, verifies the proof and returns whether it is valid. Returns `None` for any other
+    /// kind of record.
     ///
     /// The first call takes tens of milliseconds and needs no state. Its result is kept for this value and its clones,
     /// so calling this on another thread spares the judge that time. The verdict is the same either way.
@@ -162,7 +163,8 @@ impl Authentic {
         Some(check.verify(body, &self.record))
     }
 
-    /// Makes an unverified proof count as valid. The result is only for previews, and must never become a leaf.
+    /// Makes a cell proof that has not been verified count as valid. The result is only for previews, and must never be
+    /// added to the ledger.
     fn assume_valid_proof(mut self) -> Self {
         if let Content::CellProof(_, check) = &mut self.content {
             *check = check.assume_valid();
@@ -178,8 +180,8 @@ impl Authentic {
 }
 
 impl State {
-    /// Like [`review`](Self::review), but never verifies a proof: one that is not verified yet counts as valid. Nodes
-    /// call this first, so that they only spend time on proofs that could be accepted.
+    /// Like [`review`](Self::review), but never verifies a cell proof: one that is not verified yet counts as valid.
+    /// Nodes call this first, so that they only spend time on proofs that could be accepted.
     #[must_use]
     pub fn review_without_proof(&self, time_ms: u64, authentic: &Authentic) -> Option<Verdict> {
         match authentic.content {

@@ -48,17 +48,17 @@ use crate::record::UnitId;
 use crate::state::{Legal, State, UnitState};
 use serde::{Deserialize, Serialize};
 
-/// How many of the places that should report have reported.
+/// How many of the units or stations that should report have done so.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Coverage {
-    /// The number of places that have reported.
+    /// The number of units or stations that have reported.
     pub n: u32,
-    /// The number of places that should report.
+    /// The number of units or stations that should report.
     pub of: u32,
 }
 
 impl Coverage {
-    /// Returns whether every place has reported.
+    /// Returns whether every unit or station has reported.
     #[must_use]
     pub const fn is_complete(self) -> bool {
         self.n == self.of
@@ -101,7 +101,7 @@ pub struct ConstituencyResult {
     pub hand: BasisResult,
     /// The seats according to the hand count and the acts in force.
     pub seats: Seats,
-    /// The effect of the acts in force on this result.
+    /// The effect of the legal acts in force on this result.
     #[serde(default)]
     pub standing: LegalStatus,
 }
@@ -114,7 +114,7 @@ impl ConstituencyResult {
         self.valid_of(&self.hand)
     }
 
-    /// Like [`Self::valid`], for either of this result's two counts.
+    /// Like [`Self::valid`], but for `basis`, which may be this result's machine count or its hand count.
     #[must_use]
     pub fn valid_of(&self, basis: &BasisResult) -> Vec<u64> {
         let mut counts = without(&basis.counts, &self.standing.struck);
@@ -164,7 +164,7 @@ fn without(counts: &[u64], positions: &[u32]) -> Vec<u64> {
     counts.iter().zip(1..).map(keep).collect()
 }
 
-/// All results at one tree size.
+/// The results of all constituencies at one point in the ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     /// The result of each constituency, in ascending order of number.
@@ -173,7 +173,7 @@ pub struct Tally {
     pub machine_protocols: Coverage,
     /// How many units have submitted a hand protocol that is not blocked.
     pub hand_protocols: Coverage,
-    /// Units whose hand protocol is blocked by a broken hard relation.
+    /// Units whose hand protocol is blocked because it breaks a hard control relation of its form.
     pub blocked: Vec<UnitId>,
     /// Units annulled by an act in force. They are excluded from all sums and from coverage.
     #[serde(default)]
@@ -181,13 +181,13 @@ pub struct Tally {
     /// Units with an ordered recount and no hand protocol since that order.
     #[serde(default)]
     pub awaiting_recount: Vec<UnitId>,
-    /// Leaves of the acts in force.
+    /// The leaf indexes of the legal acts in force.
     #[serde(default)]
     pub acts_in_force: Vec<u64>,
     /// Whether any act in force can still be appealed.
     #[serde(default)]
     pub appealable: bool,
-    /// The number of undecided cases.
+    /// The number of complaint cases that have not been decided.
     #[serde(default)]
     pub open_cases: u64,
 }
@@ -223,7 +223,7 @@ pub fn results_digest(state: &State, time_ms: u64) -> Digest {
     Digest(blake3::derive_key("tamga 2026 tally v2", &codec::encode(&rows)))
 }
 
-/// Computes the results, under the acts in force at the state's sequenced time.
+/// Computes the results, under the acts in force at the ledger's current time.
 #[must_use]
 pub fn tally(state: &State) -> Tally {
     tally_at(state, state.time_ms())

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// Two times agree if they differ by at most this much. It is well above the 60 seconds by which the clocks of honest
-/// nodes may differ, and well below the smallest step back.
+/// nodes may differ, and well below the ten minutes by which the ledger's time must at least be set back.
 const TOLERANCE_MS: u64 = 300_000;
 
 /// An entry that is dated before the previous one.
@@ -22,10 +22,10 @@ pub struct StepBack {
     /// The entry's leaf index.
     #[n(0)]
     pub leaf: u64,
-    /// The time of the previous entry, ms UTC.
+    /// The time of the previous entry, in Unix milliseconds.
     #[n(1)]
     pub from_ms: u64,
-    /// The time of this entry, ms UTC.
+    /// The time of this entry, in Unix milliseconds.
     #[n(2)]
     pub to_ms: u64,
 }
@@ -36,7 +36,8 @@ pub struct StepBack {
 pub struct ConfirmedTime(u64);
 
 impl ConfirmedTime {
-    /// Takes note of a checkpoint, in order of size: the time of its last entry, and when it was cosigned.
+    /// Updates the confirmed time from a checkpoint, given the time of its last entry and the time when it was
+    /// cosigned. Pass checkpoints in order of size.
     ///
     /// A checkpoint confirms nothing if the two disagree. Either the entry's time is wrong, or the cosignature came
     /// late, and then entries with earlier times may still be on their way.
@@ -50,14 +51,15 @@ impl ConfirmedTime {
         }
     }
 
-    /// Whether a step back that comes after the observed checkpoints is backdated. `cosigned_ms` is when the first
-    /// checkpoint that covers it is cosigned: if the cosigners' clocks went back too, they were all corrected.
+    /// Returns whether `step`, an entry dated before its predecessor, is backdated according to the checkpoints
+    /// observed before it. `cosigned_ms` is when the first checkpoint that covers the entry was cosigned. If the
+    /// cosigners' clocks went back too, all clocks were corrected and the entry is not backdated.
     #[must_use]
     pub const fn refutes(self, step: &StepBack, cosigned_ms: u64) -> bool {
         self.is_well_after(step.to_ms) && !self.is_well_after(cosigned_ms)
     }
 
-    /// The confirmed time in ms UTC, or 0 if there is none.
+    /// The confirmed time in Unix milliseconds, or 0 if there is none.
     #[must_use]
     pub const fn ms(self) -> u64 {
         self.0
@@ -68,8 +70,9 @@ impl ConfirmedTime {
     }
 }
 
-/// When a checkpoint was cosigned, in ms UTC: the lower median over the organisations, each with its earliest
-/// cosignature. With three or more organisations, one wrong clock or one liar cannot move it outside the others' times.
+/// Returns when a checkpoint was cosigned, in Unix milliseconds: the lower median of the times of each organisation's
+/// earliest cosignature. With three or more organisations, one wrong clock or one liar cannot move it outside the
+/// others' times.
 #[must_use]
 pub fn cosigned_ms(checkpoint: &VerifiedCheckpoint) -> Option<u64> {
     let mut earliest = BTreeMap::new();

@@ -15,7 +15,7 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// The maximum number of notices for each unit. They are kept in the judging state.
+/// The maximum number of protocol notices per unit. There is a limit because the ledger state keeps them all.
 pub const NOTICES_MAX: usize = 16;
 
 /// Announces a signed protocol that cannot be submitted until the embargo ends, so that the QR code on its paper copy
@@ -67,7 +67,8 @@ impl State {
         self.definition.last_closing_ms().max(self.extended_until_ms(None, time_ms))
     }
 
-    /// Returns the latest extended closing time at one station or at any, or 0 if there is none.
+    /// Returns the latest closing time to which an act has extended voting at `station` (at any station, if it is
+    /// `None`), or 0 if there is no extension.
     ///
     /// Extensions no longer count after the Voting seal. Nobody can vote then, so they would only delay the result.
     fn extended_until_ms(&self, station: Option<u32>, time_ms: u64) -> u64 {

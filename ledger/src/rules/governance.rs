@@ -28,7 +28,7 @@ use tamga_proof::genesis::NodeKeys;
 use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
 
 impl State {
-    /// Returns an organisation's current record key.
+    /// Returns the key with which an organisation currently signs records.
     #[must_use]
     pub(crate) fn record_key(&self, organisation: &str) -> Option<PublicKey> {
         self.nodes.organisation(organisation).map(|own| own.record_key)
@@ -203,8 +203,8 @@ fn check_removal(state: &State, id: u32, reason: u8) -> Result<(), Denial> {
     Ok(check_voters_without(state, id, NodeRole::Learner)?)
 }
 
-/// Checks the members of a new cluster epoch: the lists are sorted and disjoint, all ids are current members, and there
-/// is at least one voter.
+/// Checks the nodes that remain when the cluster is re-formed in a new epoch: the lists are sorted and disjoint, all
+/// ids are current members, and there is at least one voting node.
 fn check_remaining_members(state: &State, voters: &[u32], learners: &[u32]) -> Result<(), Denial> {
     let ascending = |ids: &[u32]| ids.windows(2).all(|pair| matches!(pair, [one, two] if one < two));
     require(ascending(voters), "voters")?;
@@ -263,7 +263,7 @@ pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
     Governance::from_bytes(&record.body).and_then(|change| change.known_to(rules)).map(Content::Governance)
 }
 
-/// Accepts a decision about nodes, organisations or policies, with the effect of applying it to the registry.
+/// Accepts a decision about nodes, organisations or policies, with the effect of applying it to the node registry.
 pub(super) fn change_nodes(change: &Governance) -> Decision {
     let change = change.clone();
     accept(Vec::new(), move |state, leaf| {
@@ -299,7 +299,7 @@ fn node_key(key: PublicKey, leaf: u64, rules: u32) -> KeyEntry {
 }
 
 /// Revokes an organisation's record key and gives the new key the same permissions, with fresh sequence numbers. Call
-/// this before updating the registry, which supplies the old key.
+/// this before updating the node registry, which supplies the old key.
 fn replace_record_key(state: &mut State, organisation: &str, new: PublicKey, leaf: u64) {
     let Some(old) = state.record_key(organisation).filter(|old| *old != new) else { return };
     let Some(entry) = state.keys.get(&old.id()).cloned() else { return };

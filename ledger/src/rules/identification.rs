@@ -20,7 +20,7 @@ use hashbrown::HashSet;
 use minicbor::{Decode, Encode};
 use std::collections::VecDeque;
 
-/// The public part of a record that a voter was identified. Its scope is a unit, and that unit's device signs it.
+/// The public part of an identification record. Its scope is a unit, and that unit's device signs it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Identification {
@@ -37,7 +37,8 @@ pub struct Identification {
 
 body!(Identification, Identification);
 
-/// A record that an admitted voter received no ballot. Its scope is a unit, and at least two of its members sign it.
+/// A record stating that an admitted voter received no ballot. Its scope is a unit, and at least two of its members
+/// sign it.
 ///
 /// The voter stays admitted: if an admission could be undone, a voter could vote twice.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -46,7 +47,7 @@ pub struct IdentificationVoid {
     /// The record id of the identification.
     #[n(0)]
     pub target: RecordId,
-    /// The number of a [`VoidedBallot`].
+    /// The fate of the voter's ballot: a [`VoidedBallot`], as a number.
     #[n(1)]
     pub ballot: u8,
 }
@@ -54,7 +55,7 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// The fate of the ballot of a voided identification.
+    /// Says what happened to the ballot of a voter who was admitted but did not receive it.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {
@@ -65,7 +66,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// The confidential part of an identification (data class V).
+/// The confidential body of an identification. It is of class V, which becomes public at the Voting seal.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct IdentificationSecret {
@@ -90,10 +91,10 @@ pub struct IdentificationSecret {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Attestation {
-    /// The registry key that signed it.
+    /// The registry key that signed the attestation.
     #[n(0)]
     pub registry: KeyId,
-    /// The time of issue, ms UTC.
+    /// When the attestation was issued, in Unix milliseconds.
     #[n(1)]
     pub at_ms: u64,
     /// A nonce that prevents reuse.
@@ -140,11 +141,12 @@ impl Attestation {
 pub(crate) struct UsedAttestations {
     /// The nonces in order of arrival, each with its expiry time.
     recent: VecDeque<(u64, Nonce)>,
-    /// Used only for lookups, so its iteration order, which differs between nodes, affects nothing.
+    /// The unexpired nonces. The set is only used for lookups, so its iteration order, which differs between nodes,
+    /// affects nothing.
     set: HashSet<Nonce>,
 }
 
-/// Omits the set, so that equal states print identically.
+/// Omits the hash set of nonces, whose order varies, so that equal states print identically.
 impl std::fmt::Debug for UsedAttestations {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_list().entries(&self.recent).finish()
@@ -156,7 +158,8 @@ impl UsedAttestations {
         self.set.contains(nonce)
     }
 
-    /// Remembers `nonce` until `until_ms` of sequenced time, and forgets what has expired by `now_ms`.
+    /// Remembers `nonce` until the ledger's time reaches `until_ms`, and forgets the nonces that have expired by
+    /// `now_ms`.
     pub(crate) fn insert(&mut self, nonce: Nonce, now_ms: u64, until_ms: u64) {
         while let Some((expires_ms, old)) = self.recent.front()
             && *expires_ms < now_ms
@@ -209,7 +212,7 @@ pub enum AttestationCheck {
     UnknownKey(KeyId),
 }
 
-/// Parses the public part. The confidential part is parsed after the signatures are verified.
+/// Parses an identification's public part. The confidential part is parsed after the signatures are verified.
 pub(super) fn read(record: &Record, _: u32) -> Result<Content, CodecError> {
     Identification::from_bytes(&record.body).map(|public| Content::Identification(public, Secret::Withheld))
 }
@@ -275,8 +278,8 @@ pub(super) fn decide(
     }
 }
 
-/// Applies the rules that need no confidential body. They come first, so a rejection here is the verdict. Otherwise it
-/// returns the flags, in ascending order, that the record gets if it is accepted.
+/// Checks the identification rules that need no confidential body, and returns the flags, in ascending order, that the
+/// record gets if it is accepted. These rules come first, so a rejection here is the verdict.
 pub(crate) fn public_flags(
     state: &State,
     public: &Identification,
@@ -308,7 +311,7 @@ pub(crate) fn public_flags(
     Ok(flags)
 }
 
-/// Decides an online identification. It asks for permission, so any broken rule refuses it.
+/// Judges an online identification. The device is asking for permission, so breaking any rule causes a rejection.
 fn decide_online(
     state: &State,
     public: &Identification,
@@ -338,7 +341,7 @@ fn decide_online(
     accept(flags, move |state, leaf| identify.apply(state, leaf, time_ms))
 }
 
-/// Decides an offline identification. It has already happened, so most broken rules only flag it.
+/// Judges an offline identification. The voter has already been let in, so breaking most rules only adds a flag.
 fn decide_offline(
     state: &State,
     secret: &IdentificationSecret,
@@ -364,7 +367,7 @@ fn decide_offline(
     accept(flags, move |state, leaf| identify.apply(state, leaf, time_ms))
 }
 
-/// Decides the voiding of one of this unit's identifications. The admission itself is not undone.
+/// Judges a record stating that a voter admitted at this unit received no ballot. The admission itself is not undone.
 pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { record, .. }: &Context<'_>) -> Decision {
     state.check_two_members(record)?;
     let id = unit_of(record)?;
@@ -394,7 +397,7 @@ fn online_flags(state: &State, public: &Identification, unit: UnitId, device: &K
     flags
 }
 
-/// Validates the attestation, and returns its nonce and the time until which that must be remembered.
+/// Validates the attestation, and returns its nonce and the time until which the nonce must be remembered.
 fn check_attestation(
     state: &State,
     secret: &IdentificationSecret,
@@ -478,13 +481,15 @@ pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: 
     }
 }
 
-/// The effect of an accepted identification: either an admission or a collision with an earlier one.
+/// The state change that an accepted identification makes: it either admits the voter or records that they had already
+/// been admitted (a collision).
 #[derive(Debug)]
 pub(crate) struct IdentificationEffect {
     pub(crate) unit: UnitId,
     pub(crate) remote: bool,
     pub(crate) online: bool,
-    /// The roll entry to mark, as home station and position. `None` for a collision, or if the entry is unknown.
+    /// The roll entry to mark as admitted, as (home station, position on its roll). `None` if the voter was already
+    /// admitted, or if the entry is unknown.
     pub(crate) mark: Option<(u32, usize)>,
     /// For a voter who was already admitted, the leaf of the first admission.
     pub(crate) collision: Option<u64>,

@@ -49,7 +49,7 @@ pub struct KeyRevocation {
     /// 1 to 64 registered keys, ascending. Organisations' record keys are replaced by a Governance record instead.
     #[n(0)]
     pub keys: Vec<KeyId>,
-    /// The number of a [`crate::kinds::RotationReason`].
+    /// Why the keys are revoked: a [`crate::kinds::RotationReason`], as a number.
     #[n(1)]
     pub reason: u8,
 }
@@ -61,7 +61,7 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum HolderClass: u8 {
-        /// An organisation's record key (genesis only).
+        /// The key with which an organisation signs records. Only the genesis record can register one.
         Organisation = 1,
         /// The population register.
         Registry = 2,
@@ -71,13 +71,13 @@ tamga_proof::numbered! {
         Scanner = 4,
         /// A member of a precinct commission.
         Member = 5,
-        /// A node's promise key (genesis and Governance only).
+        /// The key with which a node signs promises. Only the genesis record and Governance records can register one.
         Node = 6,
         /// An observer for a candidate or an organisation.
         Observer = 7,
         /// A person responsible for equipment.
         Custodian = 8,
-        /// A holder of shares of hidden cells (Holders records only).
+        /// A holder of shares of hidden cells. Only a Holders record can register such a key.
         ShareHolder = 9,
         /// A territorial commission (since rules version 4). Its scope comes from [`territory_scope`].
         Territorial = 10,
@@ -108,19 +108,19 @@ pub struct KeyGrant {
     /// The public key.
     #[n(0)]
     pub key: PublicKey,
-    /// The number of a [`HolderClass`].
+    /// The role of the key's owner: a [`HolderClass`], as a number.
     #[n(1)]
     pub class: u8,
     /// The scope within which the key may sign.
     #[n(2)]
     pub scope: Scope,
-    /// The numbers of the record kinds that it may sign, in ascending order.
+    /// The numbers of the record kinds that the key may sign, in ascending order.
     #[n(3)]
     pub kinds: Vec<u16>,
-    /// First valid sequenced time, ms.
+    /// The earliest ledger time at which the key is valid, in milliseconds.
     #[n(4)]
     pub valid_from_ms: u64,
-    /// Last valid sequenced time, ms.
+    /// The latest ledger time at which the key is valid, in milliseconds.
     #[n(5)]
     pub valid_until_ms: u64,
     /// The holder's signature over [`KeyGrant::possession_message`].
@@ -156,19 +156,19 @@ pub struct KeyEntry {
     /// The public key.
     #[n(0)]
     pub key: PublicKey,
-    /// The role of its holder.
+    /// The role of the key's owner.
     #[n(1)]
     pub class: HolderClass,
     /// The scope within which the key may sign.
     #[n(2)]
     pub scope: Scope,
-    /// The numbers of the record kinds that it may sign, in ascending order.
+    /// The numbers of the record kinds that the key may sign, in ascending order.
     #[n(3)]
     pub kinds: Vec<u16>,
-    /// First valid sequenced time, ms.
+    /// The earliest ledger time at which the key is valid, in milliseconds.
     #[n(4)]
     pub valid_from_ms: u64,
-    /// Last valid sequenced time, ms.
+    /// The latest ledger time at which the key is valid, in milliseconds.
     #[n(5)]
     pub valid_until_ms: u64,
     /// The leaf that registered the key.
@@ -230,7 +230,7 @@ pub(crate) enum SequenceUse {
 impl SequenceWindow {
     const WIDTH: u64 = 256;
 
-    /// Returns a number higher than all used ones.
+    /// Returns a sequence number that is higher than any used so far.
     pub(crate) const fn next(&self) -> u64 {
         self.highest.saturating_add(1)
     }
@@ -365,14 +365,15 @@ impl State {
         there && levels.contains(&level)
     }
 
-    /// Checks that all signers have the same class, and returns it.
+    /// Checks that all of a record's signers have keys of the same class, and returns that class.
     pub(super) fn signer_class(&self, record: &Record) -> Result<HolderClass, Refusal> {
         let mut classes = record.signers.iter().filter_map(|id| self.keys.get(id)).map(|key| key.class);
         let first = classes.next().ok_or(Refusal::KeyNotAuthorised)?;
         if classes.all(|class| class == first) { Ok(first) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
-    /// Returns whether an author who already has `own` items may add another, when `left` free slots remain.
+    /// Returns whether an author may add an item to a list of limited size, given that they already have `own` items in
+    /// it and that `left` slots are free.
     ///
     /// From version 3 of the rules, this keeps one author from crowding out the others. An election-wide key represents
     /// many people, so it may use half of the capacity. A key for a station or a unit is limited to `few` items.

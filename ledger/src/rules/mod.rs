@@ -82,15 +82,15 @@ use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 use unit_setup::UnitSetup;
 
-/// The inputs to a kind's rules other than the state and the body.
+/// The inputs that the rules need to judge a record, apart from the state and the record's body.
 pub(crate) struct Context<'a> {
     pub(crate) record: &'a Record,
     pub(crate) id: RecordId,
-    /// Sequenced time of the record, ms.
+    /// The ledger time at which the record is judged, in milliseconds.
     pub(crate) time_ms: u64,
 }
 
-/// The outcome of a kind's rules: flags and an effect, or a refusal.
+/// The result of judging a record: its flags and state change if it is accepted, or else the reason for rejecting it.
 pub(crate) type Decision = Result<(Vec<Flag>, Effect), Denial>;
 
 /// The change that an accepted record makes to the state, given its leaf index. It is separate from the decision so
@@ -111,26 +111,26 @@ enum Level {
     Unit,
 }
 
-/// A party that may sign records of a kind. The kind's own rules decide whether one signature is enough.
+/// A party that may sign a given kind of record. The rules for that kind decide whether one signature is enough.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SignerRole {
     /// The first organisation of the genesis record.
     Commission,
     /// Any organisation.
     Organisation,
-    /// Any organisation, but only since rules version 4.
+    /// Any organisation may sign, but only since rules version 4.
     Second,
     Holder(HolderClass),
 }
 
-/// An additional property of a kind.
+/// An optional property of a record kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Special {
     /// The record may be submitted before the definition is complete.
     Early,
     /// The record may correct an earlier one of its kind.
     Corrects,
-    /// Other records depend on it, so it may appear in a court bundle about another subject.
+    /// Other records depend on this kind of record, so it may appear in a court bundle about another subject.
     Background,
     /// A record about a constituency also applies to each of its stations.
     ReachesStations,
@@ -171,19 +171,20 @@ const ANY_HOLDER: [SignerRole; 10] =
     [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN, SHARE_HOLDER, TERRITORIAL];
 
 const ROLL: [Option<Stage>; 2] = [Some(Stage::Roll); 2];
-/// After version 1 of the rules, omitted voters can still be added to the sealed roll.
+/// The seal that ends roll amendments: the Roll seal under rules version 1, and the Voting seal under later versions,
+/// which allow adding omitted voters to the sealed roll.
 const ROLL_LATE: [Option<Stage>; 2] = [Some(Stage::Roll), Some(Stage::Voting)];
 const VOTING: [Option<Stage>; 2] = [Some(Stage::Voting); 2];
 const RESULTS: [Option<Stage>; 2] = [Some(Stage::Results); 2];
 const ARCHIVE: [Option<Stage>; 2] = [Some(Stage::Archive); 2];
-/// After version 1 of the rules, nodes and keys can change for as long as the ledger is kept.
+/// No seal ends changes to nodes and keys, except under rules version 1, where the Archive seal does.
 const NEVER: [Option<Stage>; 2] = [Some(Stage::Archive), None];
 
 /// Generates [`Content`], [`read`], [`decide`] and [`row`] from the table of kinds.
 macro_rules! kinds {
     ($($number:literal $kind:ident $version:literal: $variant:ident($($field:ident: $type:ty),+) $(read $read:path)? => $decide:path;
         $about:expr, $by:expr, $until:expr, $special:expr;)+) => {
-        /// A parsed body.
+        /// A record's parsed body, with one variant for each kind and body version.
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[expect(missing_docs, reason = "each variant is the body of the same name")]
         pub enum Content {
@@ -200,7 +201,7 @@ macro_rules! kinds {
             }
         }
 
-        /// Parses a record's public body. Returns `None` if the table does not have that version of the kind.
+        /// Parses a record's public body. Returns `None` if the record's body version is unknown for this kind.
         pub(crate) fn read(kind: Kind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
                 $((Kind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
@@ -229,7 +230,8 @@ macro_rules! kinds {
     };
 }
 
-/// Selects a row's body parser: plain decoding, or the function that the row names after `read`.
+/// Selects the body parser for a row of the table of record kinds: plain decoding, or the function that the row names
+/// after `read`.
 macro_rules! reader {
     ($variant:ident) => {
         |record: &Record, _: u32| Body::from_bytes(&record.body).map(Content::$variant)
@@ -325,7 +327,8 @@ pub(crate) fn reaches_stations(kind: Kind) -> bool {
     row(kind).has(ReachesStations)
 }
 
-/// Returns the numbers of the kinds that `class` may sign under this version of the rules, in ascending order.
+/// Returns the numbers of the record kinds that keys of `class` may sign under this version of the rules, in ascending
+/// order.
 fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
     let may = |by: &SignerRole| match by {
         SignerRole::Commission | SignerRole::Organisation => class == HolderClass::Organisation,
@@ -335,7 +338,7 @@ fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
     signed_by(may, rules)
 }
 
-/// Returns the numbers of the kinds that organisations other than the commission may sign.
+/// Returns the numbers of the record kinds that organisations other than the commission may sign.
 fn kinds_of_organisations(rules: u32) -> Vec<u16> {
     signed_by(|by| *by == SignerRole::Organisation || (*by == SignerRole::Second && rules >= 4), rules)
 }

@@ -18,7 +18,7 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Phase: u8 {
-        /// Voting may start: the zero report.
+        /// The unit opens for voting and reports that its counters are zero.
         Open = 1,
         /// Voting pauses.
         Suspend = 2,
@@ -28,39 +28,39 @@ tamga_proof::numbered! {
         OfflineStart = 4,
         /// The connection is back.
         OfflineEnd = 5,
-        /// An interim report of the counters.
+        /// An interim report of the unit's voter and ballot counters.
         Balance = 6,
-        /// Voting has ended: the final report.
+        /// Voting at the unit has ended. This is the unit's final report.
         Close = 7,
-        /// The mobile box leaves the station with the listed seals.
+        /// The mobile box leaves the station with the physical seals listed in the report.
         BoxOut = 8,
-        /// The mobile box returns with the listed seals.
+        /// The mobile box returns with the physical seals listed in the report.
         BoxIn = 9,
         /// A device, scanner or box is replaced. `equipment` lists the old serial number and then the new one.
         Replace = 10,
     }
 }
 
-/// A phase record. Scope: the unit; signed by the member quorum.
+/// A unit's report of a phase of voting, such as opening or closing. Scope: the unit; signed by the member quorum.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct StationPhase {
     /// A [`Phase`], as a number.
     #[n(0)]
     pub phase: u8,
-    /// The number of voters on the station's copy of the list.
+    /// The number of voters on the station's copy of the voter list.
     #[n(1)]
     pub list_total: u32,
     /// The voter and ballot counters.
     #[n(2)]
     pub counters: Counters,
-    /// The numbers of the seals that were applied or found intact.
+    /// The serial numbers of the physical seals that were applied or found intact.
     #[n(3)]
     pub seals: Vec<String>,
     /// Serial numbers of devices in use.
     #[n(4)]
     pub equipment: Vec<String>,
-    /// Members present with their roles (1 chair, 2 secretary, 3 member), by key.
+    /// The members present, by key, with their roles (1 chair, 2 secretary, 3 member).
     #[n(5)]
     pub roles: Vec<MemberRole>,
     /// Size of the latest checkpoint that the station has seen, or 0 if it has seen none.
@@ -153,7 +153,7 @@ tamga_proof::numbered! {
     }
 }
 
-/// A unit that the commission closed, and that has not resumed since.
+/// The commission's closure of a unit that has not resumed voting since.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClosedByCommission {
@@ -165,7 +165,7 @@ pub struct ClosedByCommission {
     pub reason: u8,
 }
 
-/// Maximum number of seals, and of pieces of equipment, in one report.
+/// Maximum number of physical seals, and of pieces of equipment, in one phase report.
 const NAMED_MAX: usize = 64;
 
 pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
@@ -227,8 +227,8 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     accept(flags, move |state, _| effect.apply(state))
 }
 
-/// Checks a reported list total. It may include or exclude late additions, since they can be on either the printed list
-/// or the additional list.
+/// Checks the number of voters that a unit reports for its voter list. The number may include or exclude voters added
+/// after the Roll seal, since they can be on either the printed list or the additional list.
 fn is_list_total(state: &State, station: u32, reported: u32) -> bool {
     let (total, additional) = state.rolls.get(&station).map_or((0, 0), |roll| (roll.total, roll.additional));
     reported == total || reported == total - additional
@@ -281,7 +281,7 @@ fn phase_flags(body: &StationPhase, phase: Phase, unit: &UnitState, has_working_
     flags
 }
 
-/// Returns the serial numbers of the old and the new piece in a replacement.
+/// Returns the serial numbers of the old and the new equipment in a report of a replacement.
 fn replaced_serials(body: &StationPhase) -> Option<(&str, &str)> {
     match body.equipment.as_slice() {
         [old, new] if old != new => Some((old, new)),
@@ -289,7 +289,7 @@ fn replaced_serials(body: &StationPhase) -> Option<(&str, &str)> {
     }
 }
 
-/// Hashes a list of seal numbers for the state, ignoring their order.
+/// Hashes a list of physical seal numbers, ignoring their order, for storage in the ledger state.
 pub(super) fn seals_digest(seals: &[String]) -> Digest {
     let mut sorted: Vec<&str> = seals.iter().map(String::as_str).collect();
     sorted.sort_unstable();
@@ -300,7 +300,7 @@ pub(super) fn seals_digest(seals: &[String]) -> Digest {
     Digest(*hasher.finalize().as_bytes())
 }
 
-/// Hashes a serial number, which may be of any length, to a fixed size for the state.
+/// Hashes a serial number of any length, so that the ledger state can store it at a fixed size.
 pub(super) fn serial_digest(serial: &str) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 serial v1").update(serial.as_bytes()).finalize().as_bytes())
 }
@@ -346,7 +346,7 @@ pub(super) fn decide_closure(
 }
 
 /// Returns whether a unit can be closed without its members. From version 4 of the rules, this includes a unit that has
-/// closed but withholds its last batch, which would otherwise block the Voting seal.
+/// closed but withholds its last ballot batch, which would otherwise block the Voting seal.
 fn can_be_closed(state: &State, id: UnitId, unit: &UnitState) -> bool {
     match unit.status {
         UnitStatus::NotOpened => false,
@@ -367,9 +367,9 @@ pub(crate) struct PhaseEffect {
     pub(crate) offline: bool,
     pub(crate) counters: Counters,
     pub(crate) closing_digest: Option<Digest>,
-    /// Digest of the listed seal numbers.
+    /// The digest of the physical seal numbers in the phase report.
     pub(crate) seals: Digest,
-    /// Digests of the listed serial numbers, in order.
+    /// The digests of the equipment serial numbers in the phase report, in order.
     pub(crate) equipment: Vec<Digest>,
 }
 

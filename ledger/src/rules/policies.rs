@@ -20,12 +20,12 @@ use tamga_proof::governance::Governance;
 #[error_code("epoch_objection")]
 #[non_exhaustive]
 pub enum EpochObjection {
-    /// The epoch number is out of sequence.
+    /// Trust policies are numbered consecutively (by epoch), and this one's number is out of sequence.
     #[error("the next policy epoch is number {due}, not {number}")]
     Order {
-        /// The expected number.
+        /// The expected epoch number.
         due: u32,
-        /// The number in the record.
+        /// The epoch number in the record.
         number: u32,
     },
     /// The policy text is invalid.
@@ -68,8 +68,8 @@ impl EpochObjection {
     }
 }
 
-/// Checks that a policy can be the next epoch, ignoring signatures. The judge uses this, and so can people who are
-/// asked to sign the policy.
+/// Checks that `text` is acceptable as the next trust policy, with epoch `number`, ignoring signatures. The rules use
+/// this, and so can people who are asked to sign the policy.
 ///
 /// # Errors
 /// Returns an [`EpochObjection`] if the policy would be refused. If two quorums overlap too little, it includes both.
@@ -106,8 +106,8 @@ pub fn check_epoch(nodes: &Nodes, election: &Election, number: u32, text: &str) 
 }
 
 impl State {
-    /// Explains why the rules would refuse a policy epoch, including a counter-example if there is one. Returns `None`
-    /// for a valid epoch and for other kinds of decision.
+    /// Explains why the rules would reject a new trust policy, including a counter-example if there is one. Returns
+    /// `None` for a valid policy and for other kinds of decision.
     #[must_use]
     pub fn epoch_objection(&self, change: &Governance, record: &Record) -> Option<EpochObjection> {
         let Governance::PolicyEpoch { number, policy } = change else { return None };

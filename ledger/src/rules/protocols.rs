@@ -25,30 +25,30 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Protocol {
-    /// Code of the form.
+    /// The code of the results form that this protocol fills in.
     #[n(0)]
     pub form: String,
-    /// Version of the form.
+    /// The version of the results form.
     #[n(1)]
     pub form_version: u32,
-    /// The number of a [`ProtocolBasis`].
+    /// The source of the figures: a [`ProtocolBasis`], as a number.
     #[n(2)]
     pub basis: u8,
-    /// All lines of the form, in its order.
+    /// The value of every line of the results form, in the form's order.
     #[n(3)]
     pub lines: Vec<LineValue>,
     /// The counts for the unit's own constituency, by ballot position. Empty if the unit has no constituency or its
     /// cell is too small to publish.
     #[n(4)]
     pub counts: Vec<u64>,
-    /// In a hand protocol, one cell as counted for each constituency that `counts` does not cover. Empty in a machine
+    /// In a hand protocol, the hidden cell of each constituency that `counts` does not cover. Empty in a machine
     /// protocol.
     #[n(5)]
     pub cells: Vec<Cell>,
     /// The numbers of the physical seals on the packed ballots.
     #[n(6)]
     pub seals: Vec<String>,
-    /// Members present.
+    /// The keys of the unit's members who were present.
     #[n(7)]
     pub present: Vec<KeyId>,
     /// Members with a dissenting opinion.
@@ -104,8 +104,8 @@ tamga_proof::numbered! {
 }
 
 impl ProtocolBasis {
-    /// Returns which of the unit's two counts this protocol states. Every basis except the machine's is the legal
-    /// count.
+    /// Returns whether this protocol belongs to the machine count or the hand count. Recounts and transcribed protocols
+    /// belong to the hand count, which is the legal one.
     #[must_use]
     pub const fn side(self) -> Basis {
         match self {
@@ -119,7 +119,7 @@ impl ProtocolBasis {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct LineValue {
-    /// Code of the line.
+    /// The code that identifies the line in the results form.
     #[n(0)]
     pub code: String,
     /// The value entered on the line.
@@ -137,20 +137,21 @@ pub struct ProtocolInForce {
     /// The protocol's record id.
     #[n(1)]
     pub id: RecordId,
-    /// Whether a hard relation is broken or, since rules version 4, the ballots exceed the unit's capacity. The
-    /// protocol is then shown, but excluded from every sum. See [`State::block_reason`].
+    /// Whether the protocol breaks a hard control relation of its form or, since rules version 4, the ballots exceed
+    /// the unit's capacity. The protocol is then shown, but excluded from every sum. See [`State::block_reason`].
     #[n(2)]
     pub blocked: bool,
-    /// The source of its figures.
+    /// The source of the protocol's figures.
     #[n(3)]
     pub basis: ProtocolBasis,
-    /// The rank needed to replace it: 1 any protocol, 2 an ordered recount, 3 a court-ordered recount.
+    /// The protocol's rank, which a replacement must at least equal: 1 for an ordinary protocol, 2 for an ordered
+    /// recount, 3 for a court-ordered recount.
     #[n(4)]
     pub rank: u8,
-    /// Code of the reason given; 0 for none.
+    /// The code of the reason given for a correction or irregularity, or 0 if none was given.
     #[n(5)]
     pub explanation: u32,
-    /// The keys that signed it.
+    /// The keys that signed the protocol.
     #[n(6)]
     pub signers: Vec<KeyId>,
     /// The members that the protocol lists as present.
@@ -162,10 +163,10 @@ pub struct ProtocolInForce {
     /// The number of members registered for the unit when the protocol was recorded.
     #[n(9)]
     pub members: u32,
-    /// The number of those members who neither signed nor are listed as present.
+    /// The number of the unit's registered members who neither signed the protocol nor are listed in it as present.
     #[n(10)]
     pub absent: u32,
-    /// The lines of the form.
+    /// The values on the lines of the results form.
     #[n(11)]
     pub lines: Vec<LineValue>,
     /// The counts for the unit's own constituency, by ballot position. Empty if they are not published.
@@ -180,10 +181,11 @@ pub struct ProtocolInForce {
 /// The maximum length of each of a protocol's lists of seals, present members and dissenting members.
 const SEALS_MAX: usize = 64;
 
-/// The maximum number of ballots in a hidden cell, which is the range of its proof (since rules version 4).
+/// The maximum number of ballots in a hidden cell (since rules version 4). A cell proof cannot cover larger counts.
 pub const CELL_BALLOTS_MAX: u32 = 65_535;
 
-/// How many hand protocols a unit's members may file, plus one for each recount order (since rules version 4).
+/// The maximum number of hand protocols that a unit's members may file (since rules version 4). Each recount order
+/// allows one more.
 pub const HAND_PROTOCOLS_MAX: usize = 8;
 
 /// The lowest protocol rank. A protocol cannot replace one of a higher rank.
@@ -202,7 +204,7 @@ impl State {
     }
 
     /// Checks that the line values are in range and that the counts may be published. Counts must either be absent, or
-    /// have one value for each ballot position of `home` and cover enough ballots.
+    /// have one value for each ballot position of constituency `home` and cover enough ballots to keep votes secret.
     pub(super) fn check_shown(
         &self,
         lines: &[LineValue],
@@ -271,8 +273,8 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
 }
 
-/// Checks the signers. A paper protocol may arrive without its precinct commission, in which case the higher commission
-/// types it in. From version 4 of the rules, it cannot do that alone.
+/// Checks who signed a protocol. A paper protocol may arrive without its precinct commission, in which case the higher
+/// commission types it in. From version 4 of the rules, it cannot do that alone.
 fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<(), Refusal> {
     match stated {
         ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record),
@@ -281,7 +283,8 @@ fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Resul
     }
 }
 
-/// Checks that the body is well-formed and that its figures may be published. Returns its form.
+/// Checks that a protocol's body is well-formed and that its figures may be published. Returns the results form that it
+/// uses.
 fn check_body<'a>(
     state: &'a State,
     body: &Protocol,
@@ -307,7 +310,8 @@ fn check_body<'a>(
     Ok(form)
 }
 
-/// Applies the limits of rules version 4, which keep cells provable and bound the proofs that one unit can cause.
+/// Applies the limits that rules version 4 sets on protocols. They ensure that every hidden cell can be proven, and cap
+/// the number of cell proofs that one unit can cause.
 fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: UnitId) -> Result<(), Denial> {
     if stated == ProtocolBasis::Machine {
         return Ok(state.check_working_scanner(unit)?);
@@ -325,7 +329,7 @@ fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: Uni
     if filed < HAND_PROTOCOLS_MAX + orders { Ok(()) } else { Err(Refusal::TooManyProtocols.into()) }
 }
 
-/// Returns the flags that do not depend on the unit's ballots.
+/// Returns those of a protocol's flags that do not depend on the unit's ballots.
 fn general_flags(protocol: &ProtocolInForce, broken: &[(u64, bool)], replaced: Option<u64>) -> Vec<Flag> {
     let mut flags = Vec::new();
     for (number, hard) in broken {
@@ -377,7 +381,8 @@ fn comes_after_total(state: &State, unit: UnitId, body: &Protocol) -> bool {
     !state.is_due(unit, Basis::Hand) && body.cells.iter().any(|cell| cell.papers > 0 && opened(cell.constituency))
 }
 
-/// Returns whether this protocol would move the unit's local ballots into or out of an opened nationwide total.
+/// Returns whether this protocol would move the unit's local ballots into or out of a nationwide total of hidden cells
+/// that is already open.
 ///
 /// Local ballots must count exactly once: either the unit publishes them or they are in that total. Once it is open,
 /// publishing ballots that it includes would count them twice, and hiding ballots that it lacks would lose them
@@ -429,8 +434,8 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
-/// Checks that a second protocol on the same basis names the one it corrects and has at least its rank, capped at
-/// `rank_max`. Returns the leaf of the corrected protocol.
+/// Checks that a unit's second hand protocol, or second machine protocol, names the one that it corrects and has at
+/// least that one's rank, capped at `rank_max`. Returns the leaf of the corrected protocol.
 fn check_supersedes(
     record: &Record,
     in_force: Option<&ProtocolInForce>,
@@ -465,7 +470,7 @@ fn ballot_count(body: &Protocol) -> u64 {
     body.counts.iter().sum::<u64>() + body.cells.iter().map(|cell| u64::from(cell.papers)).sum::<u64>()
 }
 
-/// The totals that a protocol publishes for the unit's own cell.
+/// The totals that a protocol publishes for the ballots of the unit's own constituency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Disclosure {
     /// The counts are published.
@@ -477,7 +482,7 @@ pub enum Disclosure {
         /// The number of invalid ballots.
         invalid: u64,
     },
-    /// The counts are hidden, so relations that need them are not checked.
+    /// The counts are hidden, so the form's control relations that need them are not checked.
     Hidden,
 }
 
@@ -512,8 +517,8 @@ impl Disclosure {
     }
 }
 
-/// Returns the number of each relation of `form` that is broken, and whether it is a hard relation. Devices call this
-/// before signing, the ledger when judging, and auditors afterwards.
+/// Returns the number of each broken control relation (arithmetic check) of `form`, and whether it is a hard one, which
+/// blocks the protocol. Devices call this before signing, the ledger when judging, and auditors afterwards.
 #[must_use]
 pub fn broken_relations(form: &Form, lines: &[LineValue], shown: &Disclosure) -> Vec<(u64, bool)> {
     let discloses =

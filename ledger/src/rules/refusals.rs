@@ -7,24 +7,24 @@ use crate::ids::{KeyId, Maybe};
 use crate::state::State;
 use minicbor::{Decode, Encode};
 
-/// The number of submissions that one node refused at admission during a period, without their contents. Scope: the
-/// election; signed by the node's current promise key.
+/// A record that counts the submissions that one node turned away during a period, without giving their contents.
+/// Scope: the election; signed by the node's current promise key.
 ///
 /// Anyone who holds an uncounted refusal, signed by the same key during that period, can prove that the summary is
 /// false.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalSummary {
-    /// The node.
+    /// The id of the node that refused the submissions.
     #[n(0)]
     pub node: u32,
-    /// Start of the period (inclusive), in milliseconds by the node's clock.
+    /// The start of the reporting period (inclusive), in milliseconds by the node's clock.
     #[n(1)]
     pub from_ms: u64,
-    /// End of the period (exclusive).
+    /// The end of the reporting period (exclusive), in milliseconds by the node's clock.
     #[n(2)]
     pub until_ms: u64,
-    /// The counts, sorted by author and then by code, without duplicate pairs.
+    /// The refusal counts, sorted by author and then by refusal code, with at most one row for each such pair.
     #[n(3)]
     pub rows: Vec<RefusalCount>,
 }
@@ -47,7 +47,8 @@ pub struct RefusalCount {
     pub count: u64,
 }
 
-/// Maximum number of rows. 800 rows of at most 61 bytes (1 + 17 + 34 + 9) take 48,800 bytes, which fits in a record.
+/// Maximum number of rows in a refusal summary. 800 rows of at most 61 bytes (1 + 17 + 34 + 9) take 48,800 bytes, which
+/// fits in a record.
 pub const REFUSAL_ROWS_MAX: usize = 800;
 
 /// Maximum length of a refusal code, in bytes.

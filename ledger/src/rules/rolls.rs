@@ -14,10 +14,10 @@ use minicbor::{Decode, Encode};
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RollChunk {
-    /// Version of the list.
+    /// The version of the voter list that this chunk is part of.
     #[n(0)]
     pub list_version: u32,
-    /// Position of this chunk, from 0.
+    /// The position of this chunk in the station's roll, from 0.
     #[n(1)]
     pub number: u32,
     /// How many chunks the station's roll has.
@@ -26,7 +26,7 @@ pub struct RollChunk {
     /// Voters on the station's whole roll.
     #[n(3)]
     pub total: u32,
-    /// Roll leaves, ascending across all chunks, 16 bytes each, concatenated.
+    /// The chunk's roll leaves (one 16-byte hash per voter), concatenated. They ascend across all chunks.
     #[n(4)]
     #[cbor(with = "minicbor::bytes")]
     pub leaves: Vec<u8>,
@@ -38,7 +38,7 @@ body!(RollChunk, RollChunk);
 pub const ROLL_CHUNK_LEAVES_MAX: usize = 3_400;
 
 impl RollChunk {
-    /// Returns the leaves, or `None` if the byte length is not a multiple of the leaf size.
+    /// Returns the chunk's roll leaves, or `None` if the byte length is not a multiple of the leaf size.
     #[must_use]
     pub fn roll_leaves(&self) -> Option<Vec<RollLeaf>> {
         split_leaves(&self.leaves)
@@ -86,7 +86,7 @@ impl AmendmentBasis {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RollAmendment {
-    /// Version of the list that is amended.
+    /// The version of the voter list that is amended.
     #[n(0)]
     pub list_version: u32,
     /// An [`AmendmentBasis`], as a number.
@@ -99,11 +99,11 @@ pub struct RollAmendment {
     #[n(3)]
     #[cbor(with = "minicbor::bytes")]
     pub removed: Vec<u8>,
-    /// The roll leaves to add, in the same format.
+    /// The roll leaves to add: 16 bytes each, sorted and concatenated.
     #[n(4)]
     #[cbor(with = "minicbor::bytes")]
     pub added: Vec<u8>,
-    /// Voters on the station's roll afterwards.
+    /// The number of voters on the station's roll after the amendment.
     #[n(5)]
     pub total: u32,
 }
@@ -134,7 +134,7 @@ pub struct StationRoll {
     pub(crate) received: u32,
     #[n(3)]
     pub(crate) total: u32,
-    /// The number of amendments so far. Each one shifts the leaves' positions.
+    /// The number of amendments to this roll so far. Each one shifts the voters' positions on it.
     #[n(4)]
     pub(crate) amendments: u32,
     /// The number of voters added after the Roll seal.
@@ -157,14 +157,14 @@ impl StationRoll {
         self.received > 0 && self.received == self.chunks
     }
 
-    /// Returns the number of amendments.
+    /// Returns how many times this roll has been amended.
     #[must_use]
     pub fn amendments(&self) -> u32 {
         self.amendments
     }
 
-    /// Returns the number of voters on the additional list, who were added after the Roll seal. The total includes
-    /// them.
+    /// Returns the number of voters who were added after the Roll seal (the additional list). They are included in the
+    /// roll's total.
     #[must_use]
     pub fn additional(&self) -> u32 {
         self.additional
@@ -191,7 +191,7 @@ impl StationRoll {
 pub struct OnTwoRolls {
     /// The voter's roll leaf.
     pub leaf: RollLeaf,
-    /// The stations, ascending.
+    /// The stations whose rolls list the voter, in ascending order.
     pub stations: Vec<u32>,
 }
 
@@ -229,8 +229,8 @@ impl State {
         stations.is_some_and(|stations| stations.first() != Some(&station))
     }
 
-    /// For voters on several rolls, copies the mark from their first roll to the others. Only the first roll's mark is
-    /// saved.
+    /// For each voter who is on several rolls, copies the admission mark from their first roll to the others. A saved
+    /// state has only the first roll's mark.
     pub(crate) fn mark_repeated(&mut self) {
         let first = |(leaf, stations): (&RollLeaf, &Vec<u32>)| {
             let station = *stations.first()?;

@@ -50,13 +50,13 @@ pub struct Seal {
     /// A [`Stage`], as a number.
     #[n(0)]
     pub stage: u8,
-    /// The size of a tree head that was cut for a checkpoint before this seal.
+    /// The ledger size of a checkpoint that was created before this seal.
     #[n(1)]
     pub size: u64,
-    /// SHA-256 root at that size.
+    /// The ledger's SHA-256 root at the checkpoint that this seal refers to.
     #[n(2)]
     pub sha256_root: Digest,
-    /// BLAKE3 root at that size.
+    /// The ledger's BLAKE3 root at the checkpoint that this seal refers to.
     #[n(3)]
     pub blake3_root: Digest,
     /// For the Voting seal, the root over the sorted roll leaves of admitted voters
@@ -75,7 +75,7 @@ body!(Seal, Seal);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct VotingSeal {
-    /// The version 1 body. Its stage must be [`Stage::Voting`].
+    /// The fields shared with body version 1 of a seal. The stage must be [`Stage::Voting`].
     #[n(0)]
     pub seal: Seal,
     /// Units that never opened, ascending.
@@ -184,8 +184,9 @@ fn decide_stage(
     })
 }
 
-/// Checks that the seal names a tree head that was cut for a checkpoint. The head directly before the seal also counts
-/// if it is about to be cut, because the seal's author is given that head before the seal's leaf exists.
+/// Checks that the size and roots in the seal are those of a checkpoint. The ledger's head directly before the seal
+/// also counts if it is about to become a checkpoint, because the seal's author is given that head before the seal's
+/// leaf exists.
 fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
     let next = state.crosses_interval(time_ms).then(|| state.head());
     let named = |head: &&crate::tree::TreeHead| {

@@ -62,8 +62,9 @@ impl State {
         }
     }
 
-    /// Returns why version 4 of the rules cannot have produced this stub with this code as the next entry, or `None` if
-    /// they may have. A stub has no scope, so only its kind, signers, sequence number and time can be checked.
+    /// Checks whether rules version 4 could have produced this stub, with the `stated` refusal, as the next entry.
+    /// Returns the reason if they could not. A stub has no scope, so only its kind, signers, sequence number and time
+    /// can be checked.
     pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
         let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
             return Some(format!("a record of kind {} is never a stub", stub.kind));
@@ -116,19 +117,21 @@ impl State {
         self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 
-    /// Whether a line may say how ballots were marked. An unknown code counts, because it may be a mistyped one.
+    /// Returns whether the form line with this code may reveal how ballots were marked. An unknown code is assumed to,
+    /// because it may be a mistyped one.
     fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
         lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)
     }
 
-    /// Whether these are complete counts for the constituency, of enough ballots to be shown.
+    /// Returns whether `counts` has a value for every ballot position of the constituency, and covers enough ballots to
+    /// be published.
     fn is_large_cell(&self, constituency: u32, counts: &[u64]) -> bool {
         self.definition.constituency(constituency).is_some_and(|known| known.positions() == counts.len())
             && self.may_show(counts.iter().fold(0, |sum, count| sum.saturating_add(*count)))
     }
 
-    /// Whether anyone could compute the table's counts from the published records that it names.
+    /// Whether anyone could compute a summary table's counts from the published records that it lists as sources.
     fn sums_public_counts(&self, scope: Scope, table: &SummaryTable, time_ms: u64) -> bool {
         let check = check_table(self, scope, table, &self.legal_at(time_ms));
         check.counts.is_empty() && !check.lines.iter().any(|(code, ..)| self.may_disclose(code))

@@ -20,8 +20,8 @@ impl State {
         self.keys.get(key)?.territory()
     }
 
-    /// Checks that at least two organisations and nobody else signed, and that they include the commission or form a
-    /// quorum.
+    /// Checks that the record is signed by at least two organisations and by nobody else, and that the signers include
+    /// the commission or form a quorum.
     pub(super) fn check_two_organisations(&self, record: &Record) -> Result<(), Refusal> {
         if self.signer_class(record)? != HolderClass::Organisation {
             return Err(Refusal::KeyNotAuthorised);
@@ -32,8 +32,9 @@ impl State {
         if record.signers.len() < 2 { Err(Refusal::SecondSignatureMissing) } else { Ok(()) }
     }
 
-    /// Checks that the record's only signer is the commission or a territorial key. The common checks confine a
-    /// territorial key to its own stations, so use this only for records about a station or a unit.
+    /// Checks that the record's only signer is the commission or a territorial commission. Use this only for records
+    /// about a station or a unit, because only for those do the general authority checks confine a territorial
+    /// commission to its own stations.
     pub(super) fn check_commission_or_territory(&self, record: &Record) -> Result<(), Refusal> {
         self.check_commission(record).or_else(|_| self.check_single(record, HolderClass::Territorial).map(drop))
     }

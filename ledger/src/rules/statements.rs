@@ -26,7 +26,7 @@ pub struct Statement {
     /// A [`Topic`] as a number, or any other number from 1 to [`TOPICS_MAX`].
     #[n(0)]
     pub topic: u8,
-    /// A digest that identifies the subject. Its meaning depends on the topic.
+    /// A digest that identifies what the statement is about. Its meaning depends on the topic.
     #[n(1)]
     pub subject: Maybe<Digest>,
     /// Human-readable text, without control characters.
@@ -43,12 +43,13 @@ tamga_proof::numbered! {
     pub enum Topic: u8 {
         /// A node reports which program it runs. The subject is the SHA-256 digest of the executable.
         Program = 1,
-        /// The holder of a secret share confirms that they opened the probe with it. The subject is the probe.
+        /// A holder confirms that it could decrypt a test value (the probe) with its secret. The subject identifies the
+        /// probe.
         Probe = 2,
     }
 }
 
-/// Maximum number of releases per election. They are kept in the judging state.
+/// Maximum number of software releases per election. There is a limit because the ledger state keeps them all.
 pub(crate) const RELEASES_MAX: usize = 256;
 
 /// A software release that the organisations have approved.
@@ -61,7 +62,7 @@ pub struct RecordedRelease {
     /// The release's version string.
     #[n(1)]
     pub version: String,
-    /// SHA-256 of its executables, ascending.
+    /// The SHA-256 digests of the release's executables, in ascending order.
     #[n(2)]
     pub digests: Vec<Digest>,
 }
@@ -73,7 +74,7 @@ pub struct RecordedStatement {
     /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// The leaf's sequenced time, in milliseconds.
+    /// The ledger time of the statement's entry, in milliseconds.
     #[n(1)]
     pub time_ms: u64,
     /// The statement's scope.
@@ -85,7 +86,7 @@ pub struct RecordedStatement {
 }
 
 impl State {
-    /// Returns the releases in the order they were recorded.
+    /// Returns the approved software releases in the order they were recorded.
     #[must_use]
     pub fn releases(&self) -> &[RecordedRelease] {
         &self.releases
@@ -127,7 +128,7 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
     })
 }
 
-/// Judges a release. The caller must already have checked the signers.
+/// Judges the approval of a software release. The caller must already have checked the signers.
 pub(super) fn decide_release(state: &State, version: &str, digests: &[Digest]) -> Decision {
     let letter = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '+');
     let named = (1..=VERSION_BYTES_MAX).contains(&version.len()) && version.chars().all(letter);

@@ -20,10 +20,11 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use compare::{Area, compare};
 use minicbor::{Decode, Encode};
 
-/// Maximum number of sources per table. Their ids take 1,500 × 34 = 51,000 bytes of a record.
+/// Maximum number of source records that one summary table can add up. Their ids take 1,500 × 34 = 51,000 bytes of its
+/// record.
 pub const SUMMARY_SOURCES_MAX: usize = 1_500;
 
-/// Maximum number of tables in force. They are kept in the judging state.
+/// Maximum number of summary tables in force. There is a limit because the ledger state keeps them all.
 pub const SUMMARIES_MAX: usize = 4_096;
 
 /// A summary table, signed by the commission alone or by a quorum of the constituency commission's members.
@@ -36,20 +37,21 @@ pub const SUMMARIES_MAX: usize = 4_096;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct SummaryTable {
-    /// Code of the form.
+    /// The code of the results form that this table fills in.
     #[n(0)]
     pub form: String,
-    /// Version of the form.
+    /// The version of the results form.
     #[n(1)]
     pub form_version: u32,
-    /// The records that it sums: hand protocols in force and, with the election scope, also tables in force.
+    /// The ids of the records that this table adds up: hand protocols in force and, for an election-wide table, also
+    /// summary tables in force.
     #[n(2)]
     pub sources: Vec<RecordId>,
-    /// All lines of the form, in its order.
+    /// The value of every line of the results form, in the form's order.
     #[n(3)]
     pub lines: Vec<LineValue>,
-    /// Sums of the protocols' own-constituency counts, by position. Empty with the election scope, or if no counts are
-    /// shown.
+    /// The sums of the protocols' counts for their own constituency, by ballot position. Empty in an election-wide
+    /// table, or if no counts are shown.
     #[n(4)]
     pub counts: Vec<u64>,
     /// Members who recorded a dissenting opinion.
@@ -62,7 +64,7 @@ pub struct SummaryTable {
 
 body!(SummaryTable, SummaryTable);
 
-/// A table in force.
+/// A summary table that has been accepted and not replaced.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TableInForce {
@@ -106,8 +108,8 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     })
 }
 
-/// Checks a table's form, the embargo and the lengths of its lists, and returns the form. `constituency` is the one
-/// whose counts the table may hold, or 0.
+/// Checks a summary table's form, the embargo and the lengths of its lists, and returns the form. `constituency` is the
+/// one whose counts the table may hold, or 0.
 fn check_shape<'a>(
     state: &'a State,
     table: &SummaryTable,
@@ -160,19 +162,19 @@ fn is_disclosing(form: &Form, code: &str) -> bool {
     form.lines.iter().any(|line| line.code == code && line.discloses == 1)
 }
 
-/// The result of comparing a table with its sources.
+/// The result of comparing a summary table with the protocols and tables that it adds up.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct TableCheck {
-    /// Sources that are not in force, cannot be summed by this table, or are counted twice.
+    /// The listed source records that are not in force, cannot be added up by this table, or are counted twice.
     pub void_sources: Vec<RecordId>,
-    /// Mismatched lines, as (code, value in the table, sum of the sources).
+    /// The form lines that do not add up, as (line code, value in the table, sum of the source records).
     pub lines: Vec<(String, u64, u64)>,
-    /// Mismatched counts, as (position, value in the table, sum of the sources).
+    /// The vote counts that do not add up, as (ballot position, value in the table, sum of the source records).
     pub counts: Vec<(usize, u64, u64)>,
     /// Units that the table should cover and does not.
     pub uncovered: Vec<UnitId>,
-    /// Whether a source, or a unit that the table omits, shows no counts. If so, figures that disclose votes must equal
-    /// the computed sums, because any difference could reveal the withheld votes.
+    /// Whether a source record, or a unit that the table omits, shows no counts. If so, figures that disclose votes
+    /// must equal the computed sums, because any difference could reveal the withheld votes.
     #[serde(skip)]
     pub hides: bool,
 }

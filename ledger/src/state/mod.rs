@@ -54,8 +54,8 @@ pub(crate) use records::RecordIndex;
 pub use units::{UnitState, UnitStatus};
 pub(crate) use voters::Voters;
 
-/// The judging state. [`crate::state_cache`] saves every field that has a CBOR index, and keeps record ids in its
-/// journal.
+/// The ledger state: everything that the rules need to judge the next record. [`crate::state_cache`] saves every field
+/// that has a CBOR index, and keeps record ids in its journal.
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub struct State {
@@ -76,15 +76,16 @@ pub struct State {
     pub(crate) nodes: Arc<Nodes>,
     #[cbor(skip)]
     pub(crate) ids: RecordIndex,
-    /// The on-disk index. For the oldest leaves, it holds the ids, marks and admissions in place of `ids`, `rolls` and
-    /// `units`.
+    /// The on-disk index. For the oldest leaves, it holds the record ids, the voters' admission marks and the units'
+    /// admissions in place of `ids`, `rolls` and `units`.
     #[cbor(skip)]
     pub(crate) disk_index: Option<Arc<DiskIndex>>,
     #[n(6)]
     pub(crate) rolls: BTreeMap<u32, StationRoll>,
     #[n(7)]
     pub(crate) units: BTreeMap<UnitId, UnitState>,
-    /// Openings by basis and constituency, in the order of recording; the last is in force.
+    /// The records that opened totals of remote ballots, by type of count (machine or hand) and constituency, in the
+    /// order of recording. The last one is in force.
     #[n(8)]
     pub(crate) remote_openings: BTreeMap<(Basis, u32), Vec<RemoteOpening>>,
     /// Legal acts, in the order of recording.
@@ -92,7 +93,7 @@ pub struct State {
     pub(crate) acts: Vec<RecordedAct>,
     #[n(10)]
     pub(crate) cases: BTreeMap<RecordId, RecordedCase>,
-    /// Summary tables in force, by record.
+    /// Summary tables in force, by record id.
     #[n(11)]
     pub(crate) tables: BTreeMap<RecordId, TableInForce>,
     /// Equipment, by the digest of the serial number.
@@ -126,33 +127,35 @@ pub struct State {
     /// Units that the commission closed and that have not resumed.
     #[n(23)]
     pub(crate) closures: BTreeMap<UnitId, ClosedByCommission>,
-    /// Releases, in the order of recording.
+    /// The approved software releases, in the order of recording.
     #[n(24)]
     pub(crate) releases: Vec<RecordedRelease>,
     /// Each key's latest statement on each topic.
     #[n(25)]
     pub(crate) statements: BTreeMap<(KeyId, u8), RecordedStatement>,
-    /// Collisions between identifications, in the order of recording.
+    /// Identifications of voters who had already been admitted, in the order of recording.
     #[n(26)]
     pub(crate) collisions: Vec<Collision>,
-    /// The steps back in time, in leaf order. No verdict depends on them. The field is optional so that states saved
-    /// without it still load.
+    /// The entries that are dated before their predecessors, in leaf order. No verdict depends on them. The field is
+    /// optional so that states saved without it still load.
     #[n(27)]
     pub(crate) steps_back: Option<Vec<StepBack>>,
-    /// The holders, proofs and releases of the remote totals, from the first Holders record on.
+    /// The holders, cell proofs and releases that open the totals of hidden cells. `None` before the first Holders
+    /// record.
     #[n(28)]
     pub(crate) remote: Option<crate::rules::remote::RemoteTotals>,
-    /// Scanners, admissions and capacities of units, and the highest time seen (since rules version 4).
+    /// Each unit's scanner status, visitors and capacities, and the latest time from which the ledger's clock was set
+    /// back (since rules version 4).
     #[n(29)]
     pub(crate) unit_register: Option<unit_details::UnitRegister>,
-    /// Territorial tables and appeals (rules version 4).
+    /// The territorial commissions' summary tables, and the appeals against their decisions (rules version 4).
     #[n(30)]
     pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,
 }
 
-/// How far a batch's time may lag behind the last leaf's and still count as clock skew between honest nodes, during
-/// which the ledger's time stands still. A larger lag means that the earlier clock was wrong, and the time is set back
-/// (version 2 of the rules).
+/// How far the time of a batch of records may lag behind the last leaf's time and still count as clock skew between
+/// honest nodes. Within this limit, the ledger's time stands still. A larger lag means that the earlier clock was
+/// wrong, and the ledger's time is set back (since rules version 2).
 const CLOCKS_DIFFER_MAX_MS: u64 = 600_000;
 
 /// How many recent pending checkpoints a seal may refer to.
@@ -162,7 +165,7 @@ pub(crate) const PENDING_HEADS_MAX: usize = 4_096;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct HourCount {
-    /// Local voters.
+    /// Voters from the station's own constituency.
     #[n(0)]
     pub local: u32,
     /// Voters from other constituencies.
@@ -189,7 +192,7 @@ pub struct Counts {
     /// Voters on the roll.
     #[n(4)]
     pub roll: u64,
-    /// Ballots in ballot batches.
+    /// The number of ballots that scanners have reported in their batches.
     #[n(5)]
     pub papers: u64,
 }
@@ -249,7 +252,7 @@ impl State {
         self.last_cut_size
     }
 
-    /// Returns the sequenced time of the last leaf, in milliseconds.
+    /// Returns the ledger's time, which is that of the last leaf, in milliseconds.
     #[must_use]
     pub const fn time_ms(&self) -> u64 {
         self.time_ms
@@ -367,7 +370,7 @@ impl State {
         self.pieces.get(serial)
     }
 
-    /// Summary tables in force, by record.
+    /// Summary tables in force, by record id.
     #[must_use]
     pub const fn tables(&self) -> &BTreeMap<RecordId, TableInForce> {
         &self.tables
@@ -401,20 +404,22 @@ impl State {
         &self.counts
     }
 
-    /// Returns the identification counts, with one row per constituency of the station and one column per official
-    /// hour. Row 0 is for stations without a constituency, and the last column is for the time after the last hour.
+    /// Returns the numbers of identified voters. There is one row for the stations of each constituency, and one column
+    /// for each official reporting hour. Row 0 is for stations without a constituency, and the last column is for the
+    /// time after the last hour.
     #[must_use]
     pub fn turnout(&self) -> &[Vec<HourCount>] {
         &self.turnout
     }
 
-    /// Returns the counts of the opening in force for a constituency's nationwide total of remote ballots.
+    /// Returns the counts of a constituency's nationwide total of remote ballots, from the latest record that opened
+    /// it.
     #[must_use]
     pub fn remote_opening(&self, basis: Basis, constituency: u32) -> Option<&Vec<u64>> {
         self.remote_openings(basis, constituency).last().map(|opening| &opening.counts)
     }
 
-    /// Returns all openings of a constituency's total of remote ballots, in the order of recording.
+    /// Returns all records that opened a constituency's total of remote ballots, in the order of recording.
     #[must_use]
     pub fn remote_openings(&self, basis: Basis, constituency: u32) -> &[RemoteOpening] {
         self.remote_openings.get(&(basis, constituency)).map_or(&[], Vec::as_slice)
@@ -444,8 +449,8 @@ impl State {
         here.merge(self.disk_index.iter().flat_map(|disk_index| disk_index.admissions())).dedup()
     }
 
-    /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. It allows proving to anyone
-    /// who knows a tag that the tag was, or was not, used.
+    /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. With it, anyone who knows a
+    /// voter's tag can be given a proof that the voter was, or was not, admitted.
     #[must_use]
     pub fn admitted_root(&self) -> Digest {
         let mut tree = Frontier::<Blake3Tree>::new();
@@ -480,8 +485,8 @@ impl State {
         self.rules() >= 4
     }
 
-    /// Returns the sequenced time that the next leaf gets from a batch dated `batch_ms`. Passing the result back in
-    /// returns it unchanged.
+    /// Returns the ledger time that the next leaf gets if its batch of records is dated `batch_ms`. The function is
+    /// idempotent: passing its result back in returns the same time.
     #[must_use]
     pub fn sequenced_ms(&self, batch_ms: u64) -> u64 {
         let behind_ms = self.time_ms.saturating_sub(batch_ms);

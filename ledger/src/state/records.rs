@@ -21,7 +21,7 @@ pub(crate) type ShortId = [u8; 16];
 
 /// Placeholder for a leaf without a known id, such as an entry that an auditor cannot read. No record has this id.
 const NONE: ShortId = [0; 16];
-/// Number of ids per block.
+/// Number of record ids per block of the index.
 const BLOCK: usize = 1 << 16;
 const TABLES: usize = 256;
 
@@ -34,7 +34,8 @@ pub(crate) struct RecordIndex {
     first: u32,
     blocks: Blocks,
     len: u32,
-    /// Empty until the first record is added. Then there are 256 tables, selected by the id's first byte.
+    /// The hash tables from record id to leaf. There are none until the first record is added, and then 256, selected
+    /// by the id's first byte.
     tables: Vec<IdTable>,
 }
 
@@ -101,8 +102,8 @@ impl RecordIndex {
         self.blocks.range(from as usize, to.max(from) as usize)
     }
 
-    /// Moves all current and future full blocks to `file`. Clones read from the file too, but keep their own additions
-    /// in memory.
+    /// Moves all current and future full blocks of record ids to `file`. Clones read from the file too, but keep their
+    /// own additions in memory.
     pub(crate) fn spill_to(&mut self, file: Box<dyn DiskFile>) {
         self.blocks.spill_to(file);
     }
@@ -114,7 +115,7 @@ impl RecordIndex {
     }
 }
 
-/// Ids in leaf order.
+/// Record ids in leaf order, stored in blocks.
 ///
 /// Invariant: every block except the last holds [`BLOCK`] ids. The first `spilled` blocks are in the file, and the rest
 /// are in `resident`.
@@ -123,7 +124,8 @@ struct Blocks {
     resident: Vec<Vec<ShortId>>,
     spilled: usize,
     file: Option<Arc<SpillFile>>,
-    /// Whether new full blocks are written to the file. False for clones, which may diverge from the original.
+    /// Whether new full blocks of record ids are written to the file. False for clones, which may diverge from the
+    /// original.
     fills: bool,
 }
 
@@ -151,7 +153,8 @@ impl Blocks {
         self.spill();
     }
 
-    /// Writes full blocks to the file. If a write fails, that block and all later ones stay in memory.
+    /// Writes full blocks of record ids to the temporary file. If a write fails, that block and all later ones stay in
+    /// memory.
     fn spill(&mut self) {
         let Some(file) = self.file.as_ref().filter(|_| self.fills) else { return };
         let full = self.resident.iter().take_while(|block| block.len() == BLOCK);
@@ -181,7 +184,7 @@ impl Blocks {
     }
 }
 
-/// A leaf, and four bytes of its record's id.
+/// A hash table slot: a leaf index, and four bytes of the id of that leaf's record.
 #[derive(Debug, Clone, Copy)]
 struct IdSlot {
     leaf: u32,
@@ -253,7 +256,7 @@ impl IdTable {
     }
 }
 
-/// Takes the hash from the id, skipping the first byte because that selects the table.
+/// Uses some bytes of the record id as its hash, skipping the first byte because that selects the table.
 fn hash(id: &ShortId) -> u32 {
     u32::from_le_bytes([id[1], id[2], id[3], id[4]])
 }
@@ -285,7 +288,7 @@ impl SpillFile {
         self.file.write_all_at(ids.as_flattened(), offset(block * BLOCK)).is_ok()
     }
 
-    /// Reads `count` ids starting at `leaf`. On error, records the failure and returns no ids.
+    /// Reads `count` record ids starting at `leaf`. On error, records the failure and returns no ids.
     fn read(&self, leaf: usize, count: usize) -> Vec<ShortId> {
         let mut ids = vec![ShortId::default(); count];
         match self.file.read_exact_at(ids.as_flattened_mut(), offset(leaf)) {

@@ -12,12 +12,13 @@ use std::collections::BTreeMap;
 pub(crate) struct UnitRegister {
     #[n(0)]
     pub(crate) units: BTreeMap<UnitId, UnitRegisterEntry>,
-    /// The highest time from which the ledger stepped back since the last confirmed clock correction, or 0.
+    /// The latest time from which the ledger's clock was set back, counting only since the last confirmed clock
+    /// correction. It is 0 if there is no such time.
     #[n(1)]
     pub(crate) unconfirmed_time_ms: u64,
 }
 
-/// A unit's setup, its visitors and the history of its protocols.
+/// A unit's scanner status, its visitors and the history of its protocols.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct UnitRegisterEntry {
@@ -35,13 +36,13 @@ pub(crate) struct UnitRegisterEntry {
     /// The visitors by constituency according to the latest admission table, which is public.
     #[n(4)]
     pub(crate) published_visitors: Vec<u32>,
-    /// The capacities that acts in force grant, by constituency.
+    /// The unit's capacities as raised by legal acts in force, by constituency.
     #[n(5)]
     pub(crate) raised_capacity: BTreeMap<u32, u32>,
     /// The number of accepted hand protocols that the members signed.
     #[n(6)]
     pub(crate) hand_protocols: u32,
-    /// Whether the hand protocol in force breaks a hard relation.
+    /// Whether the hand protocol in force breaks a hard control relation of its form.
     #[n(7)]
     pub(crate) breaks_hard_relation: bool,
     #[n(8)]
@@ -63,8 +64,8 @@ impl State {
         self.unit_register.get_or_insert_default().units.entry(unit).or_default()
     }
 
-    /// Returns whether any protocol or scanner opening of this unit has ever shown its counts, even if it was replaced
-    /// since. Always false before version 4 of the rules.
+    /// Returns whether this unit's counts have ever been published, in a protocol or by opening its scanner's cell,
+    /// even if that record has since been replaced. Always false before version 4 of the rules.
     #[must_use]
     pub fn has_shown_counts(&self, unit: UnitId) -> bool {
         self.details(unit).is_some_and(|details| details.has_shown_counts)

@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[serde(rename_all = "kebab-case")]
 #[cbor(index_only)]
 pub enum UnitStatus {
-    /// The zero report has not been recorded yet.
+    /// The unit has not yet reported that it is open.
     #[default]
     #[n(0)]
     NotOpened,
@@ -65,10 +65,10 @@ pub struct UnitState {
     /// Number of the latest ballot batch, or 0 if there is none.
     #[n(7)]
     pub last_batch: u32,
-    /// Whether the batch marked as last has been recorded.
+    /// Whether the scanner's final ballot batch has been recorded.
     #[n(8)]
     pub batches_complete: bool,
-    /// Cells by constituency, in the definition's order.
+    /// The sum of the scanner's ballot batches for each constituency, in the definition's order.
     #[n(9)]
     pub cells: Vec<CellSum>,
     /// Leaves of the identifications that admitted a voter here, in ascending order. Excludes those that have moved to
@@ -76,28 +76,28 @@ pub struct UnitState {
     #[n(10)]
     #[cbor(with = "compact::leaves")]
     pub admissions: Vec<u32>,
-    /// Admissions after which the voter got no ballot, by leaf.
+    /// Admissions after which the voter received no ballot, by leaf index, with what happened to the ballot.
     #[n(11)]
     pub voided: BTreeMap<u32, VoidedBallot>,
-    /// Counters of the last balance or final report.
+    /// The voter and ballot counters from the unit's latest interim or final report.
     #[n(12)]
     pub reported: Option<Counters>,
-    /// While the mobile box is out, the digest of its seal numbers.
+    /// While the mobile box is out, the digest of the numbers of its physical seals.
     #[n(13)]
     pub box_seals: Option<Digest>,
-    /// While voting is suspended, the digest of the seal numbers.
+    /// While voting is suspended, the digest of the numbers of the physical seals that the unit reported.
     #[n(14)]
     pub pause_seals: Option<Digest>,
-    /// Digests of the serial numbers in use.
+    /// The digests of the serial numbers of the equipment that the unit is using.
     #[n(15)]
     pub equipment: BTreeSet<Digest>,
-    /// Counters of the final report.
+    /// The voter and ballot counters from the unit's final report.
     #[n(16)]
     pub closing: Option<Counters>,
-    /// Digest of the machine protocol in the closing record.
+    /// The digest with which the unit's final report commits to its machine protocol.
     #[n(17)]
     pub closing_digest: Option<Digest>,
-    /// Protocols in force by basis (machine, hand).
+    /// The machine protocol and the hand protocol in force, in that order.
     #[n(18)]
     pub protocols: [Option<ProtocolInForce>; 2],
     /// The scanner's counts for the unit's own constituency, once they have been opened.
@@ -109,7 +109,7 @@ pub struct UnitState {
 }
 
 impl UnitState {
-    /// Returns the number of ballots in all batches.
+    /// Returns the number of ballots in all of the scanner's batches.
     #[must_use]
     pub fn papers(&self) -> u64 {
         self.cells.iter().map(|cell| u64::from(cell.papers)).sum()
@@ -174,14 +174,14 @@ impl State {
         self.definition.units().filter(|id| !self.has_opened(*id) && !self.is_unused(*id))
     }
 
-    /// Returns whether a unit has sent all its batches. Since rules version 2, this is always true after the Voting
-    /// seal.
+    /// Returns whether a unit has sent all its ballot batches. Since rules version 2, this is always true after the
+    /// Voting seal.
     #[must_use]
     pub fn last_batch_is_in(&self, unit: &UnitState) -> bool {
         unit.batches_complete || self.voting_is_over()
     }
 
-    /// Returns whether results on this basis must wait for a unit.
+    /// Returns whether the machine count or the hand count, as selected by `basis`, must wait for a unit's results.
     ///
     /// Since rules version 2, a unit that had not opened by the Voting seal is left out of the machine count. It is
     /// included in the hand count only if it has a hand protocol. Since version 4, the same holds for an unused mobile
@@ -203,7 +203,7 @@ impl State {
     }
 }
 
-/// How long before its station a mobile box may open. Home voting takes place the day before.
+/// How much earlier than its station a mobile box may open. Home voting takes place on the day before the election.
 const MOBILE_BEFORE_MS: u64 = 86_400_000;
 
 impl State {

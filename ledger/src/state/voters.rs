@@ -11,22 +11,23 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The second guess in [`find_in`] is usually within this many positions on a roll of a few thousand voters.
+/// How far the interpolation search in [`find_in`] usually is from the right position after two guesses, on a roll of a
+/// few thousand voters.
 const GUESS_OFF_BY: usize = 12;
 /// One lookup in an on-disk roll costs as much as reading this many of its leaves sequentially.
 const LEAVES_PER_LOOKUP: usize = 256;
 
-/// One station's roll leaves and their marks.
+/// One station's roll leaves (one per voter), with the marks that record which voters have been admitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Voters {
     storage: RollStorage,
-    /// The on-disk index that holds the older marks, and this roll's station number.
+    /// The on-disk index that holds the older admission marks, and this roll's station number.
     earlier: Option<(Arc<DiskIndex>, u32)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum RollStorage {
-    /// Sorted leaves, with one mark per leaf. A mark of 0 means that there is none in memory.
+    /// The sorted roll leaves, each with its admission mark. A mark of 0 means that no admission is held in memory.
     InMemory {
         leaves: Vec<RollLeaf>,
         marks: Vec<u32>,
@@ -51,7 +52,7 @@ impl Voters {
         }
     }
 
-    /// Returns the leaves if they are in memory.
+    /// Returns the roll leaves if they are in memory.
     pub(crate) fn in_memory(&self) -> Option<&[RollLeaf]> {
         match &self.storage {
             RollStorage::InMemory { leaves, .. } => Some(leaves),
@@ -59,7 +60,7 @@ impl Voters {
         }
     }
 
-    /// Returns the leaves if they are on disk.
+    /// Returns the roll leaves if they are on disk.
     pub(crate) const fn on_disk(&self) -> Option<&DiskRoll> {
         match &self.storage {
             RollStorage::InMemory { .. } => None,
@@ -115,7 +116,7 @@ impl Voters {
         u64::from(self.mark(place).or_else(earlier)?).checked_sub(1)
     }
 
-    /// Returns the mark at a position, if it is in memory.
+    /// Returns the admission mark of the voter at this position on the roll, if the mark is in memory.
     pub(crate) fn mark(&self, place: usize) -> Option<u32> {
         match &self.storage {
             RollStorage::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
@@ -123,7 +124,7 @@ impl Voters {
         }
     }
 
-    /// Marks the voter at a position. Does nothing if the position is out of range.
+    /// Marks the voter at this position on the roll as admitted. Does nothing if the position is out of range.
     pub(crate) fn set_mark(&mut self, place: usize, mark: u32) {
         match &mut self.storage {
             RollStorage::InMemory { marks, .. } => marks.get_mut(place).into_iter().for_each(|slot| *slot = mark),
@@ -134,7 +135,7 @@ impl Voters {
         }
     }
 
-    /// Returns the in-memory marks as (position, mark), sorted by position.
+    /// Returns the in-memory admission marks as (position, mark), sorted by position.
     pub(crate) fn marks(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { marks, .. } => {
@@ -144,7 +145,7 @@ impl Voters {
         }
     }
 
-    /// Returns the in-memory marks as (roll leaf, mark).
+    /// Returns the in-memory admission marks as (roll leaf, mark).
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
@@ -152,14 +153,15 @@ impl Voters {
         }
     }
 
-    /// Like `marked`, but restricted to one [`part`](Self::part). Returns nothing if the roll is on disk.
+    /// Returns the admission marks of the roll leaves in one [`part`](Self::part) of the roll, as (roll leaf, mark).
+    /// Returns nothing if the roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
         let places = places_of(leaves, part);
         marked(leaves.get(places.clone()).unwrap_or_default(), marks.get(places).unwrap_or_default())
     }
 
-    /// Appends leaves, which must sort after all existing ones.
+    /// Appends roll leaves, which must sort after all existing ones.
     pub(crate) fn extend(&mut self, more: impl IntoIterator<Item = RollLeaf>) {
         let (mut leaves, mut marks) = self.take_storage();
         leaves.extend(more);
@@ -193,7 +195,7 @@ impl Voters {
         self.storage = RollStorage::OnDisk { leaves, marks: self.marks().collect() };
     }
 
-    /// Drops the marks that `disk_index` covers, and looks them up there from now on.
+    /// Drops the admission marks that `disk_index` covers, and looks them up there from now on.
     pub(crate) fn evict_flushed(&mut self, disk_index: &Arc<DiskIndex>, station: u32) {
         match &mut self.storage {
             RollStorage::InMemory { marks, .. } => {

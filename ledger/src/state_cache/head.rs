@@ -10,12 +10,12 @@ use crate::store::LogPosition;
 use crate::tree::{Hash, Roots, TreeHead, TreeSize};
 use minicbor::{Decode, Encode};
 
-/// Maximum size of a head. A national election's head is about 15 MB, plus 28 bytes for each used attestation that has
-/// not expired. If attestations are valid for hours, they make up most of it.
+/// Maximum size of a saved state's head file. For a national election it is about 15 MB, plus 28 bytes for each used
+/// attestation that has not expired. If attestations are valid for hours, they make up most of it.
 pub const HEAD_BYTES_MAX: u64 = 1 << 30;
 
-/// The initial buffer capacity, so that the buffer does not grow while the state is locked. A national election's head
-/// is 6 to 15 MB.
+/// The initial capacity of the buffer for a head file, so that the buffer does not grow while the state is locked. A
+/// national election's head file is 6 to 15 MB.
 const HEAD_BYTES_USUAL: usize = 16 << 20;
 const MAGIC: &[u8; 8] = b"TAMGA/ST";
 const FRAME: usize = 8 + 4 + 8;
@@ -58,7 +58,7 @@ struct HeadBytes {
     disk_index: Option<Catalogue>,
 }
 
-/// Encodes the stamp and the state as a head file.
+/// Encodes the state and the stamp that identifies it as the contents of a head file.
 pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     let Stamp { rules, election, head, position, journal_bytes, chain, disk_index } = stamp;
     let position = position.map(|position| (position.term, position.leader, position.index));

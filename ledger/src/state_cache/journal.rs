@@ -7,25 +7,27 @@ use crate::ids::{Digest, ElectionId, RollLeaf};
 use crate::state::{State, StationRoll};
 use std::io::{ErrorKind, Read};
 
-/// The BLAKE3 context string for the hash chain.
+/// The BLAKE3 context string for the hash chain that links the journal's blocks.
 const CHAIN: &str = "tamga 2025 saved state journal v1";
 const ROLL: u32 = u32::from_le_bytes(*b"TSR1");
 const LEAVES: u32 = u32::from_le_bytes(*b"TSL1");
 const BLOCK_HEADER: usize = 8;
-/// Maximum number of ids in a block. A block has at most as many admissions.
+/// Maximum number of record ids in a journal block. The same limit applies to the voter admissions in a block.
 const BLOCK_LEAVES: u32 = 1 << 16;
-/// Maximum payload size: a full leaves block in which every admission is at a different station.
+/// Maximum payload size of a journal block. It is reached by a full block of record ids in which each one admits a
+/// voter at a different station.
 const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
 /// Maximum number of roll leaves in a block.
 const BLOCK_ROLL: usize = 1 << 16;
-/// Maximum number of leaves and of roll leaves per step. This limits the copying done while others wait for the state.
+/// Maximum number of leaves that one step of a save writes to the journal. This limits the copying done while other
+/// threads wait for the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// Loading reserves capacity for at most this multiple of the leaves read so far, because the size in the head is
-/// unverified.
+/// Loading reserves capacity for at most this multiple of the leaves read so far, because the ledger size in the head
+/// file is unverified.
 const RESERVE_FACTOR_MAX: u32 = 8;
 
-/// Returns whether `mark` could describe an earlier save of this state.
+/// Returns whether the save progress in `mark` could come from an earlier save of this state.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
         state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
@@ -34,12 +36,12 @@ pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && same_layout
 }
 
-/// Returns the mark of an empty journal, which starts where the on-disk index ends.
+/// Returns the save progress for an empty journal, which starts where the on-disk index ends.
 pub(super) fn empty_mark(state: &State) -> Mark {
     Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
 }
 
-/// The rolls that belong in the journal, by station.
+/// Returns the rolls that are in memory, by station. Only these are saved in the journal.
 fn in_memory(state: &State) -> impl Iterator<Item = (&u32, &[RollLeaf])> {
     state.rolls.iter().filter_map(|(station, roll)| Some((station, roll.voters.in_memory()?)))
 }
@@ -54,7 +56,7 @@ pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
     mark.leaves as usize == state.ids.len() && in_memory(state).all(|(station, leaves)| saved(station) == leaves.len())
 }
 
-/// Encodes the next blocks, and returns them with the resulting mark.
+/// Encodes the next blocks to append to the journal, and returns them with the updated save progress.
 ///
 /// Rolls are written first, because an admission refers to a roll leaf that must already be loaded.
 pub(super) fn append(state: &State, mark: &Mark) -> (Vec<u8>, Mark) {
@@ -172,8 +174,8 @@ fn chain_hash(before: &Digest, block: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key(CHAIN).update(&before.0).update(block).finalize().as_bytes())
 }
 
-/// Loads the journal that the stamp refers to into `state`, which must have no ids or roll leaves apart from its
-/// on-disk index.
+/// Loads the journal that the head file's stamp refers to into `state`, which must have no ids or roll leaves apart
+/// from its on-disk index.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
     let mut mark = empty_mark(state);
@@ -207,7 +209,8 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
     Ok(mark)
 }
 
-/// Checks that the leaves are strictly ascending and, if the roll is complete, that their number matches its total.
+/// Checks that the loaded roll leaves are strictly ascending and, if the roll is complete, that their number matches
+/// its total.
 fn is_plausible(roll: &StationRoll, leaves: &[RollLeaf]) -> bool {
     (!roll.is_complete() || leaves.len() == roll.total as usize) && leaves.is_sorted_by(|a, b| a < b)
 }
@@ -221,7 +224,7 @@ fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &
     Ok(())
 }
 
-/// Adds the block's ids, and marks its admissions.
+/// Adds a journal block's record ids to the state, and marks the voters whom those records admitted.
 fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &'static str> {
     let (first, rest) = number(payload).ok_or("a leaves block without its first leaf")?;
     let (count, rest) = number(rest).ok_or("a leaves block without count")?;

@@ -67,8 +67,8 @@ use std::io::{self, Read};
 use std::sync::Arc;
 use tamga_platform::disk::{DiskFile, Open};
 
-/// The version of both the format *and* the state's contents. Increase it whenever a rule's effect on the state
-/// changes.
+/// The version of a saved state, covering both its format *and* its contents. Increase it whenever a rule's effect on
+/// the state changes.
 const VERSION: u32 = 13;
 /// The read-ahead size for the journal.
 const READ_BYTES: usize = 1 << 20;
@@ -77,9 +77,9 @@ const READ_BYTES: usize = 1 << 20;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Mark {
     journal_bytes: u64,
-    /// The chain value after the last block, or `None` if there are no blocks.
+    /// The hash chain's value after the journal's last block, or `None` if there are no blocks.
     chain: Option<Digest>,
-    /// The number of leaves whose ids and admissions have been saved.
+    /// The number of leaves whose record ids and voter admissions have been saved.
     leaves: u32,
     /// The number of roll leaves in the journal, by station.
     rolls: BTreeMap<u32, u32>,
@@ -91,7 +91,8 @@ pub struct Mark {
 }
 
 impl Mark {
-    /// Creates the mark for an empty journal. The next save starts at offset 0, regardless of the file's contents.
+    /// Creates the save progress for an empty journal. The next save starts at offset 0, regardless of the file's
+    /// contents.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -118,15 +119,16 @@ pub struct SaveStep {
     pub at: u64,
     /// The bytes to write to the journal, at most about 16 MB.
     pub append: Vec<u8>,
-    /// The new head, to be installed once the journal is durable. `None` means that another step is needed first.
+    /// The contents of the new head file, to be installed once the journal is durable. `None` means that another step
+    /// is needed first.
     pub head: Option<Vec<u8>>,
-    /// The mark to use once this step has been written.
+    /// The save progress to continue from once this step has been written.
     pub mark: Mark,
 }
 
 impl State {
     /// Returns the next step of saving this state, continuing from `mark`. `position` is the store's log position,
-    /// which is recorded in the head. If `mark` belongs to a larger state than this one, a new journal is started.
+    /// which is recorded in the head file. If `mark` belongs to a larger state than this one, a new journal is started.
     ///
     /// This modifies nothing and reads no files, so it only borrows the state for as long as it takes to copy the new
     /// data. That is milliseconds for an intermediate step, and tens of milliseconds for a step with a national
@@ -157,11 +159,11 @@ impl State {
 /// A saved state that has been loaded.
 #[derive(Debug, Clone)]
 pub struct LoadedState {
-    /// The state. Before relying on it, compare its head with the store's roots at that size.
+    /// The loaded state. Before relying on it, compare its roots with the store's roots at the same size.
     pub state: State,
-    /// The mark from which the next save continues.
+    /// The save progress from which the next save continues.
     pub mark: Mark,
-    /// The store's position when the state was saved.
+    /// The store's position in the replicated log when the state was saved.
     pub position: Option<LogPosition>,
 }
 
@@ -170,13 +172,14 @@ pub struct LoadedState {
 pub struct Peek {
     /// The state's tree size and roots.
     pub head: TreeHead,
-    /// The store's position when the state was saved.
+    /// The store's position in the replicated log when the state was saved.
     pub position: Option<LogPosition>,
     /// The valid length of the journal, in bytes.
     pub journal_bytes: u64,
 }
 
-/// Reads a head's stamp and verifies its checksum. Use this to compare it with the store before the expensive load.
+/// Reads the metadata in a saved state's head file and verifies the file's checksum. Use this to compare the saved
+/// state with the store before the expensive load.
 ///
 /// # Errors
 /// Returns the same errors as [`load`].
@@ -185,7 +188,7 @@ pub fn peek(head: &[u8], election: &ElectionId) -> Result<Peek, SavedError> {
     Ok(Peek { head: stamp.head, position: stamp.position, journal_bytes: stamp.journal_bytes })
 }
 
-/// Reads the node registry from a saved head.
+/// Reads the node registry from a saved state's head file.
 ///
 /// # Errors
 /// Returns the same errors as [`load`].
@@ -244,7 +247,7 @@ fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Loade
     Ok(LoadedState { state, mark, position: stamp.position })
 }
 
-/// Checks that the state, the stamp and the journal agree.
+/// Checks that a loaded state agrees with its journal and with the stamp in its head file.
 fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
     let shape = |what: &str| Err(SavedError::Shape(what.to_owned()));
     if state.head() != stamp.head {
@@ -273,7 +276,7 @@ pub enum SavedError {
     /// The state was saved by software with a different state format.
     #[error("the saved state has version {found}; this software writes version {VERSION}")]
     Version {
-        /// The version in the file.
+        /// The format version in the file.
         found: u32,
     },
     /// The state was judged under an unsupported rules version.
@@ -290,10 +293,10 @@ pub enum SavedError {
     JournalShort {
         /// The offset of the incomplete block.
         at: u64,
-        /// The journal length given in the head.
+        /// The journal length given in the head file.
         bytes: u64,
     },
-    /// The journal is damaged or does not match the head.
+    /// The journal is damaged or does not match the head file.
     #[error("the journal of the saved state is damaged in the block at byte {at}: {what}")]
     Journal {
         /// The offset of the bad block.

@@ -21,7 +21,7 @@ use super::types::{ArchivedCheckpoint, NOTE_BYTES_MAX};
 const MAGIC: &[u8; 4] = b"TCP1";
 const RECORD_HEADER_BYTES: u64 = 44;
 
-/// The header of an archive record. The note's bytes follow it in the file.
+/// The header of a record in the checkpoint archive. The signed checkpoint (the note) follows it in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct ArchiveRecord {
     pub(super) size: u64,
@@ -73,11 +73,11 @@ impl ArchiveRecord {
     }
 }
 
-/// The result of scanning the archive.
+/// The result of scanning the checkpoint archive.
 #[derive(Debug, Default)]
 pub(super) struct ArchiveScan {
     pub(super) records: Vec<ArchiveRecord>,
-    /// The end of the last intact record.
+    /// The offset at which the archive's last intact record ends.
     pub(super) end: u64,
     /// The number of trailing bytes that were never durable.
     pub(super) torn: u64,
@@ -120,7 +120,7 @@ pub(super) fn scan_archive(file: &dyn DiskFile, path: &Path) -> Result<ArchiveSc
     Ok(scan)
 }
 
-/// Reads the note length from a record header, without validating the header.
+/// Reads the length of the signed checkpoint from an archive record's header, without validating the header.
 fn note_length(header: &[u8]) -> usize {
     Fields(header).array::<8>().map_or(0, |start| u32::from_le_bytes([start[4], start[5], start[6], start[7]])) as usize
 }
@@ -151,7 +151,7 @@ fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(
     }
 }
 
-/// Returns whether an intact record after `bad` shows that the bytes at `bad` were durable.
+/// Returns whether an intact archive record after offset `bad` shows that the bytes at `bad` were durable.
 fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Result<bool, StoreError> {
     const STEP: u64 = 1 << 20;
     let mut at = bad + 1;
@@ -171,7 +171,7 @@ fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Re
 
 #[derive(Debug, Clone)]
 enum NotePlace {
-    /// The note is in memory, and will be written by the next sync.
+    /// The signed checkpoint is in memory, and will be written by the next sync.
     Pending(Arc<str>),
     Disk(ArchiveRecord),
 }
@@ -180,7 +180,7 @@ enum NotePlace {
 struct Index {
     by_size: BTreeMap<u64, (u64, NotePlace)>,
     by_time: BTreeSet<(u64, u64)>,
-    /// The tree sizes whose notes will be written by the next sync.
+    /// The tree sizes of the checkpoints that the next sync will write.
     pending: BTreeSet<u64>,
     end: u64,
     synced: u64,
@@ -198,10 +198,11 @@ impl Index {
     }
 }
 
-/// How much of the file's tail is rewritten on open. This is more than one sync writes.
+/// How many bytes at the end of the archive are rewritten when it is opened. This is more than a single sync ever
+/// writes.
 const REWRITE_BYTES: u64 = 1 << 20;
 
-/// The open archive. Records are never deleted; if several have the same size, the last one wins.
+/// The open checkpoint archive. Checkpoints are never deleted; if several have the same tree size, the last one wins.
 #[derive(Debug)]
 pub(super) struct Archive {
     path: PathBuf,
@@ -238,13 +239,13 @@ impl Archive {
         self.index.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Queues a note. It becomes durable with the next [`Archive::sync`].
+    /// Queues a signed checkpoint for writing. It becomes durable with the next [`Archive::sync`].
     pub(super) fn put(&self, size: TreeSize, time_ms: u64, note: &str) {
         self.index().put(size.get(), time_ms, NotePlace::Pending(note.into()));
     }
 
-    /// Writes and syncs the pending notes for sizes up to `durable`. The caller must already have synced that many
-    /// entries, and must not run two syncs at once.
+    /// Writes and syncs the queued checkpoints with tree sizes up to `durable`. The caller must already have synced
+    /// that many entries, and must not run two syncs at once.
     pub(super) fn sync(&self, durable: TreeSize) -> Result<(), StoreError> {
         let mut records = Vec::new();
         let mut bytes = Vec::new();

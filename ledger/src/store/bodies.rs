@@ -19,7 +19,7 @@ pub struct Bodies<'a> {
     store: &'a Store,
     /// The ledger's size when this reader was created. Later bodies may be only half written in the read buffer.
     size: TreeSize,
-    /// For each class, the most recently read file and its segment number.
+    /// For each confidentiality class, the most recently read file of bodies and its segment number.
     files: BTreeMap<u8, (u32, BodyWalk)>,
 }
 

@@ -5,7 +5,8 @@ use crate::ids::Digest;
 use crate::record::{ConfidentialClass, Kind};
 use crate::submission::record_of;
 
-/// Returns the class and digest of the body that nodes store with this entry, or `None` if they store none.
+/// Returns the class and digest of the confidential body that nodes store with this entry, or `None` if they store
+/// none.
 ///
 /// Apply, catch-up and repair must agree on this, because a frame records which of its entries have a body. The shares
 /// of a rejected record are never stored.

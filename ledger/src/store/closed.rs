@@ -11,7 +11,8 @@ use super::layout::Folders;
 use super::scan::{Tail, read_header, scan_segment};
 use super::segments::{EntrySegment, SegmentIndex};
 
-/// The cache's capacity. An index is about a megabyte, and 16 of them cover about three million entries.
+/// The number of segment indexes that are cached. Each is about a megabyte, and 16 of them cover about three million
+/// entries.
 const CACHE_CAPACITY: usize = 16;
 
 /// A cache of the most recently used indexes of closed segments.
@@ -19,7 +20,7 @@ const CACHE_CAPACITY: usize = 16;
 pub(super) struct ClosedIndexes {
     disk: Arc<dyn Disk>,
     folders: Folders,
-    /// Most recently used first. The lock is never held during I/O.
+    /// The cached segment indexes, most recently used first. The lock is never held during I/O.
     cache: Mutex<VecDeque<Arc<SegmentIndex>>>,
 }
 

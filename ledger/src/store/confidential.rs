@@ -66,7 +66,7 @@ pub(super) fn put_body(bytes: &mut Vec<u8>, leaf: u64, class: u8, body: &[u8]) {
     bytes.extend_from_slice(body);
 }
 
-/// Writes the class files of the current segment.
+/// Writes the current segment's confidential bodies, to one file for each confidentiality class.
 #[derive(Debug)]
 pub(super) struct BodyWriter {
     disk: Arc<dyn Disk>,
@@ -74,7 +74,7 @@ pub(super) struct BodyWriter {
     segment: u32,
     first_leaf: u64,
     files: BTreeMap<u8, BodyFile>,
-    /// The end of each class file, where its next body will be written.
+    /// For each confidentiality class, the file offset at which its next body will be written.
     pub(super) ends: BTreeMap<u8, u32>,
 }
 
@@ -141,7 +141,7 @@ impl BodyWriter {
         self.files.values_mut().filter_map(take).collect()
     }
 
-    /// The size of the largest class file.
+    /// Returns the size of the current segment's largest file of confidential bodies.
     pub(super) fn largest(&self) -> u32 {
         self.ends.values().copied().max().unwrap_or(0)
     }
@@ -183,11 +183,12 @@ pub(super) fn first_bad_body(
     Ok(None)
 }
 
-/// The initial and maximum read-ahead for a class file. Reading ahead helps because range reads are sequential.
+/// The initial read-ahead for a file of confidential bodies. Reading ahead helps because ranges of bodies are read
+/// sequentially.
 const PIECE_FIRST: usize = 4 << 10;
 const PIECE_MAX: usize = 64 << 10;
 
-/// A cursor that reads a class file body by body.
+/// A cursor that reads a file of confidential bodies, one body at a time.
 #[derive(Debug)]
 pub(super) struct BodyWalk {
     file: Box<dyn DiskFile>,
@@ -195,7 +196,7 @@ pub(super) struct BodyWalk {
     class: u8,
     /// The last leaf read, and the offset of the body after it.
     last: Option<(u64, u64)>,
-    /// The read buffer. The next two fields are its file offset and the size of the next read.
+    /// The read buffer. Its file offset is `piece_at`, and `piece_next` is the size of the next read.
     piece: Vec<u8>,
     piece_at: u64,
     piece_next: usize,
@@ -251,10 +252,10 @@ impl BodyWalk {
     }
 }
 
-/// Per class, the segment number below which all bodies have been erased.
+/// For each confidentiality class, the segment number below which all bodies have been erased.
 pub(super) type Erased = BTreeMap<u8, u32>;
 
-/// Reads the erasure marks of all classes.
+/// Reads, for each confidentiality class, the segment number below which its bodies have been erased.
 pub(super) fn read_erased(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Erased, StoreError> {
     let mut erased = Erased::new();
     for class in 1..=CLASS_MAX {
@@ -263,7 +264,8 @@ pub(super) fn read_erased(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Era
     Ok(erased)
 }
 
-/// Reads one class's erasure mark. Returns `None` if the class has never been erased.
+/// Reads the segment number below which the bodies of one class have been erased. Returns `None` if the class has never
+/// been erased.
 pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: u8) -> Result<Option<u32>, StoreError> {
     let path = folders.erased(class);
     let bytes = match disk.read(&path, 64) {
@@ -275,7 +277,7 @@ pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: 
     below.map(Some).ok_or_else(|| StoreError::damaged(&path, 0, None, "the mark of an erased class is unreadable"))
 }
 
-/// Encodes an erasure mark.
+/// Encodes the file which records that a class's bodies have been erased in all segments before `below`.
 pub(super) fn erased_mark(below: u32) -> Vec<u8> {
     seal(below.to_le_bytes().to_vec())
 }
@@ -299,7 +301,7 @@ pub(super) fn class_segments(disk: &Arc<dyn Disk>, folders: &Folders, class: u8)
     }
 }
 
-/// Durably removes the class files whose segment number satisfies `which`.
+/// Durably removes one class's files of confidential bodies from the segments whose number satisfies `which`.
 pub(super) fn remove_bodies(
     disk: &Arc<dyn Disk>,
     folders: &Folders,

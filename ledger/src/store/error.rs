@@ -29,10 +29,10 @@ pub enum StoreError {
     /// An earlier write or sync failed, so the state of the disk is unknown until the store is reopened.
     #[error("the ledger takes no more writes since an earlier one failed ({first}); restart the node")]
     Poisoned {
-        /// The first failure.
+        /// A description of the write or sync that failed first.
         first: String,
     },
-    /// An entry too long for a bundle.
+    /// An entry is too long for the 16-bit length prefix that it has in a tlog-tiles entry bundle.
     #[error("entry {place} of the batch has {length} bytes; at most 65535 fit")]
     EntryTooLong {
         /// The entry's zero-based index in the batch.
@@ -76,14 +76,14 @@ pub enum StoreError {
         /// The ledger's size.
         size: TreeSize,
     },
-    /// The tile or bundle does not exist, or is narrower than requested.
+    /// The requested Merkle tile or entry bundle does not exist, or has fewer items than requested.
     #[error("tile {index} of level {level} is not {width} wide in this ledger of size {size}")]
     NoSuchTile {
-        /// Tile level; 0 for entry bundles.
+        /// The tile's level in the Merkle tree, or 0 for an entry bundle.
         level: u8,
-        /// Tile index.
+        /// The tile's index within its level.
         index: u64,
-        /// The requested width.
+        /// The requested number of hashes or entries in the tile.
         width: usize,
         /// The ledger's size.
         size: TreeSize,
@@ -96,7 +96,7 @@ pub enum StoreError {
         /// The ledger's size.
         size: TreeSize,
     },
-    /// The note is too large for the archive.
+    /// The signed checkpoint is too large for the archive.
     #[error("a checkpoint note of {0} bytes is too long to be archived; at most 65536")]
     NoteTooLong(usize),
     /// The configured segment size is out of range.

@@ -10,22 +10,22 @@ use super::types::{CLASS_MAX, CONFIDENTIAL_BYTES_MAX, LogPosition, NewEntry};
 pub(super) const FRAME_MAGIC: &[u8; 4] = b"TFR1";
 pub(super) const FRAME_HEADER_BYTES: usize = 64;
 const TRAILER_BYTES: usize = 4;
-/// Size of a confidential body's header in its class file.
+/// Size of the header that precedes each confidential body on disk.
 pub(super) const BODY_HEADER_BYTES: u32 = 24;
 /// Maximum size of a frame. With segments of at most 128 MiB, this keeps every offset below 2²⁸.
 pub(super) const FRAME_BYTES_MAX: usize = 64 << 20;
 
-/// The fixed part of a frame.
+/// The fixed-size header of a frame, which is the on-disk form of one append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct FrameHeader {
     pub(super) payload_bytes: u32,
     pub(super) first_leaf: u64,
     pub(super) position: LogPosition,
     pub(super) count: u32,
-    /// Size of the confidential section, or 0 if no entry has a body.
+    /// Size of the frame's section that locates its confidential bodies, or 0 if no entry has one.
     pub(super) section_bytes: u32,
-    /// The known durable length of this segment when the frame was written. A bad frame below a later frame's `synced`
-    /// is damage. A bad frame above all such values was never acknowledged.
+    /// How many bytes of the segment were known to be durable when this frame was written. An invalid frame below a
+    /// later frame's `synced` offset is damage. An invalid frame beyond all such offsets was never acknowledged.
     pub(super) synced: u32,
     pub(super) segment: u32,
     /// The frame's own offset in the segment, which detects misdirected reads and writes.
@@ -85,7 +85,7 @@ pub(super) struct BodyPlace {
     /// The entry's index in the frame.
     pub(super) entry: u32,
     pub(super) class: u8,
-    /// The offset of the body's header in the same segment's class file.
+    /// The offset of the body's header in the segment's file for that confidentiality class.
     pub(super) offset: u32,
     /// The body's length, excluding its header.
     pub(super) length: u32,

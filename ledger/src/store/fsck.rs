@@ -73,7 +73,8 @@ struct Fsck {
     next_leaf: u64,
     /// The file and offset at which the entries end.
     end: (PathBuf, u64),
-    /// Whether this is the last segment. Tiles completed in it need not be durable yet.
+    /// Whether the segment being checked is the last one. The Merkle tiles that its entries complete need not be
+    /// durable yet.
     in_last: bool,
     position: Option<LogPosition>,
     torn_bytes: u64,
@@ -290,8 +291,8 @@ impl Fsck {
         Ok(true)
     }
 
-    /// Checks the headers of the class files that the scanned frames refer to. `first_leaf` is the segment's first
-    /// leaf, which differs from that of `index` if the scan resumed after a damaged frame.
+    /// Checks the headers of the files of confidential bodies that the scanned frames refer to. `first_leaf` is the
+    /// segment's first leaf, which differs from that of `index` if the scan resumed after a damaged frame.
     fn body_headers(&mut self, index: &SegmentIndex, first_leaf: u64) -> Result<(), StoreError> {
         let kept = |class: &&u8| self.erased.get(*class).is_none_or(|below| index.number >= *below);
         for class in index.bodies.keys().filter(kept).copied().collect::<Vec<_>>() {
@@ -321,7 +322,8 @@ impl Fsck {
         Ok(())
     }
 
-    /// Checks the tiles that follow a fault in the entries. Only their checksums can be verified.
+    /// Checks the Merkle tiles that come after a fault in the entries. They cannot be recomputed, so only their
+    /// checksums are verified.
     fn tile_checksums(&mut self) -> Result<(), StoreError> {
         let size = self.frontier.size();
         let mut faults = Vec::new();

@@ -13,13 +13,14 @@ use tamga_platform::disk::{Disk, DiskFile, Open};
 use super::error::StoreError;
 use super::layout::{Fields, Folders, seal, unseal};
 
-/// The file has two slots, a sector apart and written alternately, so that a torn write leaves one intact.
+/// The number of slots in the sync mark file. They are a sector apart and written alternately, so that a torn write
+/// leaves one intact.
 const SLOTS: u64 = 2;
 const SLOT_STRIDE: u64 = 4096;
 const SLOT_BYTES: usize = 16;
 const MAGIC: &[u8; 4] = b"TSM1";
 
-/// Records that the first `offset` bytes of `segment` are durable.
+/// A sync mark, which records that the first `offset` bytes of `segment` are durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub(super) struct Mark {
     pub(super) segment: u32,
@@ -48,13 +49,14 @@ impl Mark {
     }
 }
 
-/// Reads the furthest valid mark. If there is none, returns the default, which vouches for nothing.
+/// Reads the most advanced valid sync mark. If there is none, returns the default, which declares no bytes durable.
 pub(super) fn read_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<Mark, StoreError> {
     let (mark, unreadable) = readable_mark(disk, folders)?;
     unreadable.map_or(Ok(mark), Err)
 }
 
-/// Returns the furthest mark that can be read, and the read error if a slot is unreadable.
+/// Returns the most advanced sync mark that can be read, and the read error if one of the file's two slots is
+/// unreadable.
 pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(Mark, Option<StoreError>), StoreError> {
     let path = folders.mark();
     let mut furthest = Mark::default();
@@ -74,8 +76,8 @@ pub(super) fn readable_mark(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(
     Ok((furthest, unreadable))
 }
 
-/// Returns the contents of a file with `mark` in both slots. Repair uses this once everything up to the mark is
-/// durable.
+/// Returns the contents of a sync mark file with `mark` in both slots. Repair uses this once everything up to the mark
+/// is durable.
 pub(super) fn mark_file(mark: Mark) -> Vec<u8> {
     let mut bytes = mark.to_bytes();
     bytes.resize(SLOT_STRIDE as usize, 0);
@@ -83,7 +85,7 @@ pub(super) fn mark_file(mark: Mark) -> Vec<u8> {
     bytes
 }
 
-/// Writes the sync mark file.
+/// Writes the sync mark file, which records how much of the ledger is durable.
 #[derive(Debug)]
 pub(super) struct MarkWriter {
     file: Box<dyn DiskFile>,
@@ -91,7 +93,7 @@ pub(super) struct MarkWriter {
 }
 
 impl MarkWriter {
-    /// Opens or creates the file and durably writes the initial mark.
+    /// Opens or creates the sync mark file and durably writes the initial mark.
     pub(super) fn open(disk: &Arc<dyn Disk>, folders: &Folders, mark: Mark) -> Result<Self, StoreError> {
         let path = folders.mark();
         let file = disk.open(&path, Open::ReadWrite).map_err(StoreError::io("open", &path))?;

@@ -162,8 +162,8 @@ pub struct Store {
     sha256: TileFiles,
     blake3: TileFiles,
     archive: Archive,
-    /// The snapshot that readers see. It is replaced whole after each append, so a reader always sees one consistent
-    /// size.
+    /// The snapshot of both Merkle trees that readers see. It is replaced whole after each append, so a reader always
+    /// sees one consistent size.
     edges: RwLock<Arc<Edges>>,
     erased: RwLock<Erased>,
     /// Held for the whole of a sync. Lock order: take this before the writer lock, never after it.
@@ -250,9 +250,9 @@ impl Store {
         self.poison_on_error(done)
     }
 
-    /// Permanently archives a published checkpoint: the signed note with its cosignatures. A later note for the same
-    /// size replaces the earlier one, so merge their cosignatures first. Readers see the note immediately, and it is
-    /// durable after the next [`Store::sync`].
+    /// Permanently archives a published checkpoint: the signed text (`note`) with its cosignatures. A later note for
+    /// the same size replaces the earlier one, so merge their cosignatures first. Readers see the note immediately, and
+    /// it is durable after the next [`Store::sync`].
     ///
     /// `time_ms` is the checkpoint's time in Unix milliseconds, used by [`Store::checkpoint_before_time`].
     ///

@@ -21,7 +21,7 @@ const PREFIX_BYTES: usize = 2;
 /// Maximum number of entries returned by one call to [`Store::entries`].
 const ENTRIES_MAX: u64 = 65_536;
 
-/// A tree whose tiles the store keeps: [`Sha256Tree`] and [`Blake3Tree`].
+/// A Merkle tree whose hashes the store keeps in tiles: [`Sha256Tree`] or [`Blake3Tree`].
 pub trait StoredTree: TreeHash + Sized + private::SealedTree {}
 
 impl StoredTree for Sha256Tree {}
@@ -57,7 +57,7 @@ impl Store {
         self.edges().position
     }
 
-    /// Size and roots after the last append.
+    /// Returns the ledger's size and roots after the last append.
     #[must_use]
     pub fn head(&self) -> TreeHead {
         self.edges().head
@@ -174,8 +174,8 @@ impl Store {
         self.bodies().read(leaf)
     }
 
-    /// Reads a hash tile of the given width, at 32 bytes per hash. Partial widths remain available after the tile is
-    /// full.
+    /// Reads a tile of Merkle tree hashes with the given width, at 32 bytes per hash. A tile can still be read at a
+    /// smaller width after it has become full.
     ///
     /// # Errors
     /// [`StoreError::NoSuchTile`] if the tile does not exist or is narrower than `width`, or [`StoreError::Damaged`] or

@@ -65,7 +65,7 @@ pub(super) fn list_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u
     Ok(count)
 }
 
-/// Fails if the sync mark refers to durable bytes in a segment that does not exist.
+/// Fails if the sync mark, which records how much of the ledger is durable, refers to a segment that does not exist.
 pub(super) fn refuse_missing_last(folders: &Folders, mark: Mark, count: u32) -> Result<(), StoreError> {
     if mark.offset > 0 && mark.segment >= count {
         return Err(StoreError::damaged(&folders.segment(mark.segment), 0, None, "the last entry segment is missing"));
@@ -191,7 +191,7 @@ impl SegmentOpener {
         first_bad_body(&self.disk, &self.folders, number, frame.first_leaf, &places)
     }
 
-    /// Fails if a class file is shorter than the segment's index says, unless the class was erased.
+    /// Fails if a file of confidential bodies is shorter than the segment's index says, unless its class was erased.
     fn check_bodies_length(&self, index: &SegmentIndex) -> Result<(), StoreError> {
         for (class, bodies) in &index.bodies {
             if self.erased.get(class).is_some_and(|below| index.number < *below) {
@@ -317,7 +317,7 @@ impl SegmentOpener {
         Ok(scan)
     }
 
-    /// Truncates or removes class files so that they contain only the bodies that frames refer to.
+    /// Truncates or removes files of confidential bodies so that they contain only the bodies that frames refer to.
     fn cut_bodies(&self, index: &SegmentIndex) -> Result<(), StoreError> {
         for class in 1..=CLASS_MAX {
             let erased = self.erased.get(&class).copied().unwrap_or(0);
@@ -346,7 +346,7 @@ pub(super) struct TreeRebuilder<'a> {
     pub(super) blake3: TileBuilder<Blake3Tree>,
     sha256_files: &'a TileFiles,
     blake3_files: &'a TileFiles,
-    /// The tree size whose tiles were durable before the last segment was created.
+    /// The ledger's size at the start of the last segment. All tiles up to this size are durable.
     durable: TreeSize,
     pub(super) rebuilt: u64,
 }

@@ -13,7 +13,7 @@ use super::types::{Fault, LogPosition};
 
 /// The read-ahead size, which avoids a system call for each small frame.
 const WINDOW_BYTES: usize = 4 << 20;
-/// An upper bound on a segment's size, allowing for the rollover limit plus one frame.
+/// An upper bound on a segment's size: the size at which a new segment is started, plus one frame.
 const SEGMENT_FILE_BYTES_MAX: u64 = 256 << 20;
 
 /// A buffered reader for scanning a file forwards.
@@ -121,7 +121,8 @@ pub(super) fn scan_from(
     Ok((index, Tail::Whole))
 }
 
-/// Reads the frame at the end of `index` and adds it. Returns `false` if there is no intact frame there.
+/// Reads the frame that follows those in `index` and adds it to the index. Returns `false` if there is no intact frame
+/// there.
 fn take_frame(
     window: &mut Window<'_>,
     path: &Path,
@@ -154,7 +155,8 @@ fn durable_beyond(window: &mut Window<'_>, path: &Path, segment: u32, bad: u32) 
     Ok(find_header(window, path, bad, |header| header.segment == segment && header.synced > bad)?.is_some())
 }
 
-/// Like `durable_beyond`, for an intact frame whose bodies are missing.
+/// Returns whether a later frame records that the frame at `offset` was durable. This is for an intact frame whose
+/// confidential bodies are missing.
 pub(super) fn is_vouched_for(file: &dyn DiskFile, path: &Path, segment: u32, offset: u32) -> Result<bool, StoreError> {
     let length = file.len().map_err(StoreError::io("read", path))?;
     durable_beyond(&mut Window::new(file, length), path, segment, offset)

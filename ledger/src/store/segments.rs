@@ -13,7 +13,8 @@ use super::frame::{BodyPlace, EntryFrame};
 use super::layout::{Fields, Folders, index_start, is_index, put_position, seal, unseal};
 use super::types::{CLASS_MAX, DiskUsage, LogPosition};
 
-/// Limits on one read, in leaves and in bytes. A single large entry may exceed the byte limit.
+/// The maximum number of entries that one read fetches. There is also a limit in bytes, which a single large entry may
+/// exceed.
 const RUN_LEAVES_MAX: u64 = 4096;
 const RUN_BYTES_MAX: u32 = 1 << 20;
 /// Maximum size of an entry including its length prefix.
@@ -126,7 +127,8 @@ impl Segments {
         Ok(())
     }
 
-    /// Locates a leaf's body: its segment, its class, and the offset from which to search the class file.
+    /// Locates a leaf's confidential body. Returns its segment, its class, and the offset from which to search that
+    /// class's file.
     pub(super) fn body(&self, leaf: u64) -> Result<Option<(u32, u8, u32)>, StoreError> {
         self.with_index(leaf, |_, index| index.body(leaf).map(|(class, mark)| (index.number, class, mark)))
     }
@@ -201,7 +203,7 @@ impl Run {
         Some(Self { file: Arc::clone(&segment.file), path: Arc::clone(&segment.path), first_leaf: from, offsets })
     }
 
-    /// Reads the bytes from the first offset to the last, which may be beyond the end of the file.
+    /// Reads the bytes of this run of entries. Its end offset may be beyond the end of the file.
     fn read(&self) -> Result<Vec<u8>, StoreError> {
         let (Some(start), Some(end)) = (self.offsets.first(), self.offsets.last()) else { return Ok(Vec::new()) };
         let mut bytes = vec![0; (end - start) as usize];
@@ -234,19 +236,20 @@ impl Run {
     }
 }
 
-/// The index marks one in this many bodies of a class, so a read has to skip at most this many headers.
+/// The index stores the offset of one in this many confidential bodies of a class, so a read has to skip at most this
+/// many headers.
 const BODIES_PER_MARK: u32 = 16;
-/// The low 28 bits of an index word are the offset of the entry's length prefix. The high four are its body's class, or
-/// 0.
+/// The low 28 bits of an entry's 32-bit word in the segment index are the offset of its length prefix. The high four
+/// are the class of its confidential body, or 0.
 const OFFSET_BITS: u32 = 28;
 const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 
-/// A sparse index of one class file in one segment.
+/// A sparse index of one segment's confidential bodies of one class.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct BodyIndex {
     /// The indexed bodies in ascending order, each as its leaf relative to the segment and the offset of its header.
     marks: Vec<(u32, u32)>,
-    /// End of the last body.
+    /// The file offset at which the last confidential body ends.
     pub(super) end: u32,
     since_mark: u32,
 }
@@ -259,14 +262,15 @@ pub(super) struct BodyIndex {
 pub(super) struct SegmentIndex {
     pub(super) number: u32,
     pub(super) first_leaf: u64,
-    /// The end of the last intact frame.
+    /// The offset at which the segment's last intact frame ends.
     pub(super) end: u32,
     /// The log position of the last frame, or the one in the segment's header if there are no frames.
     pub(super) position: Option<LogPosition>,
     /// The total size of the entries, excluding framing.
     pub(super) entry_bytes: u64,
     leaves: u64,
-    /// One word per leaf. Empty in an outline.
+    /// For each leaf, the offset of its entry and the class of its confidential body, packed into 32 bits. Empty if the
+    /// locations of individual entries were dropped to save memory.
     words: Vec<u32>,
     pub(super) bodies: BTreeMap<u8, BodyIndex>,
 }
@@ -328,7 +332,8 @@ impl SegmentIndex {
         if leaf == self.next_leaf() { Some(self.end) } else { Some(self.word(leaf)? & OFFSET_MASK) }
     }
 
-    /// Returns the class of the entry's body, and the offset from which to search the class file for it.
+    /// Returns the class of the entry's confidential body, and the offset from which to search that class's file for
+    /// it.
     pub(super) fn body(&self, leaf: u64) -> Option<(u8, u32)> {
         let class = u8::try_from(self.word(leaf)? >> OFFSET_BITS).ok().filter(|class| *class != 0)?;
         let marks = &self.bodies.get(&class)?.marks;

@@ -21,8 +21,8 @@ use super::types::LogPosition;
 /// The number of tile levels in a tree of 2⁵³ − 1 leaves.
 const LEVELS_MAX: u8 = 7;
 const SUM_BYTES: u64 = 4;
-/// How much of a file's tail is rewritten on open. This exceeds what one sync writes, since closing a segment syncs its
-/// tiles.
+/// How many bytes at the end of a tile file are rewritten when it is opened. A single sync never writes more, since
+/// closing a segment syncs its tiles.
 const REWRITE_BYTES: u64 = 16 << 20;
 
 /// The tile files of one tree. Readers can run concurrently with the single writer.
@@ -63,7 +63,7 @@ fn number(level: u8, index: u64) -> String {
 }
 
 impl TileFiles {
-    /// Opens the existing levels, without creating any.
+    /// Opens the tile files of the tree levels that exist, without creating any.
     pub(super) fn open<H: TreeHash>(disk: &Arc<dyn Disk>, tiles: &Path, how: Open) -> Result<Self, StoreError> {
         let folder = tiles.join(H::NAME);
         let files = Self { disk: Arc::clone(disk), folder, tree: H::NAME, levels: RwLock::default() };
@@ -244,7 +244,7 @@ impl TileFiles {
         Ok(())
     }
 
-    /// Bytes of tiles and checksums.
+    /// Returns the disk space that the tiles and their checksums use, in bytes.
     pub(super) fn disk_bytes(&self) -> u64 {
         let levels = self.levels.read().unwrap_or_else(PoisonError::into_inner);
         levels.iter().map(|level| level.sums.len() as u64 * (TILE_BYTES as u64 + SUM_BYTES)).sum()
@@ -285,7 +285,7 @@ pub struct Edges {
     pub(super) blake3: TileBuilder<Blake3Tree>,
 }
 
-/// Returns a tile's bytes, from the right edge if it is partial or from disk if it is full. Once a tile is full, a
+/// Returns a tile's bytes, from memory if the tile is partial or from disk if it is full. Once a tile is full, a
 /// request for a narrower version of it also returns the full tile.
 pub(super) fn tile_bytes<H: TreeHash>(
     builder: &TileBuilder<H>,
@@ -299,7 +299,7 @@ pub(super) fn tile_bytes<H: TreeHash>(
     }
 }
 
-/// Reads subtree hashes of the tree of that size.
+/// Returns a reader of the subtree hashes in the tree over the first `size` entries.
 pub(super) fn reader<'a, H: TreeHash>(
     builder: &'a TileBuilder<H>,
     files: &'a TileFiles,
@@ -316,7 +316,7 @@ pub(super) fn flatten(files: &TileFiles, error: TileReadError<StoreError>) -> St
     }
 }
 
-/// Computes the frontier at the builder's current size.
+/// Computes the tree's frontier (the subtree hashes along its right edge) at the builder's current size.
 pub(super) fn frontier_of<H: TreeHash>(builder: &TileBuilder<H>, files: &TileFiles) -> Result<Frontier<H>, StoreError> {
     let size = builder.size();
     let mut hashes = reader(builder, files, size);

@@ -7,7 +7,7 @@ use crate::tree::{LeafIndex, TreeHead, TreeSize};
 
 /// Maximum size of a confidential body.
 pub const CONFIDENTIAL_BYTES_MAX: usize = 256 * 1024;
-/// Maximum size of an archived checkpoint note, including cosignatures.
+/// Maximum size of an archived checkpoint, including cosignatures.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
 /// The highest confidentiality class.
 pub const CLASS_MAX: u8 = 15;
@@ -76,7 +76,7 @@ impl Default for Options {
 pub struct Recovery {
     /// The last log position whose entries are stored, or `None` for a new ledger. Resume applying after it.
     pub position: Option<LogPosition>,
-    /// Size and roots after recovery.
+    /// The ledger's size and roots after recovery.
     pub head: TreeHead,
     /// The number of bytes of an unfinished append that were truncated from the last segment.
     pub cut_bytes: u64,
@@ -122,20 +122,20 @@ pub struct ArchivedCheckpoint {
     pub size: TreeSize,
     /// The time that was passed to `archive_checkpoint`, in Unix milliseconds.
     pub time_ms: u64,
-    /// The signed note with all cosignatures known when it was last archived.
+    /// The signed checkpoint text, with all cosignatures that were known when it was last archived.
     pub note: String,
 }
 
 /// Disk usage in bytes, broken down by purpose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct DiskUsage {
-    /// Entry segments with their framing.
+    /// The space used by the entry segments, including headers and checksums.
     pub entries: u64,
-    /// Tiles of both trees with their checksums.
+    /// The space used by the tiles of both Merkle trees, including checksums.
     pub tiles: u64,
     /// Index files of closed segments.
     pub index: u64,
-    /// Confidential bodies with their framing.
+    /// The space used by confidential bodies, including headers.
     pub confidential: u64,
     /// The checkpoint archive.
     pub checkpoints: u64,
@@ -167,7 +167,7 @@ impl fmt::Display for Fault {
 /// The result of `fsck`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FsckReport {
-    /// Size and roots recomputed from the entries, up to the first fault in them.
+    /// The ledger's size and roots, recomputed from the entries up to the first damaged one.
     pub head: TreeHead,
     /// The log position of the last intact frame.
     pub position: Option<LogPosition>,

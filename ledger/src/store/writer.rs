@@ -43,7 +43,7 @@ pub(super) struct StoreWriter {
 pub(super) struct PendingSync {
     /// The files in sync order. Bodies come first because frames refer to them.
     files: Vec<(PathBuf, Arc<dyn DiskFile>)>,
-    /// End of the last frame.
+    /// The offset at which the last frame covered by this sync ends.
     end: u32,
     size: TreeSize,
 }
@@ -227,8 +227,8 @@ impl PendingSync {
 }
 
 impl Store {
-    /// Makes `due` durable: first bodies and entries, then tiles, then checkpoints. The order matters because frames
-    /// refer to bodies, and a checkpoint on disk implies that its entries are durable.
+    /// Makes the writes in `due` durable: first bodies and entries, then tiles, then checkpoints. The order matters
+    /// because frames refer to bodies, and a checkpoint on disk implies that its entries are durable.
     ///
     /// Appends continue concurrently, so a frame written after `due` may become durable without its bodies. The kernel
     /// could do the same with any unsynced data, and the next open truncates such a frame. Nothing vouches for it,

@@ -8,10 +8,10 @@ use crate::definition::{Base, Definition};
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
 
-/// How close a candidate came to the opposite outcome.
+/// How close a winning candidate came to losing, or a losing candidate to winning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Margin {
-    /// Ballot position.
+    /// The candidate's ballot position.
     pub position: u32,
     /// Whether the candidate has a seat.
     pub elected: bool,
@@ -22,7 +22,8 @@ pub struct Margin {
 }
 
 /// Returns each candidate's margin in a constituency under this election's seat rule, or `None` while the outcome is
-/// undetermined. A majority of a protocol line or of the roll has no margins, because `result` lacks that base.
+/// undetermined. There are no margins if a majority is measured against a protocol line or the roll, because `result`
+/// lacks that figure.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
@@ -153,8 +154,9 @@ impl Contest<'_> {
         self.with(place, own.saturating_add(most)).1.then(|| least(0, most, |more| self.with(place, own + more).1))
     }
 
-    /// Returns the parts whose removal alone would change who is elected, each with the resulting outcome. A part is a
-    /// list of counts by ballot position. Parts that exceed the result's counts are skipped.
+    /// Returns the parts of the vote whose removal alone would change who is elected, each with the resulting outcome.
+    /// A part is a list of counts by ballot position, such as one station's. Parts that exceed the result's counts are
+    /// skipped.
     pub fn decisive<'p, K: Copy + 'p>(&self, parts: impl IntoIterator<Item = (K, &'p [u64])>) -> Vec<(K, Seats)> {
         let now = elected_by(&self.outcome(self.counts));
         let mut decisive = Vec::new();

@@ -10,13 +10,13 @@ use std::collections::BTreeMap;
 /// A unit's result for its own constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnitResult {
-    /// The unit.
+    /// The unit that this result is for.
     pub unit: UnitId,
     /// The station's own constituency, or 0 if it has none.
     pub constituency: u32,
     /// Voters admitted here, with any ballot.
     pub identified: u64,
-    /// Ballots in the unit's batches, across all constituencies.
+    /// The number of ballots in the scanner's batches, across all constituencies.
     pub papers: u64,
     /// The preliminary machine count, or `None` if it is missing or withheld.
     pub machine: Option<Vec<u64>>,
@@ -24,7 +24,8 @@ pub struct UnitResult {
     pub hand: Option<Vec<u64>>,
     /// Why the counts are withheld, or `None` if they are shown or still expected.
     pub withheld: Option<UnitWithheld>,
-    /// Leaves of the acts that annul these ballots, whether they name the unit, its station or its constituency.
+    /// The leaf indexes of the acts that annul the unit's ballots, whether they name the unit, its station or its
+    /// constituency.
     pub annulled_by: Vec<u64>,
 }
 
@@ -78,15 +79,15 @@ pub fn unit_results(state: &State, legal: &Legal) -> Vec<UnitResult> {
 /// A unit or station whose annulment or reinstatement would change who is elected or advances to a second round.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Flip {
-    /// The station.
+    /// The station that would be annulled or reinstated, in whole or in part.
     pub station: u32,
-    /// The unit, or `None` for the whole station.
+    /// The unit that would be annulled or reinstated, or `None` for the whole station.
     pub unit: Option<u32>,
-    /// Whether it is currently annulled, in which case the change is its reinstatement.
+    /// Whether the unit or station is currently annulled, in which case the hypothetical change is its reinstatement.
     pub annulled_now: bool,
-    /// The seat allocation after the change.
+    /// The seat allocation that the annulment or reinstatement would produce.
     pub seats: Seats,
-    /// The second round after the change, if there would be one.
+    /// The second round that the annulment or reinstatement would lead to, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub second_round: Option<SecondRound>,
 }
@@ -100,7 +101,8 @@ struct PlaceBallots {
     units: usize,
 }
 
-/// Finds the places that decide a constituency's hand result.
+/// Finds the units and stations whose annulment or reinstatement would change the outcome of a constituency's hand
+/// count.
 ///
 /// Each unit, and each station with several units, is in turn removed from the result, or added back if it is currently
 /// annulled. Only own-constituency ballots are considered, because remote ballots cannot be separated from their

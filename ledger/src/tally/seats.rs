@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// A candidate who gets a seat.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ElectedCandidate {
-    /// Ballot position.
+    /// The candidate's ballot position.
     pub position: u32,
     /// Votes received.
     pub votes: u64,
@@ -24,7 +24,7 @@ pub enum Seats {
     /// The result is close enough for ballots from annulled units to change it, and they cannot be subtracted from the
     /// nationwide total without breaking ballot secrecy.
     Uncertain {
-        /// The number of such ballots.
+        /// The number of uncertain ballots, which could change the result.
         papers: u64,
     },
     /// Candidates are tied for a seat, and the law requires drawing lots.

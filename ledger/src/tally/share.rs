@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// One hundred per cent, in hundredths of a per cent.
 pub const WHOLE: u32 = 10_000;
 
-/// The shares of one total, in hundredths of a per cent, or the reason why they are withheld.
+/// Each count's share of a total, in hundredths of a per cent, or the reason why they are withheld.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "shares")]
 pub enum Shares {
@@ -33,7 +33,7 @@ pub enum Shares {
 pub enum Withheld {
     /// The total is zero.
     NothingCounted,
-    /// The part is larger than the whole, so one of the two is wrong.
+    /// A count is larger than the total that it is a share of, so one of the two is wrong.
     PartAboveWhole,
     /// The sum overflows, so the inputs cannot be real counts.
     TooLarge,

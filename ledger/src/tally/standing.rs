@@ -33,9 +33,9 @@ pub struct LegalStatus {
 /// A declaration of who is elected.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Declaration {
-    /// The act's leaf.
+    /// The leaf index of the legal act that declares the winners.
     pub leaf: u64,
-    /// Ballot positions, ascending.
+    /// The ballot positions of the declared winners, in ascending order.
     pub positions: Vec<u32>,
     /// Whether the declaration matches the result computed from the ledger.
     pub as_computed: bool,

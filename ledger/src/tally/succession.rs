@@ -13,16 +13,16 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "succession")]
 pub enum Succession {
-    /// The candidate at this ballot position.
+    /// The vacant seat goes to the candidate at this ballot position.
     Next {
-        /// Ballot position.
+        /// The successor's ballot position.
         position: u32,
-        /// Votes received.
+        /// The number of votes that the successor received.
         votes: u64,
     },
     /// Several candidates are tied, so lots must be drawn.
     NeedsLot {
-        /// Ballot positions.
+        /// The ballot positions of the tied candidates.
         tied: Vec<u32>,
     },
     /// No eligible candidate is left.

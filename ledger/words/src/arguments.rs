@@ -18,7 +18,7 @@ impl ValueEnum for Language {
     }
 }
 
-/// Parses a program's arguments. The first word is the program's name.
+/// Parses a program's arguments. The first element of `words` is the program's name.
 ///
 /// # Errors
 /// Returns an error if the arguments are invalid or `--help` was requested. Pass it to [`end`] to print it.

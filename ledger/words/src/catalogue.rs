@@ -28,7 +28,7 @@ thread_local! {
 /// Builds a message in the English of the source code, without the rewordings of `po/en.po`. Use this for the JSON
 /// fields that programs compare.
 pub fn source_english<T>(build: impl FnOnce(Language) -> T) -> T {
-    /// Restores the previous setting, even if `build` panics.
+    /// A guard that switches the English rewordings back to their previous setting, even if `build` panics.
     struct Restore(bool);
     impl Drop for Restore {
         fn drop(&mut self) {

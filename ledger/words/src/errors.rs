@@ -10,10 +10,10 @@ use std::sync::LazyLock;
 use tamga_message::template::{fill, split};
 use tamga_message::{Message, ToMessage};
 
-/// The code of an error that the catalogue does not know.
+/// The code of an error that is not in the message catalogue.
 const UNKNOWN_CODE: &str = "other";
 
-/// The maximum depth to which causes are recognised in formatted text.
+/// The maximum number of nested causes that are recognised in a formatted error message.
 const DEPTH_MAX: usize = 8;
 
 /// The translatable messages from the operating system and `tamga_platform::disk`. Other system messages stay in

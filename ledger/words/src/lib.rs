@@ -76,7 +76,8 @@ impl Language {
         }
     }
 
-    /// Translates an English text, or returns it unchanged if it has no translation. English is never reworded.
+    /// Translates an English text, or returns it unchanged if it has no translation. The English rewordings in
+    /// `po/en.po` are not applied.
     #[must_use]
     pub const fn say(self, english: &str) -> &str {
         self.say_as("", english)
@@ -101,8 +102,8 @@ impl Language {
         }
     }
 
-    /// Translates a text like [`say`](Self::say), but also applies the English rewordings. Use this to display a text
-    /// that is also part of the JSON output.
+    /// Translates a text like [`say`](Self::say), but also applies the English rewordings in `po/en.po`. Use this to
+    /// display a text that is also part of the JSON output.
     #[must_use]
     pub fn localize(self, english: &str) -> &str {
         let entry = Entry::find("", english).filter(|_| !catalogue::keeps_source(self));

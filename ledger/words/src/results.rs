@@ -41,7 +41,7 @@ pub fn reason(slug: &str, language: Language) -> &str {
     }
 }
 
-/// Labels a number of uncertain ballots with the figure that they add to.
+/// Returns the label for a number of uncertain ballots: possibly missing, wrongly counted or cancelled.
 #[must_use]
 pub fn effect(slug: &str, language: Language) -> &str {
     match slug {
@@ -52,7 +52,7 @@ pub fn effect(slug: &str, language: Language) -> &str {
     }
 }
 
-/// Says who can resolve a cause, and how.
+/// Says who can remove a cause of uncertainty in a result, and how.
 #[must_use]
 pub fn remedy(slug: &str, language: Language) -> &str {
     match slug {
@@ -66,7 +66,7 @@ pub fn remedy(slug: &str, language: Language) -> &str {
     }
 }
 
-/// Names the figure that shares are based on.
+/// Names the figure that votes are divided by to give the candidates' shares.
 #[must_use]
 pub fn base(slug: &str, language: Language) -> &str {
     match slug {

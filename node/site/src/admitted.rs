@@ -30,7 +30,7 @@ use tamga_ledger::tree::{
 
 use crate::record_index::{Line, Lists};
 
-/// Sorted roll leaves, each with the leaf index of its admission.
+/// The sorted roll leaves of admitted voters, each with the leaf index of the voter's admission.
 #[derive(Debug)]
 enum Rows {
     /// The rows are in memory, at 24 bytes per voter.
@@ -56,13 +56,15 @@ impl Rows {
     }
 }
 
-/// The list of admitted voters and its tree. Needs 48 bytes per bucket in addition to the rows.
+/// The list of admitted voters, split into buckets of 256, and its Merkle tree. Each bucket needs 48 bytes in addition
+/// to its rows.
 #[derive(Debug)]
 pub struct Buckets {
     rows: Rows,
-    /// The first roll leaf of each bucket.
+    /// The first roll leaf of each bucket of admitted voters, concatenated.
     index: Vec<u8>,
-    /// The full tiles above level 0. Level 0 tiles are computed from the rows on demand.
+    /// The Merkle tree's full tiles above level 0. Level 0 tiles are computed on demand from the list of admitted
+    /// voters.
     tiles: HashMap<TilePath, Vec<u8>>,
     edge: TileBuilder<Blake3Tree>,
     size: TreeSize,
@@ -105,13 +107,13 @@ impl Buckets {
         self.size
     }
 
-    /// Returns the rows of one bucket, or `None` if it is out of range.
+    /// Returns the admitted voters in one bucket, or `None` if the bucket is out of range.
     fn rows(&self, path: &TilePath) -> Option<Cow<'_, [(RollLeaf, u64)]>> {
         let first = path.index().checked_mul(TILE_WIDTH)?;
         self.rows.get(first..first.checked_add(path.width().count() as u64)?)
     }
 
-    /// Returns the bytes of one tile.
+    /// Returns the bytes of one tile of the Merkle tree over the admitted voters.
     #[must_use]
     pub fn tile(&self, path: &TilePath) -> Option<Vec<u8>> {
         if path.kind() == TileKind::Hashes(0) {
@@ -125,7 +127,7 @@ impl Buckets {
         }
     }
 
-    /// Returns the bytes of one bucket.
+    /// Returns the file for one bucket of up to 256 admitted voters.
     #[must_use]
     pub fn bucket(&self, path: &TilePath) -> Option<Vec<u8>> {
         let row = |(leaf, entry): &(RollLeaf, u64)| [leaf.as_ref(), &entry.to_be_bytes()[..]].concat();
@@ -138,7 +140,8 @@ impl Buckets {
         self.index.clone()
     }
 
-    /// Returns the count, the root, and the leaf index of the Voting seal that carries the root.
+    /// Returns the number of admitted voters, the root of their Merkle tree, and the leaf index of the Voting seal that
+    /// carries that root.
     #[must_use]
     pub fn summary(&self, lists: &Lists) -> Value {
         let voting = |line: &&Line| line.detail == Stage::Voting as u8 && line.verdict < 2;
@@ -150,7 +153,8 @@ impl Buckets {
         })
     }
 
-    /// Yields the path and contents of every file except the summary. The contents are generated lazily.
+    /// Yields the path and contents of every file about admitted voters except the JSON summary. The contents are
+    /// generated lazily.
     pub fn files(&self) -> impl Iterator<Item = (String, Vec<u8>)> {
         let index = ("admitted/index".to_owned(), self.index());
         let of_kind = move |kind| (0..).map_while(move |number| TilePath::in_tree(kind, number, self.size));

@@ -25,17 +25,17 @@ macro_rules! asset {
 }
 
 pub(super) const STYLE: Asset = asset!("site.css", "text/css; charset=utf-8");
-/// Updates a page when a new checkpoint is published.
+/// The script that updates a page when a new checkpoint is published.
 pub(super) const LIVE: Asset = asset!("live.js", "text/javascript; charset=utf-8");
 /// An implementation of BLAKE3, which browsers lack.
 pub(super) const BLAKE3: Asset = asset!("blake3.js", "text/javascript; charset=utf-8");
-/// Verifies trees, notes and receipts.
+/// The script that verifies Merkle proofs, signed checkpoints and receipts.
 pub(super) const VERIFY: Asset = asset!("verify.js", "text/javascript; charset=utf-8");
-/// Verifies court bundles.
+/// The script that verifies court bundles.
 pub(super) const COURT: Asset = asset!("court.js", "text/javascript; charset=utf-8");
-/// Handles the buttons of the verification page.
+/// The script that handles the buttons of the verification page.
 pub(super) const VERIFY_PAGE: Asset = asset!("verify-page.js", "text/javascript; charset=utf-8");
-/// Provides search and protocol comparison in the browser, because a mirror has no server to do them.
+/// The script that provides search and protocol comparison in the browser, because a mirror has no server to do them.
 const FILES: Asset = asset!("files.js", "text/javascript; charset=utf-8");
 const ICON: Asset = asset!("icon.svg", "image/svg+xml");
 

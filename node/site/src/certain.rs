@@ -9,7 +9,8 @@ use tamga_words::{results as sentences, say};
 use super::Scene;
 use super::race::Race;
 
-/// The most units that a constituency's card names for one cause. Its own page names all that the view has.
+/// The maximum number of units that a constituency's summary card lists for one cause of uncertainty. The
+/// constituency's own page lists all that are available.
 const CARD_UNITS_MAX: usize = 5;
 
 /// Returns the sentence that states the outcome.
@@ -24,7 +25,7 @@ pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'stati
     sentences::outcome(result.outcome.slug(), scene.lang.language())
 }
 
-/// Returns a label with the bound on uncounted ballots.
+/// Returns a label with the maximum number of uncounted ballots.
 pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
     say!(scene, "Uncounted ballots: at most {ballots}", ballots = scene.lang.number(result.bound.total()))
 }
@@ -49,7 +50,7 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>, result: &Cert
     lines
 }
 
-/// Renders the causes that keep a seat open, folded away, for a constituency's card.
+/// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.
 pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if let Some(result) = race.certain.filter(|result| !result.is_decided() && !result.bound.causes.is_empty()) {
@@ -61,7 +62,8 @@ pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the section on a binding result's uncounted ballots. It is empty if the counts are exact.
+/// Renders the section on the uncounted ballots of a result that is binding rather than advisory. It is empty if the
+/// counts are exact.
 pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if let Some(result) = race.certain.filter(|result| !result.bound.causes.is_empty()) {
@@ -73,7 +75,8 @@ pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the advisory result of a ledger under rules versions 1 to 3, apart from that ledger's own result.
+/// Renders the certain result of a ledger under rules versions 1 to 3, where it is only advisory, separately from the
+/// official result.
 pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let result = scene.supplement.certain_result(race.constituency.number);
     let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {

@@ -15,7 +15,7 @@ use crate::view::{DecisionSubject, Supplement};
 /// Maximum number of corrections listed next to a constituency. The page's main list has all of them.
 const REASONS_MAX: usize = 5;
 
-/// `GET /{lang}/changes?since=`.
+/// Serves `GET /{lang}/changes?since=`, which shows what has changed since an earlier checkpoint.
 pub(super) fn page(scene: Scene) -> Response {
     let moments = scene.site.moments.all();
     let size =
@@ -71,7 +71,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
 }
 
-/// Renders links to the results at each saved moment. Those pages never change, so they can be cited.
+/// Renders links to the results at each of the saved earlier checkpoints. Those pages never change, so they can be
+/// cited.
 fn past_result_links(scene: &Scene, moments: &[crate::CheckpointInfo]) -> Markup {
     html! {
         @if !moments.is_empty() && scene.at.is_none() {
@@ -91,7 +92,7 @@ fn past_result_links(scene: &Scene, moments: &[crate::CheckpointInfo]) -> Markup
     }
 }
 
-/// Renders the number of protocols received, before and after.
+/// Renders the number of protocols that had been received in the earlier state `then`, and the number now.
 fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Markup {
     let before = &then.view.results;
     let after = &scene.view().results;

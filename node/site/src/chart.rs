@@ -14,7 +14,7 @@ use super::shares::ShareColumn;
 use super::{Scene, certain, constituency, overview, with_security_headers, words};
 use crate::view::Hour;
 
-/// The chart is narrow, so that its text stays readable on a 360-pixel phone.
+/// The width of a chart. It is narrow, so that its text stays readable on a 360-pixel phone.
 const WIDTH: u32 = 420;
 const HEIGHT: u32 = 240;
 const LEFT: u32 = 44;
@@ -28,7 +28,7 @@ const NOTE_CHARACTERS_MAX: usize = 64;
 /// The cumulative number of voters identified by some time of the day.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Point {
-    /// The hour's label, or `None` for "now".
+    /// The label of the official reporting hour, or `None` for the current time.
     pub(super) hour: Option<String>,
     pub(super) local: u64,
     pub(super) remote: u64,
@@ -40,8 +40,8 @@ impl Point {
     }
 }
 
-/// Returns a point for each official hour that has passed at `now_ms`, and one for now. `counts` must have one more
-/// element than `hours`.
+/// Returns a turnout point for each official reporting hour that has passed at `now_ms`, and one for the current time.
+/// `counts` must have one more element than `hours`.
 pub(super) fn points(hours: &[Hour], counts: &[HourCount], now_ms: u64) -> Vec<Point> {
     let mut local = 0;
     let mut remote = 0;
@@ -67,13 +67,15 @@ pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> M
     }
 }
 
-/// Returns a point's label. The final point is "now" while polls are open, and the day's total once all have closed.
+/// Returns the label of a point on the turnout chart. The final point is "now" while polls are open, and the day's
+/// total once all have closed.
 pub(super) fn label<'a>(scene: &Scene, point: &'a Point) -> &'a str {
     let closed = overview::have_all_closed(scene);
     point.hour.as_deref().unwrap_or_else(|| scene.t(if closed { words::IN_ALL } else { words::SO_FAR }))
 }
 
-/// Returns a point's share of the roll in hundredths of a per cent, or `None` if it is withheld.
+/// Returns the turnout at a point on the chart, in hundredths of a per cent of the roll, or `None` if it cannot be
+/// shown.
 fn share_of_roll(point: &Point, roll: u64) -> Option<u32> {
     share(point.total(), roll).ok()
 }
@@ -185,7 +187,8 @@ pub(super) fn picture(scene: Scene) -> Response {
     answer
 }
 
-/// Returns the lines under the bars. An embedded chart has no page around it to state the outcome and the base.
+/// Returns the lines of text under a bar chart. They state the outcome and what the shares are based on, because an
+/// embedded chart has no page around it to do so.
 fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String> {
     let mut notes = Vec::new();
     if let Some(result) = race.certain {

@@ -20,13 +20,13 @@ use super::{OPENAPI, Scene, files, lists, with_security_headers, words};
 const NODE: &str = "https://NODE";
 const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::VERIFY_PAGE];
 
-/// Embeds the script's translated messages as a non-executable JSON element.
+/// Embeds the verification script's translated messages as a non-executable JSON element.
 pub(super) fn embed_script_messages(lang: Lang) -> Markup {
     html! { script #messages type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
 }
 
-/// Returns the script's messages by name, and under `kinds` the names of the record kinds by number. All are built-in
-/// strings, and a test checks that none closes the script element.
+/// Returns the verification script's messages by name. The `kinds` key maps each record kind's number to its name. All
+/// are built-in strings, and a test checks that none closes the script element.
 fn script_messages(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
         .filter(|number| Kind::from_number(*number).is_some())
@@ -42,7 +42,7 @@ pub(super) fn own_address(scene: &Scene) -> String {
     scene.own.clone()
 }
 
-/// `GET /{lang}/how`.
+/// Serves `GET /{lang}/how`, the page that explains how to check the election.
 pub(super) fn how(scene: Scene) -> Response {
     let site = &scene.site;
     let id = site.core.trust().election_id();
@@ -125,7 +125,7 @@ fn nodes(scene: &Scene) -> Markup {
     }
 }
 
-/// `GET /{lang}/verify`.
+/// Serves `GET /{lang}/verify`, the verification page.
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
         (embed_script_messages(scene.lang))
@@ -310,7 +310,7 @@ fn api_reference(scene: &Scene, document: &Value) -> Markup {
 mod tests {
     use super::*;
 
-    /// Runs under Node.js, where the verification code behaves the same as in a browser.
+    /// Tests the browser's signature verification under Node.js, where that code behaves the same.
     #[test]
     fn the_script_believes_only_what_is_signed() {
         crate::tests::run_script("signatures.mjs");

@@ -20,7 +20,8 @@ pub fn flag_text(lang: Lang, code: FlagCode) -> &'static str {
     lang.language().localize(code.text())
 }
 
-/// Returns the message for a flag's number. A flag from a later version has none, so its number is shown.
+/// Returns the message for a flag's number. A flag added by a later software version has no message, so its number is
+/// shown.
 pub(super) fn describe_flag(lang: Lang, code: u16) -> String {
     match FlagCode::from_number(code) {
         Some(known) => flag_text(lang, known).to_owned(),
@@ -28,7 +29,7 @@ pub(super) fn describe_flag(lang: Lang, code: u16) -> String {
     }
 }
 
-/// Renders a flag's message and its detail number, if any.
+/// Renders a flag's message and the number that accompanies the flag, if any.
 pub(super) fn flag(lang: Lang, flag: Flag) -> Markup {
     html! {
         (describe_flag(lang, flag.code))

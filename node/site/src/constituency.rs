@@ -17,12 +17,12 @@ use crate::view::ConstituencyTurnout;
 /// The maximum number of candidates for whom the effect of an annulment is shown.
 const SHOWN_MAX: usize = 5;
 
-/// Returns the path, after the language, of the page with a constituency's result.
+/// Returns the path of a constituency's result page, without the language prefix.
 pub(super) fn path(definition: &Definition, number: u32) -> String {
     if is_single_office(definition) { "results".to_owned() } else { format!("constituencies/{number}") }
 }
 
-/// `GET /{lang}/constituencies`.
+/// Serves `GET /{lang}/constituencies`, the list of constituencies.
 pub(super) fn list(scene: Scene) -> Response {
     if scene.is_single_office() {
         return results::page(scene);
@@ -82,7 +82,7 @@ fn table(scene: &Scene) -> Markup {
     }
 }
 
-/// `GET /{lang}/constituencies/{number}`.
+/// Serves `GET /{lang}/constituencies/{number}`, one constituency's result page.
 pub(super) fn page(scene: Scene) -> Response {
     let Some(constituency) =
         scene.segment("number").parse().ok().and_then(|number| scene.definition.constituency(number))
@@ -158,7 +158,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the notes under the table that compares the two counts.
+/// Renders the notes under the table that compares the machine count and the hand count.
 fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if race.certain.is_some() {

@@ -8,19 +8,21 @@ use crate::codec;
 use crate::record::{RECORD_BYTES_MAX, UnitId};
 use minicbor::{Decode, Encode};
 
-/// The part kind of the legal choices. This and all higher kinds need rules version 4.
+/// The kind number of the definition part that holds the legal choices. This and all higher kinds need rules version 4.
 pub const CHOICES_PART_KIND: u8 = 6;
-/// The part kind of a list of territories.
+/// The kind number of a definition part that lists territories.
 pub const TERRITORIES_PART_KIND: u8 = 7;
-/// The part kind of a list of units without a scanner.
+/// The kind number of a definition part that lists units without a scanner.
 pub const NO_SCANNER_PART_KIND: u8 = 8;
-/// The part kind of a list of keys carried over from a first round.
+/// The kind number of a definition part that lists keys carried over from a first round.
 pub const CARRIED_KEYS_PART_KIND: u8 = 9;
 
-/// The most bytes of list items in one part. This leaves 2 KiB for the record's header and the part's other fields.
+/// The maximum size of the list items in one definition part, in bytes. This leaves 2 KiB for the record's header and
+/// the part's other fields.
 const ITEM_BYTES_MAX: usize = RECORD_BYTES_MAX - 2_048;
 
-/// The contents of definition parts 6 to 9.
+/// The definition parts that rules version 4 adds (kinds 6 to 9): legal choices, territories, units without a scanner,
+/// and carried keys.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ExtraParts {
@@ -80,7 +82,7 @@ fn decode<T: Encode<()> + for<'b> Decode<'b, ()>>(part: &DefinitionPart) -> Resu
 }
 
 impl CarriedKeys {
-    /// Returns the keys that one part lists, or `None` for a part of another kind. They are not validated.
+    /// Returns the carried keys in a definition part, or `None` for a part of another kind. The keys are not validated.
     #[must_use]
     pub fn from_part(part: &DefinitionPart) -> Option<Self> {
         (part.part_kind == CARRIED_KEYS_PART_KIND).then(|| decode(part).ok()).flatten()
@@ -88,7 +90,8 @@ impl CarriedKeys {
 }
 
 impl Definition {
-    /// Adds a part of kind 6 to 9. The definition is unchanged on error.
+    /// Adds a definition part of kind 6 to 9, the kinds that rules version 4 adds. The definition is unchanged on
+    /// error.
     pub(super) fn add_extra_part(&mut self, part: &DefinitionPart) -> Result<(), String> {
         match part.part_kind {
             CHOICES_PART_KIND => self.add_choices(decode(part)?),
@@ -99,7 +102,7 @@ impl Definition {
         }
     }
 
-    /// Checks parts 6 to 9 against the complete definition.
+    /// Checks the parts that rules version 4 adds (kinds 6 to 9) against the complete definition.
     pub(super) fn check_extra_parts(&self) -> Result<(), String> {
         self.choices.iter().try_for_each(|choices| choices.check_against(self))?;
         self.territories.iter().try_for_each(|territories| territories.check_against(self))?;
@@ -138,7 +141,7 @@ impl Definition {
         self.units_without_scanner().binary_search(&unit).is_err()
     }
 
-    /// Returns the contents of parts 6 to 9.
+    /// Returns the legal choices, territories, units without a scanner, and carried keys.
     #[must_use]
     pub fn extra_parts(&self) -> ExtraParts {
         ExtraParts {

@@ -49,7 +49,8 @@ impl Definition {
         self.choices().registration_order.get((constituency as usize).checked_sub(1)?).map(Vec::as_slice)
     }
 
-    /// Returns `false` for a constituency that does not vote because its candidates all have one sex.
+    /// Returns whether a constituency votes. A legal choice can cancel the vote if all its candidates are of the same
+    /// sex.
     #[must_use]
     pub fn holds_vote(&self, constituency: u32) -> bool {
         let Some(constituency) = self.constituency(constituency) else { return false };
@@ -58,7 +59,8 @@ impl Definition {
         !(self.choices().one_sex == OneSexRule::DoesNotVote && is_limited && has_one_sex)
     }
 
-    /// Returns whether this election is a second round. If it also needs a majority and nobody has one, it fails.
+    /// Returns whether this election is a second round. A second round that requires a majority fails if nobody wins
+    /// one.
     #[must_use]
     pub fn is_second_round(&self) -> bool {
         self.choices().round == Round::Second

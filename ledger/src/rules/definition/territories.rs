@@ -24,10 +24,11 @@ pub struct Territory {
     /// The territory's name.
     #[n(2)]
     pub title: Title,
-    /// The territory's column and row on a tile map, or empty. Read it with [`Territory::tile_position`].
+    /// The territory's column and row on the site's grid map, or empty. Read it with [`Territory::tile_position`].
     #[n(3)]
     pub tile: Vec<u8>,
-    /// The stations that belong to it directly, ascending. A region's list leaves out its districts' stations.
+    /// The stations that belong to this territory directly, ascending. A region's list leaves out its districts'
+    /// stations.
     #[n(4)]
     pub stations: Vec<u32>,
 }
@@ -45,7 +46,8 @@ impl Territory {
         self.parent == 0
     }
 
-    /// Returns the column and row of its tile, counted from the top left, among the territories with the same parent.
+    /// Returns the territory's column and row, counted from the top left, on the grid map of the territories that have
+    /// the same parent.
     #[must_use]
     pub fn tile_position(&self) -> Option<(u8, u8)> {
         match self.tile[..] {

@@ -15,7 +15,8 @@ impl KeyEntry {
 }
 
 impl State {
-    /// Registers the definition's carried keys at `leaf`. A key that already has a role here keeps only that role.
+    /// Registers the definition's carried keys at `leaf`. A key that already has a role in this ledger keeps only that
+    /// role.
     pub(in crate::rules) fn register_carried_keys(&mut self, leaf: u64) {
         let definition = Arc::clone(&self.definition);
         let Some(carried) = definition.carried_keys() else { return };

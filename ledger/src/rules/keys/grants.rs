@@ -37,7 +37,8 @@ pub(in crate::rules) fn decide(
     accept(Vec::new(), move |state, leaf| state.insert_keys(entries, leaf))
 }
 
-/// Checks the signers under version 4: the commission or one territorial key, and usually a second organisation.
+/// Checks who signed a key registration under rules version 4: the commission or one territorial commission, and
+/// usually a second organisation.
 ///
 /// If the commission could grant members' keys alone, it could sign any protocol as the station. Its territorial
 /// commissions count as the same organisation, so the two cannot serve as each other's second signature.
@@ -93,8 +94,8 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
     })
 }
 
-/// Checks that a key of this class may be granted these kinds in this scope. While the definition is incomplete, pass
-/// `None`: any station, unit or constituency is then assumed to exist.
+/// Checks that a key of this class may be allowed to sign these record kinds in this scope. While the definition is
+/// incomplete, pass `None` for it: any station, unit or constituency is then assumed to exist.
 pub(crate) fn may_have(
     class: HolderClass,
     scope: Scope,

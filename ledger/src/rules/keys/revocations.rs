@@ -15,17 +15,19 @@ use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use tamga_proof::governance::RotationReason;
 
-/// Version 2 of a key revocation (rules version 4): repeats in a second round a revocation of the first.
+/// A record that copies a key revocation from the first round into the second. It is body version 2 of a key
+/// revocation, and needs rules version 4.
 ///
 /// Any one organisation may sign it, because the first round's quorum vouches for the receipt. Without this record, the
 /// commission could revoke a stolen key in the first round and leave it valid in the second.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CarriedRevocation {
-    /// The keys to revoke here, all of which the first round's record revokes, and that record's reason.
+    /// The keys to revoke in the second round, and the reason. The first round's record must revoke all of these keys
+    /// and give the same reason.
     #[n(0)]
     pub revocation: KeyRevocation,
-    /// Entry 0 of the first round.
+    /// The entry that holds the first round's genesis record.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub genesis: Vec<u8>,
@@ -45,7 +47,8 @@ impl Body for CarriedRevocation {
 }
 
 impl CarriedRevocation {
-    /// Returns the revocation that the receipt proves to be accepted in the election `first_round`, if it proves one.
+    /// Verifies that the receipt shows an accepted revocation in the election `first_round`, and returns that
+    /// revocation.
     fn verify(&self, first_round: &ElectionId) -> Option<KeyRevocation> {
         let founding = Trust::from_entry(&self.genesis, first_round).ok()?;
         let trust = founding.follow(&History::from_bytes(&self.history).ok()?).ok()?;
@@ -61,8 +64,8 @@ impl CarriedRevocation {
 }
 
 impl KeyRevocation {
-    /// Decodes the body of a [`Kind::KeyRevocation`] record of either version. The two have different lengths, so no
-    /// bytes are valid as both.
+    /// Decodes the body of a [`Kind::KeyRevocation`] record of either version. The two versions have different lengths,
+    /// so a body is never ambiguous.
     ///
     /// # Errors
     /// Fails if the bytes are neither.

@@ -21,7 +21,7 @@ use minicbor::{Decode, Encode};
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ShareComplaint {
-    /// The id of the CellProof.
+    /// The record id of the cell proof that the holder complains about.
     #[n(0)]
     pub proof: RecordId,
     /// The holder's ciphertext, with the key that decrypts it.
@@ -59,7 +59,8 @@ pub(in crate::rules) fn decide(
     })
 }
 
-/// Marks a proof as complained about, and drops the pending proposals that rely on it.
+/// Records an accepted share complaint against a cell proof, and drops the pending release proposals that rely on that
+/// proof.
 fn uphold(state: &mut State, unit: UnitId, proof_leaf: u64, leaf: u64) {
     let Some(remote) = &mut state.remote else { return };
     let proofs = remote.proofs.entry(unit).or_default().make_mut();

@@ -38,13 +38,14 @@ body!(Holders, Holders);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Holder {
-    /// The name of its organisation in the genesis record. No two holders have the same.
+    /// The name of the holder's organisation in the genesis record. Each holder must belong to a different
+    /// organisation.
     #[n(0)]
     pub organisation: String,
-    /// The key that signs its records.
+    /// The key with which the holder signs records.
     #[n(1)]
     pub signing_key: PublicKey,
-    /// The key that stations encrypt its shares to.
+    /// The key to which stations encrypt this holder's shares.
     #[n(2)]
     pub encryption_key: EncryptionKey,
     /// The signing key's signature over [`Holder::possession_message`].
@@ -67,7 +68,8 @@ impl Holder {
         codec::encode(&(election, signing_key, HolderClass::ShareHolder, organisation, encryption_key))
     }
 
-    /// Returns whether both proofs of possession are valid for this election.
+    /// Returns whether the holder's proofs of possession of its signing key and encryption key are valid for this
+    /// election.
     #[must_use]
     pub fn possesses_keys(&self, election: &ElectionId) -> bool {
         let message = Self::possession_message(election, &self.organisation, &self.signing_key, &self.encryption_key);
@@ -76,7 +78,7 @@ impl Holder {
     }
 }
 
-/// The holders in force.
+/// The holders who are currently appointed, and their threshold.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -85,7 +87,7 @@ pub struct RecordedHolders {
     /// that seal does not change it.
     #[n(0)]
     pub id: RecordId,
-    /// The leaf of that record.
+    /// The leaf index of the last Holders record before the Roll seal.
     #[n(1)]
     pub leaf: u64,
     /// The number of holders that are needed to open a total.
@@ -121,7 +123,7 @@ impl State {
         self.remote.as_ref().map(|remote| &remote.holders)
     }
 
-    /// Returns the holders as the context for proving cells and decrypting shares.
+    /// Returns the holders in the form that is needed to prove cells and decrypt shares.
     #[must_use]
     pub fn holder_set(&self) -> Option<HolderSet> {
         self.holders()?.to_set(self.election_id()).ok()

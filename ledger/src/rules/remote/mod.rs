@@ -34,21 +34,22 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The part of the judging state that belongs to the remote totals. It exists from the first Holders record on.
+/// The part of the ledger state that tracks how totals of hidden cells are opened. The first Holders record creates it.
 #[derive(Debug, Clone, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct RemoteTotals {
     #[n(0)]
     holders: RecordedHolders,
-    /// Every accepted proof of each unit, oldest first. A release may still refer to one that was replaced.
+    /// Every accepted cell proof of each unit, oldest first. A release may still refer to one that was replaced.
     #[n(1)]
     proofs: BTreeMap<UnitId, CopyOnWrite<Vec<RecordedProof>>>,
-    /// Proposals and releases by constituency.
+    /// The releases and proposed releases of hidden cells, by constituency.
     #[n(2)]
     totals: BTreeMap<u32, CopyOnWrite<releases::ReleaseHistory>>,
 }
 
-/// A value that clones of the state share until one of them changes it. A country has 80,000 proven cells.
+/// A value that clones of the state share until one of them changes it. This avoids copying a national election's
+/// 80,000 proven cells.
 #[derive(Debug, Clone, Default)]
 struct CopyOnWrite<T>(Arc<T>);
 

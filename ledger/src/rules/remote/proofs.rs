@@ -26,17 +26,18 @@ use std::sync::{Arc, OnceLock};
 pub const CELL_PROOFS_MAX: usize = 3;
 
 /// Proves hidden cells of a unit's hand protocol. Scope: the unit; signed by a quorum of its members, or by two
-/// organisations if the protocol is transcribed. Its confidential body, of class S, has each holder's encrypted shares.
+/// organisations if the protocol is transcribed. Its confidential body (class S, for shares) has each holder's
+/// encrypted shares.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CellProof {
-    /// The id of the Holders record.
+    /// The id of the Holders record that names the holders for whom the shares are encrypted.
     #[n(0)]
     pub holders: RecordId,
-    /// The threshold in that record.
+    /// The number of holders needed to open a total, as stated in the Holders record.
     #[n(1)]
     pub threshold: u8,
-    /// The encryption keys in that record.
+    /// The holders' encryption keys, as listed in the Holders record.
     #[n(2)]
     pub encryption_keys: Vec<EncryptionKey>,
     /// The cells and their proofs.
@@ -53,7 +54,8 @@ impl CellProof {
         Self { holders: holders.id, threshold: holders.threshold, encryption_keys: holders.encryption_keys(), proof }
     }
 
-    /// Returns one holder's ciphertext from the record's confidential body, if it matches its digest.
+    /// Returns one holder's encrypted shares from the record's confidential body, or `None` if they do not match the
+    /// digest in the public body.
     #[must_use]
     pub fn ciphertext<'b>(&self, confidential: &'b [u8], holder: u8) -> Option<&'b [u8]> {
         self.proof.extract_ciphertext(confidential, holder).ok()
@@ -83,13 +85,14 @@ impl ProofCheck {
         *self.0.get_or_init(|| body.is_valid(record))
     }
 
-    /// Returns a separate check that reports an unverified proof as valid. Its record must never become a leaf.
+    /// Returns a copy of this cached result in which a proof that has not been verified yet counts as valid. A record
+    /// checked this way must never be added to the ledger.
     pub(crate) fn assume_valid(&self) -> Self {
         Self(Arc::new(OnceLock::from(self.0.get().copied().unwrap_or(true))))
     }
 }
 
-/// An accepted CellProof, without its proofs.
+/// An accepted cell proof record as the ledger state keeps it, without the cryptographic proofs themselves.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -100,18 +103,18 @@ pub struct RecordedProof {
     /// The record's leaf.
     #[n(1)]
     pub leaf: u64,
-    /// The unit whose cells it proves.
+    /// The unit whose hidden cells are proven.
     #[n(2)]
     pub unit: UnitId,
-    /// The digest of each holder's ciphertext, in the holders' order.
+    /// The digest of each holder's encrypted shares, in the holders' order.
     #[n(3)]
     pub ciphertext_digests: Vec<Digest>,
-    /// The leaf of the accepted complaint about it, if there is one.
+    /// The leaf of the accepted share complaint about this proof, if there is one.
     #[n(4)]
     pub complaint: Option<u64>,
     #[n(5)]
     pub(super) ephemeral_key: EncryptionKey,
-    /// The cells, in ascending order of constituency.
+    /// The proven cells, in ascending order of constituency.
     #[n(6)]
     pub(super) cells: Vec<SharedCell>,
 }
@@ -129,7 +132,7 @@ pub(super) struct SharedCell {
 }
 
 impl RecordedProof {
-    /// Returns the constituencies of its cells, in ascending order.
+    /// Returns the constituencies of the proven cells, in ascending order.
     pub fn constituencies(&self) -> impl Iterator<Item = u32> + '_ {
         self.cells.iter().map(|cell| cell.constituency)
     }
@@ -159,15 +162,15 @@ pub enum CellStatus {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct HiddenCell {
-    /// The unit.
+    /// The unit that counted the cell's ballots.
     pub unit: UnitId,
-    /// The number of ballots.
+    /// The number of ballots in the cell.
     pub ballots: u32,
     /// The encoded commitment to the counts.
     pub commitment: Digest,
     /// Whether the cell is proven.
     pub status: CellStatus,
-    /// The leaf of its newest proof, if it has one.
+    /// The leaf of the cell's newest proof, if it has one.
     pub proof_leaf: Option<u64>,
 }
 
@@ -211,8 +214,8 @@ impl State {
         hidden.filter(is_unproven).collect()
     }
 
-    /// Returns whether this is a CellProof whose signers may file one. This is cheap. Nodes check it before they verify
-    /// a proof in advance, so that a single key cannot make them do that work.
+    /// Returns whether this record is a cell proof whose signers are allowed to file one. Nodes run this cheap check
+    /// before they verify a proof ahead of judging, so that a single key cannot force that expensive work on them.
     #[must_use]
     pub fn is_proof_worth_verifying(&self, time_ms: u64, authentic: &Authentic) -> bool {
         matches!(authentic.content(), Content::CellProof(..))
@@ -274,7 +277,8 @@ pub(in crate::rules) fn decide(
     })
 }
 
-/// Checks that a quorum of members or two organisations signed, and returns which of the two.
+/// Checks that a cell proof is signed either by a quorum of members or by two organisations, and returns the signers'
+/// class.
 fn check_signers(state: &State, record: &Record) -> Result<HolderClass, Refusal> {
     let class = state.signer_class(record)?;
     match class {

@@ -16,14 +16,15 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// One holder's step towards opening totals. Scope: the election; signed by that holder.
+/// A record in which one holder proposes, approves or sums sets of hidden cells, in order to open their totals. Scope:
+/// the election; signed by that holder.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Release {
     /// A [`ReleaseStep`], as a number.
     #[n(0)]
     pub step: u8,
-    /// At least one item, in ascending order of constituency.
+    /// One item for each constituency that the step concerns, in ascending order. There must be at least one.
     #[n(1)]
     pub items: Vec<ReleaseItem>,
 }
@@ -35,11 +36,11 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum ReleaseStep: u8 {
-        /// Freezes the set of cells that can be released now.
+        /// Proposes the set of hidden cells that can be released now. The set cannot change afterwards.
         Propose = 1,
-        /// Agrees to a proposed set.
+        /// Approves a proposed set of hidden cells.
         Approve = 2,
-        /// Publishes the holder's sum of shares over a released set.
+        /// Publishes the sum of the holder's shares of the cells in an approved set.
         Sum = 3,
     }
 }
@@ -48,10 +49,10 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ReleaseItem {
-    /// The constituency.
+    /// The constituency whose hidden cells are being released.
     #[n(0)]
     pub constituency: u32,
-    /// The digest of the set. Empty in a proposal, because the rules determine that set.
+    /// The digest of the set of hidden cells. Empty in a proposal, because the rules determine the proposed set.
     #[n(1)]
     pub set: Maybe<Digest>,
     /// The bytes of the holder's [`SummedShare`]. Empty in a proposal or an approval.
@@ -59,34 +60,35 @@ pub struct ReleaseItem {
     pub sum: Vec<u8>,
 }
 
-/// A frozen set that does not have enough approvals yet.
+/// A set of hidden cells that has been proposed for release but does not have enough approvals yet.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct Proposal {
-    /// The cells.
+    /// The hidden cells that are proposed for release.
     #[n(0)]
     pub set: ReleaseSet,
     /// The digest of `set`.
     #[n(1)]
     pub digest: Digest,
-    /// The leaf that froze the set.
+    /// The leaf of the record that first proposed this set of cells.
     #[n(2)]
     pub leaf: u64,
-    /// The holders whose pending proposal this is. It lapses when all of them have proposed another set.
+    /// The numbers of the holders who currently propose this set of cells. The proposal lapses when all of them have
+    /// proposed another set.
     #[n(3)]
     pub proposers: BTreeSet<u8>,
-    /// The holders that have approved it.
+    /// The numbers of the holders who have approved this proposal.
     #[n(4)]
     pub approvals: BTreeSet<u8>,
 }
 
-/// A set that enough holders have approved, so that they may publish their sums.
+/// A set of hidden cells that enough holders have approved. They may now publish the sums of their shares.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct TotalRelease {
-    /// The cells.
+    /// The hidden cells that this release adds up.
     #[n(0)]
     pub set: ReleaseSet,
     /// The digest of `set`.
@@ -95,7 +97,8 @@ pub struct TotalRelease {
     /// The leaf of the approval that reached the threshold.
     #[n(2)]
     pub leaf: u64,
-    /// The holders that have approved it, before or after that leaf.
+    /// The numbers of the holders who have approved this release, including any who did so after it reached the
+    /// threshold.
     #[n(3)]
     pub approvals: BTreeSet<u8>,
     /// The total, once enough holders have submitted their sums.
@@ -104,7 +107,7 @@ pub struct TotalRelease {
     /// The sum of the cells' commitments.
     #[n(5)]
     sharing: ShareCommitments,
-    /// The accepted sums, by holder.
+    /// Each holder's accepted sum of shares, by holder number.
     #[n(6)]
     sums: BTreeMap<u8, SummedShare>,
 }
@@ -117,12 +120,12 @@ impl TotalRelease {
     }
 }
 
-/// The counts of all cells in a release.
+/// The opened total of a release: the sum of the counts of all its cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct OpenedTotal {
-    /// The leaf of the sum that reached the threshold.
+    /// The leaf of the record with the last holder's sum that was needed to open the total.
     #[n(0)]
     pub leaf: u64,
     /// The counts by ballot position.
@@ -158,7 +161,8 @@ impl ReleaseHistory {
         self.pending.retain(|proposal| !proposal.proposers.is_empty());
     }
 
-    /// Records an approval. If it reaches the threshold, all pending proposals end and the approved one is returned.
+    /// Records a holder's approval of a proposed release. If the approvals reach the threshold, all pending proposals
+    /// end and the approved one is returned.
     fn add_approval(&mut self, holder: u8, digest: Digest, threshold: u8) -> Option<Proposal> {
         if let Some(release) = self.release_mut(digest) {
             release.approvals.insert(holder);
@@ -178,7 +182,7 @@ impl ReleaseHistory {
 }
 
 impl State {
-    /// Returns a constituency's pending proposals, oldest first.
+    /// Returns a constituency's proposed releases that still lack approvals, oldest first.
     #[must_use]
     pub fn proposals(&self, constituency: u32) -> &[Proposal] {
         self.total(constituency).map_or(&[], |total| total.pending.as_slice())
@@ -250,8 +254,8 @@ fn check_shape(state: &State, body: &Release) -> Result<ReleaseStep, Denial> {
     Ok(step)
 }
 
-/// Judges proposals. Their number must stay unlimited: holders propose again whenever the set changes, so one station
-/// or the commission could use up any limit and block the total for good.
+/// Judges a holder's proposals to release hidden cells. Their number must stay unlimited: holders propose again
+/// whenever the set changes, so one station or the commission could use up any limit and block the total for good.
 fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u64) -> Decision {
     let legal = state.legal_at(time_ms);
     let mut frozen = Vec::with_capacity(items.len());
@@ -343,7 +347,7 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> D
     })
 }
 
-/// Returns the total's counts if `sum` is the one that reaches the threshold.
+/// Returns the counts of the opened total, if `sum` is the last holder's sum that is needed to open it.
 fn complete_total(
     release: &TotalRelease,
     sum: &SummedShare,

@@ -17,18 +17,19 @@ use minicbor::{Decode, Encode};
 /// The maximum number of releases of one constituency's total.
 pub const RELEASES_MAX: usize = 2;
 
-/// The minimum number of stations among the cells that a second release adds, and among those that it removes.
+/// The cells that a second release adds must come from at least this many stations, and so must the cells that it
+/// removes.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
-/// A cell as it was when a set was frozen.
+/// A hidden cell as it was when its release was proposed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct ReleasedCell {
-    /// The unit.
+    /// The unit that counted the cell's ballots.
     #[n(0)]
     pub unit: UnitId,
-    /// The number of ballots.
+    /// The number of ballots in the cell.
     #[n(1)]
     pub ballots: u32,
     /// The encoded commitment to the counts.
@@ -40,7 +41,7 @@ pub struct ReleasedCell {
 }
 
 impl ReleasedCell {
-    /// Returns whether the cell in force still has these ballots and this commitment.
+    /// Returns whether the unit's current hidden cell still has the same number of ballots and the same commitment.
     #[must_use]
     pub fn matches(&self, in_force: &HiddenCell) -> bool {
         self.ballots == in_force.ballots && self.commitment == in_force.commitment
@@ -61,7 +62,7 @@ impl ReleasedCell {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct ReleaseSet {
-    /// The constituency.
+    /// The constituency that the cells belong to.
     #[n(0)]
     pub constituency: u32,
     /// The cells, in ascending order of unit.
@@ -96,13 +97,13 @@ impl ReleaseSet {
     }
 }
 
-/// How a set differs from an earlier one.
+/// How a set of hidden cells differs from an earlier set.
 #[derive(Debug, Default)]
 struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
-    /// Whether a unit has different counts in the two sets. The versions may differ by a single ballot, so such a cell
-    /// hides nothing and belongs to neither group.
+    /// Whether any unit's cell has different counts in the two sets. Its two versions may differ by a single ballot, so
+    /// such a cell hides nothing and counts as neither added nor removed.
     has_corrections: bool,
 }
 
@@ -125,8 +126,8 @@ impl SetDifference {
 }
 
 impl State {
-    /// Returns the set that a proposal would freeze now, under the acts in `legal`. It does not check that voting is
-    /// over; [`may_release`](Self::may_release) does.
+    /// Returns the set of hidden cells that a release proposed now would have, under the acts in `legal`. It does not
+    /// check that voting is over; [`may_release`](Self::may_release) does.
     ///
     /// # Errors
     /// [`Refusal::ReleaseTooSmall`] if there is nothing that can be released safely, and [`Refusal::ReleasesExhausted`]
@@ -146,9 +147,9 @@ impl State {
         Ok(set)
     }
 
-    /// Checks that a holder may sum `next`, given the sets that its own journal says it has summed. Sets of other
-    /// constituencies are ignored. A holder cannot rely on the ledger for this, because a new cluster epoch may have
-    /// dropped an earlier release.
+    /// Checks that a holder may publish its sum for the cells in `next`, given the sets that it has already summed
+    /// according to its own journal. Sets of other constituencies are ignored. A holder cannot rely on the ledger for
+    /// this, because re-forming the cluster in a new epoch may have dropped an earlier release.
     ///
     /// # Errors
     /// [`Refusal::ReleaseTooSmall`] or [`Refusal::ReleasesExhausted`].
@@ -178,7 +179,7 @@ impl State {
     }
 
     /// Returns whether somebody outside the station already knows, or may know, the counts of this cell. Such a cell
-    /// hides nothing in a sum, so it does not count towards any minimum.
+    /// hides nothing in a sum, so it does not count towards the minimum size of a release.
     #[must_use]
     pub fn is_cell_known(&self, unit: UnitId, constituency: u32) -> bool {
         let is_shown = self.has_shown_counts(unit) && self.definition.shown_constituency(unit.station) == constituency;
@@ -201,7 +202,8 @@ impl State {
         ReleaseSet { constituency, cells }
     }
 
-    /// Returns the first release's set with those changes towards `countable` that disclose no cell.
+    /// Returns the cells for a second release: the set `first`, brought as close to `countable` as is possible without
+    /// disclosing any cell's counts.
     fn apply_safe_changes(&self, first: &ReleaseSet, countable: &ReleaseSet) -> Result<ReleaseSet, Refusal> {
         let difference = SetDifference::new(first, countable);
         let may_add = self.is_large_group(first.constituency, &difference.added);
@@ -224,7 +226,8 @@ impl State {
         if ballots > 0 && self.may_show(ballots) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
-    /// Returns whether the sum of these cells, which are in ascending order of unit, may become public as a difference.
+    /// Returns whether these cells cover enough stations and ballots for their sum to become public as the difference
+    /// between two releases. They must be in ascending order of unit.
     fn is_large_group(&self, constituency: u32, cells: &[ReleasedCell]) -> bool {
         let unknown = || self.unknown_cells(constituency, cells);
         unknown().map(|cell| cell.unit.station).dedup().count() >= CHANGED_STATIONS_MIN

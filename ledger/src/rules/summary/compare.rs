@@ -10,7 +10,7 @@ use crate::rules::protocols::{LineValue, ProtocolInForce};
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The units that a table has to cover.
+/// The part of the election that a summary table has to cover.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Area {
     Election,
@@ -37,7 +37,7 @@ impl Area {
         }
     }
 
-    /// Returns whether a table of this area may sum a table of the smaller area `source`.
+    /// Returns whether a summary table for this area may add up a table for the smaller area `source`.
     fn may_sum(self, definition: &Definition, source: Self) -> bool {
         match (self, source) {
             (Self::Election, source) => source != Self::Election,
@@ -50,7 +50,7 @@ impl Area {
     }
 }
 
-/// One source's contribution to a table.
+/// The figures that one protocol or lower-level table adds to a summary table.
 #[derive(Clone)]
 struct Contribution<'a> {
     lines: &'a [LineValue],
@@ -59,7 +59,7 @@ struct Contribution<'a> {
     units: BTreeSet<UnitId>,
 }
 
-/// The records in force that a table can name as its sources.
+/// The protocols and tables in force that a summary table can add up.
 struct Sources<'a> {
     state: &'a State,
     protocols: BTreeMap<RecordId, (UnitId, &'a ProtocolInForce)>,
@@ -85,8 +85,8 @@ impl<'a> Sources<'a> {
         sources
     }
 
-    /// Returns the units that a table covers, directly or through territorial tables. Only protocols still in force
-    /// count. Later corrections are reported when that table itself is checked.
+    /// Returns the units that a summary table covers, directly or through territorial tables. Only protocols that are
+    /// still in force count. A protocol that was corrected later is reported when the table that lists it is checked.
     fn units_covered_by(&self, area: Area, table: &SummaryTable) -> BTreeSet<UnitId> {
         let mut units = BTreeSet::new();
         for id in table.sources.iter().collect::<BTreeSet<_>>() {

@@ -50,7 +50,7 @@ impl TerritorialTable {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct TerritorialTableInForce {
-    /// The id of its record.
+    /// The id of the table's record.
     #[n(0)]
     pub id: RecordId,
     /// The leaf index of the record.
@@ -61,14 +61,14 @@ pub struct TerritorialTableInForce {
     pub body: TerritorialTable,
 }
 
-/// The part of the judging state that concerns territorial commissions.
+/// The part of the ledger state that concerns territorial commissions.
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct TerritorialState {
     /// The tables in force, by territory and constituency.
     #[n(0)]
     tables: BTreeMap<(u32, u32), TerritorialTableInForce>,
-    /// The cases that have been appealed, which only the central commission can decide from then on.
+    /// The complaint cases that have been appealed, which only the central commission can decide from then on.
     #[n(1)]
     pub(crate) appealed: BTreeSet<RecordId>,
 }

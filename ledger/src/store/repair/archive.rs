@@ -59,7 +59,7 @@ fn whole<'p, 'b>(parts: &'p [ArchivePart<'b>]) -> impl Iterator<Item = (&'p Arch
     })
 }
 
-/// Returns the newest checkpoint in this node's own archive that verifies.
+/// Returns the newest checkpoint in this node's own archive whose signatures verify.
 pub(super) fn newest_own(job: &Job<'_>) -> Result<Option<ProvenHead>, RepairError> {
     let folders = Folders::new(job.folder);
     let Some((bytes, _)) = read(job, &folders)? else { return Ok(None) };
@@ -75,7 +75,7 @@ pub(super) fn largest(job: &Job<'_>, folders: &Folders) -> Result<u64, StoreErro
     Ok(whole(&parts(&bytes)).map(|(record, _)| record.size).max().unwrap_or(0))
 }
 
-/// Stages a copy of the archive without the checkpoints that are larger than `size`.
+/// Prepares a replacement for the checkpoint archive without the checkpoints that are larger than `size`.
 pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, size: u64) -> Result<(), StoreError> {
     let Some((bytes, _)) = read(job, folders)? else { return Ok(()) };
     let parts = parts(&bytes);
@@ -87,7 +87,7 @@ pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, si
     swap.stage(&folders.archive(), &out)
 }
 
-/// Appends a record to `out`. Its header is unchanged unless its offset has moved.
+/// Appends an archive record to `out`. Its header is unchanged unless its offset has moved.
 fn put(out: &mut Vec<u8>, record: &ArchiveRecord, note: &str) {
     let at = out.len() as u64;
     let record = if record.offset == at { *record } else { ArchiveRecord { offset: at, synced: at, ..*record } };

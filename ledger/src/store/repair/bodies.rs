@@ -14,10 +14,10 @@ use super::peers::PeerFetcher;
 use super::swap::Swap;
 use super::{Job, RepairError, read_around};
 
-/// An upper bound on the size of a class file. A full class file also triggers a segment rollover.
+/// An upper bound on the size of a file of confidential bodies. When such a file is full, a new segment is started.
 const FILE_BYTES_MAX: u64 = 512 << 20;
 
-/// A body that a frame refers to.
+/// A frame's reference to the confidential body of one of its entries.
 #[derive(Debug)]
 pub(super) struct BodyReference {
     pub(super) leaf: u64,
@@ -26,7 +26,7 @@ pub(super) struct BodyReference {
     pub(super) entry: Range<usize>,
 }
 
-/// The expected contents of one segment's class files.
+/// The confidential bodies that one segment's files should contain.
 pub(super) struct ExpectedBodies<'d> {
     pub(super) number: u32,
     pub(super) first_leaf: u64,
@@ -90,7 +90,7 @@ fn own<'b>(old: &'b [u8], reference: &BodyReference) -> Option<&'b [u8]> {
     (body.len() == length as usize).then_some(body)
 }
 
-/// Rebuilds the contents of a class file.
+/// Rebuilds the contents of a file of confidential bodies.
 fn rebuild_file(
     job: &Job<'_>,
     fetcher: &mut PeerFetcher<'_>,

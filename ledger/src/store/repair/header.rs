@@ -11,7 +11,7 @@ const POSITION_AT: usize = 16;
 const SYNCED_AT: usize = 48;
 const SUM_AT: usize = 60;
 
-/// Tries to recover a header by flipping one bit, so that it parses and satisfies `belongs`.
+/// Tries to recover a frame header by flipping one bit, so that it parses and satisfies `belongs`.
 pub(super) fn correct_one_bit(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool) -> Option<FrameHeader> {
     let mut bytes: [u8; FRAME_HEADER_BYTES] = *raw.first_chunk()?;
     for bit in 0..8 * FRAME_HEADER_BYTES {
@@ -34,7 +34,7 @@ pub(super) struct LostHeaderClues<'a> {
     pub(super) behind: Option<LogPosition>,
     /// This frame's log position, if it is known from elsewhere.
     pub(super) own: Option<LogPosition>,
-    /// The end offsets of earlier frames, which are the possible values of `synced`.
+    /// The end offsets of earlier frames, which are the possible values of the lost header's `synced` field.
     pub(super) ends: &'a [u32],
     /// The bytes on disk where the frame was, if its size is certain.
     pub(super) raw: Option<&'a [u8]>,

@@ -91,7 +91,7 @@ pub struct PeerEntry {
     pub body: Vec<u8>,
 }
 
-/// Selects one of the two trees.
+/// Selects one of the ledger's two Merkle trees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TreeName {
     /// The SHA-256 tree (RFC 6962).
@@ -130,12 +130,12 @@ pub trait Peers {
     fn newest(&self, peer: usize) -> Result<String, String>;
 }
 
-/// A published checkpoint that was verified.
+/// A published checkpoint whose cosignatures have been verified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProvenHead {
     /// The checkpoint's size and roots.
     pub head: TreeHead,
-    /// The time of its latest cosignature, in Unix milliseconds.
+    /// The time of the checkpoint's latest cosignature, in Unix milliseconds.
     pub time_ms: u64,
 }
 
@@ -156,8 +156,8 @@ pub trait Proofs {
     /// A human-readable reason if the note is not a valid published checkpoint.
     fn checkpoint(&self, note: &str) -> Result<ProvenHead, String>;
 
-    /// Returns whether a rejected note might be valid under governance decisions that this node has not seen. If so, it
-    /// is not evidence that the peer lied.
+    /// Returns whether a rejected checkpoint might be valid under governance decisions that this node has not seen. If
+    /// so, it is not evidence that the peer lied.
     fn may_lack_decisions(&self, _note: &str) -> bool {
         false
     }
@@ -165,7 +165,7 @@ pub trait Proofs {
     /// Returns the confidential body that a verified entry declares, if any.
     fn body_claim(&self, entry: &[u8]) -> Option<BodyClaim>;
 
-    /// Returns whether `body` matches the claim.
+    /// Returns whether `body` has the digest that its entry declares in `claim`.
     fn is_body(&self, claim: &BodyClaim, body: &[u8]) -> bool {
         confidential_digest(body) == claim.digest
     }
@@ -204,7 +204,7 @@ impl Proofs for Trust {
 pub enum RepairStep {
     /// The first pass, which reads and checks every byte of the ledger.
     Checking,
-    /// Segment n of m is being checked and, if damaged, rebuilt.
+    /// A segment is being checked and, if damaged, rebuilt. The values are its number and the number of segments.
     Segment(u32, u32),
     /// The number of leaves fetched from peers so far.
     Fetched(u64),
@@ -216,7 +216,7 @@ pub enum RepairStep {
 
 /// The inputs to a repair.
 pub struct Job<'a> {
-    /// The disk.
+    /// The disk that holds the ledger.
     pub disk: &'a Arc<dyn Disk>,
     /// The ledger's folder. The caller must hold its lock.
     pub folder: &'a Path,
@@ -226,8 +226,8 @@ pub struct Job<'a> {
     pub peers: &'a dyn Peers,
     /// The verifier for checkpoints and bodies.
     pub proofs: &'a dyn Proofs,
-    /// Checks that the replicated log still holds everything after a position, undamaged (`None` means from the very
-    /// beginning). The error explains why it does not.
+    /// Checks that the replicated log is complete and undamaged after the given position, or from its start for `None`.
+    /// If it is not, the error explains why.
     pub can_apply_again: &'a dyn Fn(Option<LogPosition>) -> Result<(), String>,
     /// Called at each step, to report progress.
     pub progress: &'a dyn Fn(RepairStep),
@@ -242,7 +242,7 @@ impl fmt::Debug for Job<'_> {
 /// The reason why a peer's response was not used.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refusal {
-    /// The peer.
+    /// The name of the peer that gave the response.
     pub peer: String,
     /// A description of the request.
     pub asked: String,
@@ -291,9 +291,9 @@ pub enum RepairError {
     /// No peer supplied the required data.
     #[error("{asked} cannot be had from any peer: {}", reasons(.refusals))]
     NoPeer {
-        /// The data that was required.
+        /// A description of the data that no peer supplied.
         asked: String,
-        /// Why each peer failed to supply it.
+        /// Why each peer failed to supply the required data.
         refusals: Vec<Refusal>,
     },
     /// Entries are damaged, and there is no published checkpoint to verify replacements against.
@@ -301,8 +301,8 @@ pub enum RepairError {
         "entries are damaged, and neither this node's archive nor a peer has a published checkpoint to prove them against"
     )]
     NothingPublished,
-    /// Neither peers nor the log can replace the damaged data. Either it is beyond the newest published checkpoint, or
-    /// the last segment ends too early.
+    /// Neither peers nor the replicated log can replace the damaged data. Either the damage is beyond the newest
+    /// published checkpoint, or the last segment ends too early.
     #[error(
         "the ledger is damaged at leaf {leaf} in a way that other nodes cannot make good (the newest published \
          checkpoint has size {proven}), and cannot be cut there: {why}. This node has to be built again under a new \
@@ -313,11 +313,11 @@ pub enum RepairError {
         leaf: u64,
         /// Size of the newest published checkpoint.
         proven: u64,
-        /// Why the rest cannot be reapplied from the log.
+        /// Why the entries from the damaged leaf onwards cannot be reapplied from the replicated log.
         why: String,
     },
     /// A damaged file records a decision that only this node knows. No repair returns this at present: the only such
-    /// files are erasure marks, which are rebuilt from the remaining body files.
+    /// files record erasures of confidential bodies, and they are rebuilt from the body files that remain.
     #[error("{path} is damaged, and nobody else knows what stood in it: {what}")]
     OwnDecision {
         /// The damaged file.
@@ -458,8 +458,8 @@ struct RepairRun<'a> {
 }
 
 impl RepairRun<'_> {
-    /// Returns whether any fault is in primary rather than derived data. A truncated fault list might hide one, so it
-    /// counts too.
+    /// Returns whether any fault is in entries or confidential bodies, rather than in data that can be derived. Also
+    /// returns `true` if the list of faults was truncated, because it might omit such a fault.
     fn concerns_entries(&self, report: &FsckReport) -> bool {
         // A fault for the journal can be ignored, because that repair has now been finished.
         let derived = [self.folders.tiles(), self.folders.checkpoints(), swap::journal(&self.folders)];

@@ -11,7 +11,8 @@ use super::{BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, Repai
 use crate::store::ArchivedCheckpoint;
 use crate::tree::Hash;
 
-/// Maximum number of refusals recorded. A lying peer adds one, but an unresponsive peer may add one per request.
+/// Maximum number of unusable peer responses that are recorded. A lying peer adds one, but an unresponsive peer may add
+/// one per request.
 const REFUSALS_MAX: usize = 64;
 /// Maximum number of checkpoints accepted in one response.
 const CHECKPOINTS_MAX: usize = 4096;
@@ -76,9 +77,9 @@ impl<'a> PeerFetcher<'a> {
         refusal
     }
 
-    /// Replaces an error that gives up on damaged entries with a retryable one, if an unverifiable checkpoint might
-    /// still prove them. Otherwise a node would be rebuilt under a new id merely because it did not know the current
-    /// cosigners.
+    /// Turns a final error about damaged entries into a retryable one, if a peer has a checkpoint that this node cannot
+    /// verify yet but that might cover them. Otherwise a node would be rebuilt under a new id merely because it did not
+    /// know the current cosigners.
     pub(super) fn make_retryable(&self, error: RepairError) -> RepairError {
         match error {
             RepairError::NothingPublished | RepairError::BeyondProof { .. } if !self.unjudged.is_empty() => {
@@ -113,7 +114,7 @@ impl<'a> PeerFetcher<'a> {
         Err(RepairError::NoPeer { asked: what.to_owned(), refusals })
     }
 
-    /// Fetches a tile whose hashes `proves` accepts.
+    /// Fetches a Merkle tile from the first peer whose hashes pass the `proves` check.
     pub(super) fn tile<T>(
         &mut self,
         tree: TreeName,

@@ -4,7 +4,7 @@ use super::super::frame::{EntryFrame, FRAME_HEADER_BYTES, FRAME_MAGIC, FrameHead
 use super::super::layout::SEGMENT_HEADER_BYTES;
 use super::header::correct_one_bit;
 
-/// One part of a segment. Pieces are contiguous in both bytes and leaves.
+/// One part of a segment under repair. Each piece starts at the byte and the leaf where the previous one ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Piece {
     /// An intact frame.

@@ -19,7 +19,7 @@ use super::{RepairError, TreeName};
 /// Maximum number of cached verified tiles. Reading in leaf order needs one per level.
 const CACHED_TILES_MAX: usize = 32;
 
-/// A source of verified tiles for one tree at a published size.
+/// A source of one Merkle tree's tiles, verified against a published checkpoint.
 pub(super) struct VerifiedTiles<H> {
     tree: TreeName,
     size: TreeSize,
@@ -58,13 +58,13 @@ impl<H: TreeHash> VerifiedTiles<H> {
         Ok(Self { tree, size, own, edge, kept: BTreeMap::new() })
     }
 
-    /// Returns a leaf's verified hash, or `None` if the leaf is beyond the published size.
+    /// Returns a leaf's verified hash, or `None` if the leaf is not covered by the published checkpoint.
     pub(super) fn leaf(&mut self, leaf: u64, fetcher: &mut PeerFetcher<'_>) -> Result<Option<Hash>, RepairError> {
         let Some(path) = TilePath::in_tree(TileKind::Hashes(0), leaf / 256, self.size) else { return Ok(None) };
         Ok(self.tile(path, fetcher)?.get((leaf % 256) as usize).copied())
     }
 
-    /// Computes the root over the first `size` entries, which must not exceed the published size.
+    /// Computes the root over the first `size` entries, which must not exceed the size of the published checkpoint.
     pub(super) fn root_at(&mut self, size: TreeSize, fetcher: &mut PeerFetcher<'_>) -> Result<Hash, RepairError> {
         let whole = self.size;
         let mut reader = TileHashReader::<H, _>::new(whole, |path: &TilePath| {

@@ -24,7 +24,7 @@ use super::proven::VerifiedTiles;
 use super::swap::Swap;
 use super::{Job, PeerEntry, RepairError, RepairStep, TreeName, archive, read_around};
 
-/// An upper bound on a segment's size, allowing for the rollover limit plus one frame.
+/// An upper bound on a segment's size: the size at which a new segment is started, plus one frame.
 pub(super) const SEGMENT_FILE_BYTES_MAX: u64 = 256 << 20;
 /// Maximum number of entries per new frame, when the original frame boundaries are unknown.
 const LEAVES_MAX: u64 = 1024;
@@ -43,7 +43,7 @@ pub(super) struct EntryRepairer<'w, 'a> {
     folders: &'w Folders,
     fetcher: &'w mut PeerFetcher<'a>,
     swap: Swap<'w>,
-    /// Size of the published tree.
+    /// The size of the published checkpoint against which entries are verified.
     size: u64,
     sha256: VerifiedTiles<Sha256Tree>,
     blake3: VerifiedTiles<Blake3Tree>,
@@ -63,13 +63,13 @@ pub(super) struct EntryRepairer<'w, 'a> {
     changed: EntryRepairs,
 }
 
-/// The known facts about the segments that follow a given one.
+/// The known facts about the segments after the one under repair.
 struct LaterSegments {
     /// The first leaf known to be in a later segment, or `None` if nothing in them is readable.
     first_leaf: Option<u64>,
-    /// This segment's last log position, if the next segment's header gives it.
+    /// The last log position of the segment under repair, if the next segment's header gives it.
     position: Option<LogPosition>,
-    /// The number of segments, including this one, that hold the leaves before `first_leaf`.
+    /// The number of segments, including the one under repair, that hold the leaves before `first_leaf`.
     segments: u32,
 }
 
@@ -135,9 +135,9 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(self.changed)
     }
 
-    /// Reads the erasure marks, rebuilding any that are damaged. A mark is only written by an erasure, which removes
-    /// all files below it, so the first remaining file gives its value. `last` is the current segment, whose bodies
-    /// have never been erased.
+    /// Reads up to which segment each class of confidential bodies has been erased, rebuilding any such record that is
+    /// damaged. An erasure removes all files below the recorded segment, so the first remaining file gives the value.
+    /// `last` is the current segment, whose bodies have never been erased.
     fn read_erased(&mut self, last: u32) -> Result<(), StoreError> {
         let disk = self.job.disk;
         let folders = self.folders;
@@ -224,7 +224,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok((number + 1 < count).then_some(LaterSegments { first_leaf: None, position: None, segments: count - number }))
     }
 
-    /// Splits a segment into pieces, and decides which lost leaves belong in it.
+    /// Splits a segment into intact frames, damaged frames and lost ranges, and decides which lost leaves belong in it.
     fn parts(&self, number: u32, old: &[u8], behind: Option<&LaterSegments>) -> Vec<Piece> {
         let mut parts = pieces(old, number, self.next_leaf, behind.and_then(|behind| behind.first_leaf));
         let Some(behind) = behind.filter(|behind| behind.segments > 1) else { return parts };
@@ -298,7 +298,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(draft.cut)
     }
 
-    /// Starts a draft with the segment's header, either kept or rebuilt.
+    /// Starts the segment's repaired contents with its header, which is either kept or rebuilt.
     fn draft(&mut self, number: u32, old: &[u8]) -> Result<SegmentDraft, RepairError> {
         let first_leaf = self.next_leaf;
         let position = self.position;
@@ -358,8 +358,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         }
     }
 
-    /// Adds one piece to the draft, repairing it if necessary. `next` is the following frame's log position, and `own`
-    /// is this piece's position if the next segment's header gives it.
+    /// Adds one frame or lost range to the segment's new contents, repairing it if necessary. `next` is the following
+    /// frame's log position, and `own` is this piece's position if the next segment's header gives it.
     fn piece(
         &mut self,
         piece: &Piece,
@@ -396,7 +396,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         }
     }
 
-    /// Returns whether the entries below the published size match the published hashes.
+    /// Returns whether those of the entries that the published checkpoint covers match its leaf hashes.
     fn are_published(&mut self, first_leaf: u64, entries: &[(u32, &[u8])]) -> Result<bool, RepairError> {
         for (leaf, (_, entry)) in (first_leaf..).zip(entries) {
             if leaf < self.size && !self.is_published(leaf, entry)? {
@@ -436,7 +436,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         self.append_frame(header, fetched, draft)
     }
 
-    /// Appends a frame to the draft. Its header is unchanged unless its offset has moved.
+    /// Appends a frame to the segment's new contents. The frame's header is unchanged unless its offset has moved.
     fn append_frame(
         &mut self,
         header: FrameHeader,
@@ -555,7 +555,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         (self.job.can_apply_again)(self.position).map_err(|why| RepairError::BeyondProof { leaf, proven, why })
     }
 
-    /// Truncates the ledger before the damaged piece.
+    /// Truncates the ledger just before the damaged part of the segment.
     fn end_before_damage(&mut self, draft: &mut SegmentDraft) -> Result<(), RepairError> {
         (self.next_leaf, self.position) = (draft.index.next_leaf(), draft.index.position);
         self.allow_cut()?;

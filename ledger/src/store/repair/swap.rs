@@ -74,7 +74,7 @@ impl<'a> Swap<'a> {
         self.files.push((path.to_owned(), false));
     }
 
-    /// Writes the journal, then carries out the replacements.
+    /// Lists the pending file replacements in the repair journal, then carries them out.
     pub(super) fn commit(self) -> Result<(), StoreError> {
         if self.files.is_empty() {
             return Ok(());
@@ -95,8 +95,8 @@ impl<'a> Swap<'a> {
     }
 }
 
-/// Finishes a swap that an interrupted repair committed. If the journal is unreadable, it is moved to this repair's
-/// quarantine. Any file that was not yet replaced is then still damaged, and this repair will find it.
+/// Finishes the file replacements that an interrupted repair committed. If its journal is unreadable, it is moved to
+/// this repair's quarantine. Any file that was not yet replaced is then still damaged, and this repair will find it.
 pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path) -> Result<(), StoreError> {
     let path = journal(folders);
     match finish(disk, folders) {
@@ -111,7 +111,7 @@ pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path)
     sync_parent(disk, &path)
 }
 
-/// Carries out the swap in the journal, if there is one.
+/// Carries out the file replacements listed in the repair journal, if there is one.
 fn finish(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<(), StoreError> {
     let path = journal(folders);
     let bytes = match disk.read(&path, JOURNAL_BYTES_MAX) {

@@ -22,9 +22,9 @@ use super::{Job, RepairError, RepairStep};
 /// The number of leaves between progress reports.
 const LEAVES_PER_STEP: u64 = 10_000;
 
-/// The outcome of recomputing the derived data.
+/// The outcome of recomputing the Merkle tiles and segment indexes from the entries.
 pub(super) struct TreeRepairs {
-    /// Whether the entries hash to the roots of every published head that they reach.
+    /// Whether the recomputed roots match every published checkpoint that is not larger than the ledger.
     pub(super) roots_agree: bool,
     pub(super) tiles: u64,
     pub(super) files: Vec<(PathBuf, String)>,
@@ -105,7 +105,7 @@ impl Trees<'_, '_> {
         }
     }
 
-    /// Rewrites a segment's header, whose roots are also derived data.
+    /// Rewrites a segment's header with the roots that were recomputed from the entries.
     fn header(&mut self, path: &Path, header: SegmentHeader, swap: &mut Swap<'_>) -> Result<(), RepairError> {
         let mut bytes = self.job.disk.read(path, SEGMENT_FILE_BYTES_MAX).map_err(StoreError::io("read", path))?;
         if let Some(start) = bytes.get_mut(..SEGMENT_HEADER_BYTES as usize) {

@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum BaseKind {
-    /// Valid votes, including those against all and excluding those for struck candidates.
+    /// Valid votes, including those against all and excluding those for disqualified candidates.
     ValidBallots,
     /// All counted ballots, including invalid ones.
     AllBallots,
-    /// The sum of one line of the protocols.
+    /// The sum of one form line over all protocols.
     ProtocolLine,
     /// The voters on the roll.
     Roll,
@@ -40,9 +40,9 @@ impl BaseKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ShareBase {
-    /// The kind of figure.
+    /// Which figure the votes are divided by.
     pub kind: BaseKind,
-    /// The value of the figure so far.
+    /// The divisor's value, from the results so far.
     pub value: u64,
 }
 
@@ -67,16 +67,16 @@ pub struct Turnout {
     pub hundredths: Option<u32>,
 }
 
-/// The sums over a set of units from which any base can be taken.
+/// The sums over a set of units from which the denominators of vote shares and the turnout are computed.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Participation {
     pub(super) roll: u64,
     pub(super) identified: u64,
     /// The ballots in counted protocols, whether shown or hidden.
     pub(super) ballots: u64,
-    /// The line that shares are based on, if there is one.
+    /// The sum of the protocol line that vote shares are based on, if they are based on a line.
     pub(super) share_line: Interval,
-    /// The line that turnout is based on, if there is one.
+    /// The sum of the protocol line that turnout is based on, if it is based on a line.
     pub(super) turnout_line: u64,
 }
 
@@ -100,7 +100,7 @@ impl Participation {
         sums
     }
 
-    /// Returns the base of the shares of `counts`.
+    /// Returns the figure that `counts` are divided by to give vote shares.
     pub(super) fn base(&self, definition: &Definition, counts: &[u64], struck: &[u32]) -> ShareBase {
         let (kind, value) = match share_base(definition) {
             Base::ValidBallots => (BaseKind::ValidBallots, valid_votes(counts, struck)),
@@ -112,7 +112,8 @@ impl Participation {
         ShareBase { kind, value }
     }
 
-    /// Returns how uncounted ballots can change `base`.
+    /// Returns the figure of which a winner needs more than half, in a form that says how uncounted ballots can change
+    /// it.
     pub(super) const fn majority_base(&self, base: ShareBase) -> MajorityBase {
         match base.kind {
             BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),
@@ -133,8 +134,8 @@ impl Participation {
     }
 }
 
-/// Returns the base of the displayed shares. Where a majority is needed it is the base of the majority, so that no
-/// page shows more than 50 % beside "second round".
+/// Returns the figure that displayed vote shares are divided by. If a majority is needed, it is the figure that the
+/// majority is measured against, so that no page shows more than 50 % beside "second round".
 pub(super) fn share_base(definition: &Definition) -> &Base {
     let choices = definition.choices();
     if definition.needs_majority() { &choices.majority_base } else { &choices.share_base }
@@ -148,7 +149,7 @@ pub(super) fn roll_size(state: &State, station: u32) -> u64 {
     state.roll(station).map_or(0, |roll| u64::from(roll.total()))
 }
 
-/// Returns a unit's part in a base that is a protocol line, or zero for any other base.
+/// Returns the value of the protocol line that `base` names for one unit, or zero if `base` is not a line.
 ///
 /// A line counts only up to the unit's capacity. Otherwise nothing would bound the line of a missing protocol, and one
 /// station could force a second round by inflating its own.
@@ -166,7 +167,8 @@ pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Bas
     }
 }
 
-/// Returns the voters of a constituency whom a unit identified. Visitors are known only after version 4's Voting seal.
+/// Returns how many voters of a constituency a unit identified. Visitors are included only under rules version 4, and
+/// only after the Voting seal.
 fn identified_for(state: &State, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
     state.admitted_voters(unit.id, constituency).unwrap_or_else(|| {
         let own = unit.recorded.filter(|_| unit.shown == constituency);

@@ -10,20 +10,22 @@ use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The bound on a constituency's uncounted ballots, with the units that cause it.
+/// An upper limit on the ballots that a constituency's counts may lack or wrongly include, with the units responsible.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Bound {
     /// The most ballots that the counts may lack (`M`).
     pub missing: u64,
-    /// The ballots in the counts that should not count, or may not after a recount (`X`).
+    /// The number of ballots that the counts wrongly include, or that a recount may remove (`X`).
     pub excess: u64,
-    /// The causes, largest first. A unit can appear in two, for example if its released cell was replaced.
+    /// The causes of the uncertainty, largest first. A unit can appear under two causes, for example if its released
+    /// cell was replaced.
     pub causes: Vec<Cause>,
 }
 
 impl Bound {
-    /// Returns `M + X`, the most by which the difference between two candidates can change.
+    /// Returns the missing and the excess ballots together (`M + X`). The gap between two candidates cannot change by
+    /// more than this.
     #[must_use]
     pub const fn total(&self) -> u64 {
         self.missing.saturating_add(self.excess)
@@ -36,23 +38,24 @@ impl Bound {
 pub struct Cause {
     /// Why the ballots are uncertain.
     pub reason: Reason,
-    /// The part of the bound that these ballots add to.
+    /// Whether these ballots may be missing from the counts, wrongly included in them, or cancelled.
     pub effect: Effect,
     /// The record that would remove this uncertainty.
     pub remedy: Remedy,
-    /// The ballots of all these units. For a unit without a usable protocol, this is its capacity.
+    /// The number of uncertain ballots over all units with this cause. A unit without a usable protocol contributes its
+    /// capacity.
     pub ballots: u64,
-    /// The number of units, even if `units` was truncated.
+    /// The number of units with this cause, including any that were cut from `units`.
     pub unit_count: u64,
-    /// The units, largest first.
+    /// The units with this cause, ordered by their number of ballots, largest first.
     pub units: Vec<UnitBallots>,
 }
 
-/// One unit's part in a [`Cause`].
+/// The uncertain ballots that one unit contributes to a [`Cause`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnitBallots {
-    /// The unit.
+    /// The unit whose ballots are uncertain.
     pub unit: UnitId,
     /// The unit's ballots, or its capacity if it has no usable protocol.
     pub ballots: u64,
@@ -65,7 +68,7 @@ pub struct UnitBallots {
 pub enum Reason {
     /// The unit has no hand protocol.
     ProtocolMissing,
-    /// The unit's hand protocol breaks a hard relation or exceeds the unit's capacity.
+    /// The unit's hand protocol breaks a hard control relation of its form or exceeds the unit's capacity.
     ProtocolBlocked,
     /// A recount was ordered and has not been filed.
     RecountAwaited,
@@ -73,11 +76,12 @@ pub enum Reason {
     CellUnproven,
     /// The unit's hidden cell will count once a total that includes it is opened.
     NotReleased,
-    /// The unit's hidden cell cannot be opened, because the total would cover too few ballots or no release is left.
+    /// The unit's hidden cell cannot be opened, because the total would cover too few ballots or the limit on releases
+    /// has been reached.
     NotReleasable,
-    /// The unit was annulled after its cell went into the total.
+    /// The unit was annulled after its hidden cell had been included in the opened total.
     AnnulledInTotal,
-    /// The unit's cell was corrected or shown after it went into the total.
+    /// The unit's hidden cell was corrected or published after it had been included in the opened total.
     ReplacedInTotal,
     /// The unit is annulled and has no usable protocol, so the number of cancelled votes is unknown.
     AnnulledWithoutProtocol,
@@ -101,7 +105,7 @@ impl Reason {
     }
 }
 
-/// The figure that a [`Cause`] adds to.
+/// How the uncertain ballots of a [`Cause`] may affect the counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -110,7 +114,8 @@ pub enum Effect {
     Missing,
     /// The ballots may be wrongly included in the counts ([`Bound::excess`]).
     Excess,
-    /// The votes that may have been cancelled. Listed only if the definition limits them.
+    /// The ballots may be among the cancelled votes. This is only reported if the definition limits how many votes may
+    /// be cancelled.
     Cancelled,
 }
 
@@ -139,9 +144,9 @@ pub enum Remedy {
     Recount,
     /// A new proof of the unit's cells.
     CellProof,
-    /// A release of the total.
+    /// A release, in which the holders open the total of the hidden cells.
     Release,
-    /// Only a legal act, because no count can resolve it without revealing votes.
+    /// A legal act. No count can remove the uncertainty without revealing votes.
     Act,
 }
 

@@ -44,13 +44,13 @@ pub(super) enum TieBreak<'a> {
 /// The figure of which a winner needs more than half.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum MajorityBase {
-    /// A sum of counts, which changes when ballots are added or removed.
+    /// The majority is measured against a sum of counts, which changes when ballots are added or removed.
     Ballots(u64),
-    /// A figure from outside the counts: a protocol line or the roll.
+    /// The majority is measured against a figure from outside the counts: a protocol line or the roll.
     External(Interval),
 }
 
-/// Requires a majority for the only seat (constitutional law No. 68 of 2011, art. 55(4)).
+/// The rule that the winner of a single seat needs a majority (constitutional law No. 68 of 2011, art. 55(4)).
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Majority {
     pub(super) base: MajorityBase,
@@ -63,35 +63,38 @@ pub(super) struct Majority {
 pub(super) struct CancellationLimit {
     pub(super) numerator: u32,
     pub(super) denominator: u32,
-    /// Whether votes for struck candidates count as cancelled, in addition to the ballots of annulled units.
+    /// Whether votes for disqualified candidates count as cancelled, in addition to the ballots of annulled units.
     pub(super) includes_struck: bool,
 }
 
-/// A constituency's counts, their bound, and the rules that turn them into an outcome.
+/// A constituency's counts, the limits on how far uncounted ballots can change them, and the rules that turn them into
+/// an outcome.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct BoundedContest<'a> {
     pub(super) candidates: &'a [Candidate],
     /// Votes by ballot position, followed by votes against all and invalid ballots.
     pub(super) counts: &'a [u64],
-    /// The most ballots that `counts` may lack (`M`).
+    /// The maximum number of ballots that may be missing from `counts` (`M`).
     pub(super) missing: u64,
-    /// The most ballots in `counts` that may not count (`X`).
+    /// The maximum number of ballots that `counts` may wrongly include (`X`).
     pub(super) excess: u64,
     /// The ballots of annulled units.
     pub(super) annulled: Interval,
     pub(super) struck: &'a [u32],
-    /// Candidates who cannot win, because they were struck off or withdrew.
+    /// Candidates who cannot win, because they were disqualified or withdrew.
     pub(super) without_seat: &'a [u32],
     pub(super) seats: u32,
     pub(super) same_sex_max: u32,
     pub(super) ties: TieBreak<'a>,
     pub(super) majority: Option<Majority>,
-    /// Whether the election fails if the leader has fewer votes than "against all" (art. 37(3), in an old wording).
+    /// Whether the election fails if the leader has fewer votes than "against all" (constitutional law No. 68 of 2011,
+    /// art. 37(3), in an earlier wording).
     pub(super) against_all_fails: bool,
     pub(super) cancellation_limit: Option<CancellationLimit>,
 }
 
-/// The outcome and the names that uncounted ballots cannot change. [`super::CertainResult`] documents the fields.
+/// The outcome, and the winning or advancing candidates, that uncounted ballots cannot change. [`super::CertainResult`]
+/// documents the fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Conclusion {
     pub(super) outcome: Outcome,
@@ -102,12 +105,12 @@ pub(super) struct Conclusion {
 }
 
 impl Conclusion {
-    /// Returns a conclusion that names nobody.
+    /// Returns a conclusion with this outcome in which no candidate is elected, advancing or in contention.
     pub(super) const fn new(outcome: Outcome) -> Self {
         Self { outcome, elected: Vec::new(), second_round: false, advancing: Vec::new(), contenders: Vec::new() }
     }
 
-    /// Withdraws all names, because the election might fail.
+    /// Demotes the elected and advancing candidates to contenders, because the election might still fail.
     fn withhold(self) -> Self {
         if self.outcome == Outcome::Undecided && self.elected.is_empty() && !self.second_round {
             // The counts decide nothing yet, so a warning about failure would only reflect how few of them are in.
@@ -125,7 +128,7 @@ impl Conclusion {
     }
 }
 
-/// Whether a statement is true however the uncounted ballots were marked, for only some markings, or for none.
+/// Whether a statement is true for all, some or none of the ways in which the uncounted ballots could be marked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Holds {
     Never,
@@ -134,7 +137,7 @@ enum Holds {
 }
 
 impl Holds {
-    /// Judges the statement that a figure between `min` and `max` is above zero.
+    /// Returns whether a figure that lies between `min` and `max` is always, possibly or never above zero.
     const fn positive(min: i128, max: i128) -> Self {
         match (min > 0, max > 0) {
             (true, _) => Self::Always,
@@ -148,7 +151,8 @@ impl Holds {
 type Runner<'a> = (&'a Candidate, u64);
 
 impl<'a> BoundedContest<'a> {
-    /// Returns the outcome and the names that are the same however the uncounted ballots were marked.
+    /// Returns the outcome, and the winning or advancing candidates, that hold no matter how the uncounted ballots were
+    /// marked.
     pub(super) fn conclude(&self) -> Conclusion {
         match (self.too_many_cancelled(), self.against_all_leads()) {
             (Holds::Always, _) => Conclusion::new(Outcome::FailedCancelled),
@@ -158,7 +162,7 @@ impl<'a> BoundedContest<'a> {
         }
     }
 
-    /// Returns the votes for struck candidates.
+    /// Returns the votes for disqualified candidates.
     pub(super) fn struck_votes(&self) -> u64 {
         let struck = self.counts.iter().zip(1..).filter(|(_, position)| self.struck.contains(position));
         struck.fold(0, |sum, (votes, _)| sum.saturating_add(*votes))
@@ -214,7 +218,8 @@ impl<'a> BoundedContest<'a> {
         }
     }
 
-    /// Completes an allocation of exact counts that a tie leaves open. `certain` win whichever way the tie is broken.
+    /// Uses the lots drawn so far to fill the seats that a tie in exact counts leaves open. The candidates in `certain`
+    /// win whichever way the tie is broken.
     fn apply_lots(
         &self,
         mut certain: Vec<ElectedCandidate>,
@@ -236,8 +241,8 @@ impl<'a> BoundedContest<'a> {
         Conclusion { elected: certain, contenders, ..Conclusion::new(outcome) }
     }
 
-    /// Returns whether `first` ranks above `second` in every completion. No completion changes the difference between
-    /// two candidates by more than the bound.
+    /// Returns whether `first` ranks above `second` no matter how the uncounted ballots were marked. Those ballots can
+    /// change the gap between two candidates by at most their number.
     fn always_outranks(&self, (first, first_votes): Runner<'_>, (second, second_votes): Runner<'_>) -> bool {
         match (i128::from(first_votes) - i128::from(second_votes)).cmp(&self.bound()) {
             Ordering::Greater => true,
@@ -275,8 +280,9 @@ impl<'a> BoundedContest<'a> {
         Holds::positive(lead - self.bound(), lead + self.bound())
     }
 
-    /// Compares the cancelled votes with the others. `cancelled / (cancelled + kept) > n / d` is the same as
-    /// `(d − n)·cancelled − n·kept > 0`, which is monotonic in both figures.
+    /// Returns whether the cancelled votes exceed the allowed fraction `n / d` of all ballots.
+    /// `cancelled / (cancelled + kept) > n / d` is the same as `(d − n)·cancelled − n·kept > 0`, which is monotonic in
+    /// both figures.
     fn too_many_cancelled(&self) -> Holds {
         let Some(limit) = self.cancellation_limit else { return Holds::Never };
         let counts_struck = limit.includes_struck && !self.struck.is_empty();
@@ -308,7 +314,7 @@ impl<'a> BoundedContest<'a> {
 }
 
 /// Returns whether the seat rule elects `candidate` when exactly the candidates in `above` rank higher. Their order
-/// does not matter, and one more of them never helps.
+/// does not matter, and adding to `above` never helps `candidate`.
 fn leaves_a_seat<'a>(
     above: impl Iterator<Item = Runner<'a>>,
     candidate: &Candidate,

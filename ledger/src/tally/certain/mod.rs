@@ -42,15 +42,15 @@ use units::TallyUnits;
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The voting is not sealed, so nothing bounds the ballots that are still to come.
+    /// The Voting seal has not been recorded, so there is no limit on the ballots that may still be cast.
     Voting,
     /// Uncounted ballots could change who takes at least one seat or place in the second round.
     Undecided,
     /// The counts are exact, and a lot must decide a tie.
     Tied,
-    /// Every seat that can be filled is certain.
+    /// The winner of every seat that can be filled is certain.
     Elected,
-    /// Nobody has a majority, and everybody who advances is certain.
+    /// Nobody has a majority, and it is certain who advances to the second round.
     SecondRound,
     /// The counts so far give a winner or a second round, but uncounted ballots could make the election fail.
     MayFail,
@@ -62,7 +62,7 @@ pub enum Outcome {
     FailedNoMajority,
     /// An act in force annuls the vote in the constituency.
     Annulled,
-    /// The constituency does not vote, because all its candidates are of one sex.
+    /// The constituency does not vote, because all its candidates are of the same sex.
     NoVote,
 }
 
@@ -86,25 +86,27 @@ impl Outcome {
     }
 }
 
-/// One constituency's counts, the bound on its uncounted ballots, and the winners whom those ballots cannot affect.
+/// One constituency's counts, the upper limit on its uncounted ballots, and the winners whom those ballots cannot
+/// affect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CertainResult {
     /// The constituency's number.
     pub constituency: u32,
-    /// Whether this is only advice. Under rules versions 1 to 3, the [`Tally`](super::Tally) is the result.
+    /// Whether this result is only advisory. Under rules versions 1 to 3, the [`Tally`](super::Tally) is the result.
     pub advisory: bool,
     /// Whether `counts` include a total of hidden cells that were never proven valid. Never true under version 4.
     pub remote_unproven: bool,
-    /// The shown counts plus the opened total, by ballot position, followed by "against all" and invalid ballots.
+    /// The published counts plus the opened total of hidden cells, by ballot position, followed by "against all" and
+    /// invalid ballots.
     pub counts: Vec<u64>,
-    /// The part of `counts` that comes from the opened total. Empty if no total is open.
+    /// The part of `counts` that comes from the opened total of hidden cells. Empty if no total is open.
     pub remote_counts: Vec<u64>,
-    /// How many of the units that show this constituency's counts have a protocol that counts.
+    /// How many of the units that show this constituency's counts have a hand protocol that is included in the result.
     pub coverage: Coverage,
     /// The ballots that `counts` may lack or wrongly include. Empty while the outcome is [`Outcome::Voting`].
     pub bound: Bound,
-    /// The outcome.
+    /// The outcome of the constituency's election, as far as it is certain.
     pub outcome: Outcome,
     /// The candidates who are certainly elected, in order of votes. Other seats may still be open.
     pub elected: Vec<ElectedCandidate>,
@@ -112,16 +114,18 @@ pub struct CertainResult {
     pub second_round: bool,
     /// The candidates who are certain to be in the second round, in order of votes.
     pub advancing: Vec<ElectedCandidate>,
-    /// Ballot positions of the candidates who may still take an open seat or place. For [`Outcome::Tied`], these are
-    /// the candidates whom the lot must include.
+    /// Ballot positions of the candidates who may still take an undecided seat or a place in the second round. For
+    /// [`Outcome::Tied`], these are the candidates whom the lot must include.
     pub contenders: Vec<u32>,
-    /// The base of `shares`. Where a majority is needed, this is the base of the majority.
+    /// The figure that votes are divided by to give `shares`. If a majority is needed, it is measured against this
+    /// figure.
     pub base: ShareBase,
-    /// One share for each candidate, followed by "against all". Struck candidates have zero.
+    /// The vote share of each candidate, followed by that of "against all". Disqualified candidates have zero.
     pub shares: Shares,
-    /// The turnout, by the definition's base.
+    /// The turnout, counted as the election's definition prescribes.
     pub turnout: Turnout,
-    /// The votes known to be cancelled: ballots of annulled units, and struck votes if the definition counts them.
+    /// The votes known to be cancelled: ballots of annulled units, and votes for disqualified candidates if the
+    /// definition counts them.
     pub cancelled: u64,
 }
 
@@ -133,7 +137,8 @@ impl CertainResult {
         !matches!(self.outcome, Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail)
     }
 
-    /// Keeps only the `max` largest units of each cause. The totals and [`Cause::unit_count`] do not change.
+    /// Shortens the list of units under each cause of uncertainty to the `max` with the most ballots. The totals and
+    /// [`Cause::unit_count`] do not change.
     pub fn truncate_units(&mut self, max: usize) {
         for cause in &mut self.bound.causes {
             cause.units.truncate(max);
@@ -141,7 +146,7 @@ impl CertainResult {
         }
     }
 
-    /// Returns the counts in the form that [`super::ConstituencyResult`] has.
+    /// Converts the counts to the form that [`super::ConstituencyResult`] uses.
     pub(super) fn hand_result(&self) -> BasisResult {
         let nothing_is_hidden = self.outcome != Outcome::Voting && self.bound.missing == 0;
         BasisResult {
@@ -153,7 +158,7 @@ impl CertainResult {
         }
     }
 
-    /// Returns the outcome in the form that [`super::ConstituencyResult`] has.
+    /// Converts the outcome to the form that [`super::ConstituencyResult`] uses.
     pub(super) fn seats(&self) -> (Seats, Option<SecondRound>) {
         let conclusion = Conclusion {
             outcome: self.outcome,
@@ -169,8 +174,9 @@ impl CertainResult {
 }
 
 impl Conclusion {
-    /// Converts to [`Seats`], which cannot name only some winners and has one variant for every void election.
-    /// `uncertain` is the bound, or `None` while protocols or the total are outstanding.
+    /// Converts to [`Seats`], which names either all winners or none and does not say why an election is void.
+    /// `uncertain` is the maximum number of uncertain ballots, or `None` while protocols or the total of hidden cells
+    /// are outstanding.
     fn into_seats(self, uncertain: Option<u64>, base: u64) -> (Seats, Option<SecondRound>) {
         let Self { outcome, elected, second_round, advancing, contenders } = self;
         let seats = match outcome {
@@ -190,7 +196,7 @@ impl Conclusion {
     }
 }
 
-/// Computes every constituency's certain result, under the acts in force at the state's sequenced time.
+/// Computes every constituency's certain result, under the acts in force at the ledger's current time.
 #[must_use]
 pub fn certain_results(state: &State) -> Vec<CertainResult> {
     certain_results_under(state, &state.legal())

@@ -13,25 +13,27 @@ use crate::tally::{Coverage, Shares, add};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The shown counts and the turnout of a region or district. A region includes its districts.
+/// The published counts and the turnout of a region or district. A region includes its districts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TerritoryResult {
     /// The territory's number.
     pub territory: u32,
-    /// The number of its stations.
+    /// The number of stations in the territory.
     pub stations: u32,
-    /// How many of its units have a hand protocol that counts. Annulled units are left out.
+    /// How many of the territory's units have a hand protocol that is included in the result. Annulled units are left
+    /// out.
     pub protocols: Coverage,
-    /// The voters who took part at its stations, including visitors, as a share of those stations' rolls.
+    /// The voters who took part at the territory's stations, including visitors, as a share of those stations' rolls.
     pub turnout: Turnout,
-    /// The ballots in the hidden cells of its counted protocols. They appear only in national totals.
+    /// The number of ballots in the hidden cells of the territory's counted protocols. Their votes appear only in
+    /// national totals.
     pub hidden_ballots: u64,
-    /// The shown counts, for each constituency whose counts any of its stations shows.
+    /// The territory's published counts, for each constituency whose counts any of its stations publishes.
     pub constituencies: Vec<TerritoryCounts>,
 }
 
-/// A territory's shown counts for one constituency.
+/// A territory's published counts for one constituency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TerritoryCounts {
@@ -39,9 +41,9 @@ pub struct TerritoryCounts {
     pub constituency: u32,
     /// Votes by ballot position, followed by "against all" and invalid ballots.
     pub counts: Vec<u64>,
-    /// The base of `shares`.
+    /// The figure that votes are divided by to give `shares`.
     pub base: ShareBase,
-    /// One share for each candidate, followed by "against all".
+    /// The vote share of each candidate, followed by that of "against all".
     pub shares: Shares,
 }
 
@@ -69,7 +71,7 @@ struct TerritorySums {
     protocols: Coverage,
     hidden_ballots: u64,
     participation: Participation,
-    /// By constituency: the shown counts, and the base figures of the stations that show them.
+    /// For each constituency, the published counts, and the participation figures of the stations that publish them.
     shown: BTreeMap<u32, (Vec<u64>, Participation)>,
 }
 

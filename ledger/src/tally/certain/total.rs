@@ -10,7 +10,7 @@ use crate::verdict::Refusal;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
-/// A unit's cell as it went into the total.
+/// A unit's hidden cell as it was when it was included in the opened total.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct CellInTotal {
     pub(super) ballots: u64,
@@ -18,13 +18,14 @@ pub(super) struct CellInTotal {
     pub(super) is_current: bool,
 }
 
-/// A constituency's opened total. Without one, it has no counts and no cells.
+/// A constituency's opened total of hidden cells. If no total has been opened, it has no counts and no cells.
 pub(super) struct TotalInForce<'a> {
     units: &'a TallyUnits<'a>,
     constituency: u32,
     pub(super) counts: &'a [u64],
     cells: Cells<'a>,
-    /// The result of [`Self::may_change`], which reads every unit and is often not needed.
+    /// The cached result of [`Self::may_change`]. It is computed lazily, because that reads every unit and is often not
+    /// needed.
     may_change: OnceCell<bool>,
 }
 
@@ -72,12 +73,13 @@ impl<'a> TotalInForce<'a> {
         }
     }
 
-    /// Returns the remedy that can remove a cell from the total.
+    /// Returns the kind of record that could remove a wrongly included cell from the opened total.
     pub(super) fn remedy_for_excess(&self) -> Remedy {
         if self.may_change() { Remedy::Release } else { Remedy::Act }
     }
 
-    /// Returns whether a new total is under way or could be opened. This only selects the wording of a cause.
+    /// Returns whether a new total of hidden cells is being opened or could be. This only affects how the uncertainty
+    /// is explained.
     fn may_change(&self) -> bool {
         *self.may_change.get_or_init(|| {
             let TallyUnits { state, legal, .. } = *self.units;
@@ -104,7 +106,8 @@ impl<'a> TotalInForce<'a> {
     }
 }
 
-/// Reconstructs the cells of a total under versions 1 to 3, whose state does not keep them.
+/// Works out which hidden cells went into an opened total under rules versions 1 to 3, whose state does not record
+/// them.
 ///
 /// A protocol that is older than the opening went into it as it is. The rest of the total came from protocols that
 /// were replaced since. That rest is exact, but its division among their units is an estimate.

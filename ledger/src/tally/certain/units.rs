@@ -10,11 +10,12 @@ pub(super) struct TallyUnits<'a> {
     pub(super) state: &'a State,
     pub(super) legal: &'a Legal,
     pub(super) all: Vec<TallyUnit<'a>>,
-    /// Whether every unit's ballots are bounded. Before the Voting seal, any number of voters may still come.
+    /// Whether every unit's number of ballots has an upper limit. Before the Voting seal, any number of voters may
+    /// still come.
     pub(super) are_bounded: bool,
 }
 
-/// One unit's part in the hand count.
+/// One unit's contribution to the hand count.
 pub(super) struct TallyUnit<'a> {
     pub(super) id: UnitId,
     /// The constituency whose counts the unit shows, or 0 for none.
@@ -43,8 +44,9 @@ impl<'a> TallyUnits<'a> {
         self.estimate_capacity(unit, constituency)
     }
 
-    /// Estimates a capacity under versions 1 to 3: the voters whom the unit identified, plus its offline allowance.
-    /// Those versions do not record a visitor's constituency, so each visitor counts for every other one.
+    /// Estimates a unit's capacity under rules versions 1 to 3: the voters whom it identified, plus its offline
+    /// allowance. Those versions do not record a visitor's constituency, so each visitor counts towards every
+    /// constituency other than the unit's own.
     fn estimate_capacity(&self, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
         if !self.state.is_due(unit.id, Basis::Hand) {
             return 0;

@@ -43,7 +43,8 @@ pub(crate) fn certainly_succeeds(
     order.and_then(|order| order.iter().find(|position| tied.contains(position))) == Some(&named)
 }
 
-/// Implements [`crate::tally::flips`] under rules version 4, where annulling a place can also make the election fail.
+/// Implements [`crate::tally::flips`] under rules version 4, where annulling a station or unit can also make the
+/// election fail.
 pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, legal: &Legal) -> Vec<Flip> {
     let units = TallyUnits::new(state, legal);
     let mut calculation = Calculation::new(&units, constituency);
@@ -75,8 +76,8 @@ pub(in crate::tally) fn find_flips(state: &State, constituency: &Constituency, l
     flips
 }
 
-/// Moves the shown counts of some units from the annulled ballots into the count, or the other way if `into_count` is
-/// false.
+/// Moves the published counts of the units in `place` from the annulled ballots into the result, or the other way if
+/// `into_count` is false.
 fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place: &[&TallyUnit<'_>], into_count: bool) {
     let shift = |sum: u64, part: u64, up: bool| if up { sum.saturating_add(part) } else { sum.saturating_sub(part) };
     let shift_both =
@@ -94,7 +95,8 @@ fn shift_place(calculation: &mut Calculation<'_>, units: &TallyUnits<'_>, place:
     }
 }
 
-/// Returns the parts of a conclusion that do not depend on the exact votes.
+/// Returns a conclusion's outcome and the ballot positions of its elected and advancing candidates, without their
+/// votes.
 fn names(conclusion: &Conclusion) -> (Outcome, Vec<u32>, Vec<u32>) {
     let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).sorted_unstable().collect();
     (conclusion.outcome, positions(&conclusion.elected), positions(&conclusion.advancing))

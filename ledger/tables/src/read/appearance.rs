@@ -39,7 +39,8 @@ fn is_set(element: &BytesStart<'_>, name: &str) -> bool {
     matches!(attribute(element, name).as_deref(), Some("1" | "true"))
 }
 
-/// Finds a part whose name ends with `path`. Some programs change the case of names or use backslashes.
+/// Finds a file in the workbook's ZIP archive whose name ends with `path`. Some programs change the case of names or
+/// use backslashes.
 pub(super) fn find_part(parts: &Archive<'_>, path: &str) -> Result<usize, TableError> {
     let path = format!("/{}", path.trim_start_matches(['/', '.']).to_lowercase());
     let matches = |name: &str| format!("/{}", name.replace('\\', "/").to_lowercase()).ends_with(&path);
@@ -47,7 +48,7 @@ pub(super) fn find_part(parts: &Archive<'_>, path: &str) -> Result<usize, TableE
     found.ok_or_else(|| parse_error(format_args!("{path} is missing")))
 }
 
-/// Finds the part that the relationship `id` of a workbook points to.
+/// Finds the file in the workbook's ZIP archive that the relationship `id` points to.
 pub(super) fn related_part(parts: &mut Archive<'_>, relationships: &str, id: &str) -> Result<usize, TableError> {
     let mut target = None;
     for_each_event(parts.by_index(find_part(parts, relationships)?).map_err(parse_error)?, |event| {
@@ -61,7 +62,7 @@ pub(super) fn related_part(parts: &mut Archive<'_>, relationships: &str, id: &st
     find_part(parts, &target.unwrap_or_else(|| id.to_owned()))
 }
 
-/// Scans one sheet of an `.xlsx` file.
+/// Scans one sheet of an `.xlsx` file for hidden rows and columns, struck-through values and uncomputed formulas.
 pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
     let mut id = String::new();
     let mut awaits_calculation = false;
@@ -90,9 +91,9 @@ pub(super) fn scan_xlsx(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearan
 #[derive(Default)]
 struct XlsxScan {
     appearance: Appearance,
-    /// Formulas whose stored value is 0.
+    /// The row and column of each formula whose stored value is 0.
     zeros: Vec<(u32, u32)>,
-    /// Whether any formula has another value.
+    /// Whether any formula in the sheet has a stored value other than 0.
     has_computed_value: bool,
     row: u32,
     column: u32,
@@ -171,7 +172,7 @@ impl XlsxScan {
     }
 }
 
-/// Returns the column of a reference such as `K2`, from 0.
+/// Returns the zero-based column index of a cell reference such as `K2`.
 pub(super) fn column_number(reference: &str) -> u32 {
     let letters = reference.bytes().take_while(u8::is_ascii_alphabetic).take(4);
     letters.fold(0, |number, letter| number * 26 + u32::from(letter.to_ascii_uppercase() - b'A') + 1).saturating_sub(1)

@@ -8,7 +8,7 @@ use super::grid::{Appearance, BOOK_CELLS_MAX, UNPACKED_BYTES_MAX, too_large};
 use super::workbook::{Archive, BOOK_BYTES_MAX, parse_error};
 use std::io::{BufReader, Cursor, Read};
 
-/// The `fStrikeOut` bit of a font, in both formats.
+/// The `fStrikeOut` (strikethrough) bit of a font, in both `.xls` and `.xlsb` files.
 const STRIKE_OUT: usize = 0x08;
 
 /// Reads a little-endian integer. Bytes beyond the record count as zero.
@@ -40,7 +40,7 @@ mod xls {
     pub(super) const BOF: usize = 0x0809;
     /// The `.xls` record types `Array` and `ShrFmla`, which hold formulas that several cells share.
     pub(super) const SHARED_FORMULAS: [usize; 2] = [0x0221, 0x04bc];
-    /// Records that start with a row, a column and a format, and hold a value.
+    /// The `.xls` record types that hold a cell's value and start with its row, column and format.
     pub(super) const CELLS: [usize; 8] = [FORMULA, 0x00bd, 0x00d6, LABEL_SST, 0x0203, 0x0204, 0x0205, 0x027e];
 }
 
@@ -54,7 +54,7 @@ fn xls_records(mut stream: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
     })
 }
 
-/// Scans all sheets of an `.xls` file, in the order in which the workbook lists them.
+/// Scans the appearance of all sheets of an `.xls` file, in the order in which the workbook lists them.
 pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
     // What a cell or a byte of a formula can take in memory once `calamine` has read it.
     const RECORD_COST: u64 = 16;
@@ -176,13 +176,13 @@ mod xlsb {
     pub(super) const END_CELL_XFS: usize = 618;
 }
 
-/// Calls `visit` with the type and data of each record of a part of an `.xlsb` file.
+/// Calls `visit` with the type and data of each record in one of the files inside an `.xlsb` archive.
 fn for_each_xlsb_record(
     parts: &mut Archive<'_>,
     part: usize,
     mut visit: impl FnMut(usize, &[u8]),
 ) -> Result<(), TableError> {
-    /// Reads a variable-length integer with seven bits per byte. Returns `None` at the end of the part.
+    /// Reads a variable-length integer with seven bits per byte. Returns `None` at the end of the input.
     fn variable_integer(part: &mut impl Read) -> Option<usize> {
         let mut value = 0;
         for shift in [0, 7, 14, 21] {
@@ -211,7 +211,7 @@ fn wide_string(data: &[u8]) -> Option<(String, &[u8])> {
     Some((encoding_rs::UTF_16LE.decode_without_bom_handling(text).0.into_owned(), rest))
 }
 
-/// Scans one sheet of an `.xlsb` file.
+/// Scans the appearance of one sheet of an `.xlsb` file.
 pub(super) fn scan_xlsb(parts: &mut Archive<'_>, sheet: &str) -> Result<Appearance, TableError> {
     let mut id = String::new();
     for_each_xlsb_record(parts, find_part(parts, "xl/workbook.bin")?, |kind, data| {

@@ -65,7 +65,7 @@ pub struct BetterSeparator {
     pub separator: u8,
     /// The number of cells per row with the suggested separator.
     pub cells: usize,
-    /// The number of cells per row with the specified separator.
+    /// The number of cells per row with the separator that the user specified.
     pub said_cells: usize,
 }
 
@@ -313,7 +313,8 @@ fn quote_of(head: &[u8]) -> u8 {
     if begins(b'"') == 0 && pairs >= rows && ends(b'\'') == pairs { b'\'' } else { b'"' }
 }
 
-/// Detects the separator that gives the first rows the most consistent width, and then the greatest.
+/// Detects the separator that splits the first rows into the most consistent number of cells. Ties go to the one that
+/// gives more cells.
 fn separator_of(head: &[u8], quote: Option<u8>) -> u8 {
     let scored = SEPARATORS.into_iter().rev().map(|separator| (likeness(head, separator, quote), separator));
     // `max_by_key` returns the last of equal items, which is the preferred one because the list is reversed.
@@ -321,7 +322,8 @@ fn separator_of(head: &[u8], quote: Option<u8>) -> u8 {
     best.map_or(b',', |(_, separator)| separator)
 }
 
-/// Returns the percentage of rows that have the most common width above one, and that width.
+/// Splits the first rows with `separator` and finds their most common number of cells, ignoring rows with only one.
+/// Returns the percentage of rows that have this number, and the number.
 fn likeness(head: &[u8], separator: u8, quote: Option<u8>) -> (usize, usize) {
     let widths = widths(head, separator, quote);
     let alike = |width: usize| widths.iter().filter(|other| **other == width).count();

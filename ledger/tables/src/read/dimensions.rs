@@ -10,11 +10,12 @@ use std::io::Read as _;
 
 /// The size of the shortest cell that has a value, `<c><v>1</v></c>`.
 const CELL_BYTES_MIN: u64 = 15;
-/// The number of bytes to search at the start of a part. This check runs before the part's unpacked size is known.
+/// The number of bytes to search at the start of an XML file inside a workbook. There is a limit because the search
+/// runs before the file's unpacked size is known.
 const SEARCHED_BYTES_MAX: u64 = 64 << 10;
 
-/// Fails if the named sheet, or else any visible one, declares more cells than the limit and is large enough to hold
-/// them.
+/// Fails if the `wanted` sheet (or any visible sheet, if none is named) declares more cells than the limit and is large
+/// enough to hold them.
 ///
 /// The size matters because dimensions also cover cells that are only formatted, so a small table can declare millions.
 /// Whatever this check misses or cannot parse is caught when the sheet is read.
@@ -47,7 +48,7 @@ pub(super) fn check_declared_cells(parts: &mut Archive<'_>, wanted: Option<&str>
     Ok(())
 }
 
-/// Collects a value from each element with this name near the start of a part.
+/// Collects a value from each element with this name near the start of an XML file inside a workbook.
 fn collect_from_head<T>(
     parts: &mut Archive<'_>,
     path: &str,

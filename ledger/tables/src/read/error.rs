@@ -3,7 +3,7 @@
 use super::csv_rows::{COLUMNS_MAX, ROW_BYTES_MAX};
 use std::io;
 
-/// The quantity by which a workbook exceeds a limit.
+/// Which of a workbook's quantities exceeds its limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table_limit")]
 pub enum Measure {
@@ -24,7 +24,7 @@ pub enum Measure {
     Texts,
 }
 
-/// Why a row cannot be trusted. Messages never repeat a cell, which may hold a personal number.
+/// Why a row cannot be trusted. Messages never quote a cell's contents, which may hold a personal number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table_row")]
 #[non_exhaustive]
@@ -43,7 +43,7 @@ pub enum Defect {
     /// There is a value to the right of the last heading.
     #[error("column {column} has a value but no heading: check whether the row's cells have shifted")]
     NoHeading {
-        /// The column, from 1.
+        /// The number of the column without a heading, counted from 1.
         column: usize,
     },
     /// A stray quotation mark has joined several rows into one cell.
@@ -64,21 +64,21 @@ pub enum Defect {
     /// A cell has an error value such as `#N/A`.
     #[error("column {column} has a spreadsheet error such as #N/A or #REF! instead of a value: fix the formula")]
     ErrorValue {
-        /// The column, from 1.
+        /// The number of the column with the error value, counted from 1.
         column: usize,
     },
-    /// A row of data is above the heading, as after sorting the heading with the data.
+    /// A data row is above the heading, which happens when the heading is sorted together with the data.
     #[error("this row of data is above the heading: move the heading to the top")]
     AboveHeading,
-    /// A total's row count does not match the table.
+    /// A totals row states a number of rows that does not match the table.
     #[error("the total says {stated}, which does not match its rows (the table has {rows}): rows may be missing")]
     WrongCount {
-        /// The number in the total.
+        /// The number of rows that the totals row states.
         stated: u32,
-        /// Data rows in the whole table.
+        /// The actual number of data rows in the whole table.
         rows: u64,
     },
-    /// A total's figures are not the sums of its rows.
+    /// The figures in a totals row are not the sums of the rows that it covers.
     #[error("the total is not the sum of its rows: a row is missing or a figure is wrong")]
     WrongTotal,
 }
@@ -123,19 +123,19 @@ pub enum TableError {
     /// The file is a text document, a PDF, an image, or a web page without a table.
     #[error("the file is no table: put the table into a spreadsheet, and save that as .xlsx")]
     NoTable,
-    /// Several sheets have cells.
+    /// Several sheets contain data, and none was selected.
     #[error(
         "the workbook has several sheets with cells ({names}): name the one that is meant with --sheet, or save it in a \
          file of its own"
     )]
     Sheets {
-        /// The names of those sheets.
+        /// The names of the sheets that contain data.
         names: String,
     },
     /// The workbook has no sheet with the requested name.
     #[error("the workbook has no sheet “{name}”; its sheets are {names}")]
     NoSheet {
-        /// The requested name.
+        /// The requested sheet name.
         name: String,
         /// The names of the workbook's sheets.
         names: String,
@@ -143,13 +143,13 @@ pub enum TableError {
     /// A sheet was requested, but the file is plain text.
     #[error("the file is no workbook: it has no sheet “{name}”")]
     NoSheets {
-        /// The requested name.
+        /// The requested sheet name.
         name: String,
     },
     /// The workbook exceeds a limit.
     #[error("the workbook is too large: it has more than {max} {what}; save the sheet as CSV")]
     TooLarge {
-        /// The limit.
+        /// The limit that the workbook exceeds.
         max: u64,
         /// The quantity that is limited.
         what: Measure,
@@ -169,11 +169,11 @@ pub enum TableError {
     Twice {
         /// The line of the heading.
         line: u64,
-        /// The first column, from 1.
+        /// The number of the first column with the duplicate name, counted from 1.
         first: usize,
-        /// The second column, from 1.
+        /// The number of the second column with the duplicate name, counted from 1.
         second: usize,
-        /// The shared name.
+        /// The name that both columns have.
         name: String,
     },
     /// A row is too long, typically because of an unclosed quotation mark.
@@ -184,7 +184,7 @@ pub enum TableError {
         /// The line on which the row starts.
         line: u64,
     },
-    /// A column that is read contains a formula error.
+    /// One of the imported columns contains a formula error.
     #[error("line {line}: {text} stands there instead of a formula's value: mend the formula and save the table again")]
     Formula {
         /// The line of the row.
@@ -205,7 +205,7 @@ pub enum TableError {
     Row {
         /// The line on which the row starts.
         line: u64,
-        /// The cause.
+        /// Why the row cannot be trusted.
         defect: Defect,
     },
     /// A ZIP archive that is not a workbook.
@@ -223,7 +223,7 @@ pub enum TableError {
     /// More rows than the importer accepts.
     #[error("the table has more than {max} rows, which is the limit for this kind of list")]
     TooManyRows {
-        /// The limit.
+        /// The maximum number of rows that the importer accepts.
         max: usize,
     },
     /// Hidden columns have values, which a reader of the sheet does not see.
@@ -232,7 +232,7 @@ pub enum TableError {
         /// The letters of the hidden columns.
         columns: String,
     },
-    /// Unread columns that could change the result.
+    /// Some columns were not imported, but could change the result.
     #[error(
         "these columns were not read, but could change the result: {columns}. Rename them as the manual describes, \
          or confirm each with --ignore-column"

@@ -33,9 +33,9 @@ pub enum NotWhole {
     /// The number is ambiguous, like `1,000`, and no other cell in the column resolves it.
     #[error("it may be {small} or {large}: write it without a mark")]
     Either {
-        /// The value if the mark is a decimal separator.
+        /// The value if the comma or point is a decimal separator.
         small: u64,
-        /// The value if the mark is a thousands separator.
+        /// The value if the comma or point is a thousands separator.
         large: u64,
     },
     /// The number is too large to be a count.
@@ -53,14 +53,15 @@ pub struct Marks {
     thousands: Option<char>,
 }
 
-/// A number split at its separators: `1 234,0` has the digit groups `1`, `234` and `0`, and the marks space and comma.
+/// A number split at its separators: `1 234,0` has the digit groups `1`, `234` and `0`, separated by a space and a
+/// comma.
 struct Pieces<'a> {
     digits: Vec<&'a str>,
     marks: Vec<char>,
 }
 
 impl<'a> Pieces<'a> {
-    /// Splits `text`, or returns `None` unless it consists of digit groups with single marks between them.
+    /// Splits `text`, or returns `None` unless it consists of digit groups with single separators between them.
     fn split(text: &'a str) -> Option<Self> {
         let marks: Vec<char> =
             text.chars().filter(|letter| !letter.is_ascii_digit()).map(mark).collect::<Option<_>>()?;
@@ -75,7 +76,7 @@ impl<'a> Pieces<'a> {
     }
 }
 
-/// Normalises a separator, mapping all kinds of spaces and of apostrophes to one each.
+/// Normalises a digit separator: every kind of space becomes one character, and so does every kind of apostrophe.
 fn mark(letter: char) -> Option<char> {
     match letter {
         '.' | ',' => Some(letter),
@@ -85,7 +86,7 @@ fn mark(letter: char) -> Option<char> {
     }
 }
 
-/// Returns the whole number that a value misses only by the error of floating-point arithmetic.
+/// Returns the nearest whole number, if `value` differs from it only by a floating-point rounding error.
 pub(super) fn nearly_whole(value: f64) -> Option<f64> {
     // Adding zero turns -0 into 0.
     ((value - value.round()).abs() < 1e-9).then(|| value.round() + 0.0)
@@ -102,10 +103,10 @@ fn parse_unrounded(text: &str) -> Option<u64> {
 }
 
 impl Marks {
-    /// The marks of a workbook's numeric cell, which never has a thousands separator: 1.512 is a fraction.
+    /// The separators of a workbook's numeric cell, which never has a thousands separator: 1.512 is a fraction.
     pub(super) const NUMERIC_CELL: Self = Self::with_separators(None, Some('.'));
 
-    /// Creates marks from separators that are known in advance.
+    /// Creates a column's number format from separators that are known in advance.
     #[must_use]
     pub const fn with_separators(thousands: Option<char>, decimal: Option<char>) -> Self {
         Self { decimal, thousands }

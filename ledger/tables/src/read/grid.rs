@@ -9,7 +9,7 @@ use calamine::Data;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// The maximum total size of a workbook's unpacked parts.
+/// The maximum total size of the files inside a workbook, once unpacked.
 pub const UNPACKED_BYTES_MAX: u64 = 512 << 20;
 /// The maximum number of cells in a sheet, including empty ones between others.
 pub const BOOK_CELLS_MAX: u64 = 8_000_000;
@@ -28,7 +28,7 @@ pub(super) struct Appearance {
     pub(super) struck_rows: BTreeSet<u32>,
     /// Cells with a formula that was never computed.
     pub(super) uncomputed: BTreeSet<(u32, u32)>,
-    /// Whether each column is hidden. It ends with the last hidden one.
+    /// Whether each column is hidden. The list ends at the last hidden column.
     hidden_columns: Vec<bool>,
 }
 
@@ -61,7 +61,7 @@ pub(super) struct Grid {
     /// The number of cells in the widest row. All rows are padded to it, as in a CSV file that a spreadsheet saves.
     width: usize,
     next: usize,
-    /// Cell ends and kinds of the current row.
+    /// The end offset of each cell in the current row.
     ends: Vec<usize>,
     kinds: Vec<Kind>,
     pub(super) appearance: Appearance,
@@ -81,7 +81,7 @@ impl Grid {
         self.cells.len() as u64
     }
 
-    /// Returns whether it has at least two rows and two columns.
+    /// Returns whether the sheet has at least two rows and two columns.
     pub(super) const fn is_tabular(&self) -> bool {
         self.rows.len() > 1 && self.width > 1
     }

@@ -57,7 +57,7 @@ pub struct Heading {
     pub names: Vec<String>,
     /// The index of each requested column, from 0, or `None` if it is absent.
     pub places: Vec<Option<usize>>,
-    /// The line that has the names, or 0 if the table has no heading.
+    /// The line of the file that has the column names, or 0 if the table has no heading.
     pub line: u64,
     /// The number of rows above the first data row, including titles.
     pub rows: u64,
@@ -159,7 +159,8 @@ impl<R: Read> Table<R> {
 
 type HeadingMatch = (usize, Vec<String>, Vec<Option<usize>>);
 
-/// Guesses the heading: the first row with more than half as many values as the fullest row, unless it is data.
+/// Guesses that the heading is the first row with more than half as many values as the fullest row, unless that row is
+/// data.
 fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Option<HeadingMatch> {
     let widest = rows.iter().map(RowText::filled).max().unwrap_or_default();
     let at = rows.iter().position(|row| row.filled() * 2 > widest)?;
@@ -223,7 +224,7 @@ fn merge_rows(rows: &[&Vec<String>]) -> Vec<String> {
 }
 
 /// Returns whether `row` continues the heading below merged cells. It must contain only words, and only in unnamed
-/// columns or at the start of a group.
+/// columns or at the start of a group of columns.
 fn continues(names: &[String], row: &RowText) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());
     let mut fills = false;

@@ -60,7 +60,7 @@ pub enum Noun {
     Station,
     /// A constituency, which may also carry its name: `Округ № 5 Северный`.
     Constituency,
-    /// Seats, a ballot position or a unit: `2 мандата`.
+    /// A number of seats, a ballot position or a unit number, such as `2 мандата` ("2 seats").
     Quantity,
 }
 
@@ -85,7 +85,7 @@ fn has_only(words: &[String], lists: &[&[&str]]) -> bool {
 }
 
 impl Marks {
-    /// Reads a number that stands alone, or among words that all describe `noun`.
+    /// Reads a number that stands alone or is labelled as a `noun`, such as `УИК № 5` for a station.
     ///
     /// # Errors
     /// [`NotWhole`] if there is no single whole number, or if the words say something else.

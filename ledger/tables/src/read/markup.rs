@@ -59,7 +59,8 @@ fn unquote(mut bytes: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Reads the named table, or else the only one. Tables of a web page are named by their numbers.
+/// Reads the table named `sheet`, or the document's only table if no name is given. The tables of a web page are
+/// selected by number.
 pub(super) fn read_markup(bytes: &[u8], sheet: Option<&str>) -> Result<Grid, TableError> {
     let marker = b"quoted-printable";
     let is_quoted = is_web_archive(bytes) && bytes.windows(marker.len()).any(|part| part.eq_ignore_ascii_case(marker));
@@ -240,10 +241,10 @@ struct Parser {
     finished: Vec<(String, Grid)>,
     tables: usize,
     worksheet: Option<String>,
-    /// The XML style that is being defined, and those whose font is struck through.
+    /// The id of the XML style that is currently being defined.
     style: String,
     struck_styles: BTreeSet<String>,
-    /// The element whose content is not part of any cell, while inside it.
+    /// The name of the open element whose content is being skipped because it is not part of any cell.
     skipped: Option<String>,
 }
 
@@ -355,7 +356,7 @@ impl Parser {
     }
 }
 
-/// Replaces character references. Unknown ones stay as they are.
+/// Replaces HTML character references such as `&amp;` with their characters. Unknown references are left unchanged.
 fn unescape(text: &str) -> String {
     let mut pieces = text.split('&');
     let mut result = pieces.next().unwrap_or_default().to_owned();

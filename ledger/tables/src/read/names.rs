@@ -105,14 +105,15 @@ pub(super) fn is_error_value(text: &str) -> bool {
     text.strip_prefix('#').is_some_and(is_error) || code.is_some_and(|code| code.parse::<u16>().is_ok())
 }
 
-/// Words that mark a total when they are the first or last word of a label.
+/// Words that mark a totals row when they are the first or last word of a label.
 const TOTALS: [&str; 10] =
     ["всего", "итого", "итог", "итоги", "жыйынтыгы", "бардыгы", "баардыгы", "total", "totals", "subtotal"];
-/// Labels that only mark a total when they are the whole text. Other names start with these words too, such as school
-/// names with "Жалпы".
+/// Words that mark a totals row only if they are the cell's whole text. Ordinary names can start with them too, such as
+/// school names with "Жалпы" ("general").
 const WHOLE_TOTALS: [&str; 7] = ["жалпы", "жалпысынан", "баары", "жыйынтык", "сумма", "sum", "grand total"];
 
-/// Returns whether a cell names a sum: `Итого`, `Всего: 5`, `По округу № 1 всего`, `Округ боюнча бардыгы`.
+/// Returns whether a cell labels a totals row, such as `Итого`, `Всего: 5`, `По округу № 1 всего`,
+/// `Округ боюнча бардыгы`.
 #[must_use]
 pub fn is_total(text: &str) -> bool {
     let words = words(&plain(text));

@@ -43,7 +43,7 @@ impl Record {
         self.marks_of(column).read_among_words(self.text(column))
     }
 
-    /// Reads a number that stands alone, or among words that all describe `noun`.
+    /// Reads a number that stands alone or is labelled as a `noun`, such as `УИК № 5` for a station.
     ///
     /// # Errors
     /// Returns [`NotWhole`] if there is no single whole number, or if the words describe something else.
@@ -72,13 +72,13 @@ pub struct Records {
     pub heading: Heading,
     /// The data rows.
     pub rows: Vec<Record>,
-    /// The lines of the totals that were skipped.
+    /// The line numbers of the totals rows that were skipped.
     pub totals: Vec<u64>,
     /// The number of empty rows that were skipped.
     pub empty: u64,
 }
 
-/// A table that was read, with everything in it that is not plain data.
+/// A table that has been read: its data rows, and its subheadings, omitted parts and defects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TableContents {
@@ -93,7 +93,8 @@ pub struct TableContents {
 }
 
 impl<R: Read> Table<R> {
-    /// Reads a table that fits into memory. Totals are skipped without being checked; [`Self::screen`] checks them.
+    /// Reads a table that fits into memory. Totals rows are skipped without being checked; [`Self::screen`] checks
+    /// them.
     ///
     /// # Errors
     /// Returns a [`TableError`] for the first problem that makes the table unusable.

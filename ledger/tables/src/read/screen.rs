@@ -46,7 +46,7 @@ pub struct Usage {
     pub required: Vec<usize>,
     /// Other columns that are read.
     pub optional: Vec<usize>,
-    /// Columns that a total adds up. If there are none, a total counts rows.
+    /// The columns that a totals row adds up. If there are none, a totals row states the number of rows.
     pub summed: Vec<usize>,
 }
 
@@ -74,11 +74,11 @@ impl UnreadColumn {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Omissions {
-    /// Lines of titles above the heading.
+    /// The line numbers of the title rows above the heading.
     pub titles: Vec<u64>,
-    /// Lines of totals.
+    /// The line numbers of the totals rows.
     pub totals: Vec<u64>,
-    /// Lines of subheadings, such as the name of a district.
+    /// The line numbers of subheadings, such as the name of a district.
     pub subheadings: Vec<u64>,
     /// Lines that repeat the heading.
     pub repeated_headings: Vec<u64>,
@@ -120,9 +120,9 @@ pub enum Role {
     Empty,
     /// A total or a subtotal.
     Total,
-    /// The name of the group of rows below it.
+    /// A subheading, which names the group of rows below it.
     Subheading,
-    /// The heading again, as on each page of a printed list.
+    /// A repetition of the heading, as on each page of a printed list.
     RepeatedHeading,
 }
 
@@ -130,7 +130,8 @@ pub enum Role {
 struct StatedTotal {
     line: u64,
     position: Position,
-    /// The figures of the summed columns, or else every number that may be the count of rows.
+    /// The figures that a totals row states for the summed columns. If no column is summed, these are all numbers in
+    /// the row that might be its count of rows.
     figures: Vec<Option<u64>>,
 }
 
@@ -148,9 +149,10 @@ pub struct Screen {
     usage: Usage,
     /// The number of cells that each data row must have.
     width: usize,
-    /// Columns up to the last one that has a heading or is read. A value beyond them has slipped out of its column.
+    /// The number of columns up to the last one that has a heading or is imported. A value further right has slipped
+    /// out of its column.
     labelled: usize,
-    /// Columns of numbers only. A total may add them up instead of counting rows.
+    /// Whether each column contains only numbers. A totals row may add up such a column instead of counting rows.
     numeric: Vec<bool>,
     unread: Vec<UnreadColumnScan>,
     totals: Totals,
@@ -160,7 +162,7 @@ pub struct Screen {
 }
 
 impl Screen {
-    /// Prepares to screen the rows of `table`, whose `heading` has just been read.
+    /// Prepares to classify and check the rows of `table`, whose `heading` has just been read.
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading ahead fails.
@@ -360,7 +362,8 @@ fn first_total_cell(row: &Row<'_>) -> Option<usize> {
     (0..row.width()).find(|place| is_total(&row.text(*place)))
 }
 
-/// Finds the count in `Всего: 5`, `Всего избирателей 1 200` or `2 участка`, but not in `Итого по округу № 2`.
+/// Finds the number of rows that a totals label states, as in `Всего: 5`, `Всего избирателей 1 200` or `2 участка`. The
+/// number in `Итого по округу № 2` identifies a constituency, and is ignored.
 fn count_in(text: &str) -> Option<u64> {
     let text = match text.rsplit_once([':', '—', '–', '=']) {
         Some((_, after)) => after,

@@ -41,7 +41,8 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Returns the marks with which to read a cell of this kind, in a column whose text cells have `marks`.
+    /// Returns the decimal and thousands separators for reading a cell of this kind, in a column whose text cells use
+    /// `marks`.
     #[must_use]
     pub const fn marks(self, marks: Marks) -> Marks {
         if matches!(self, Self::Number) { Marks::NUMERIC_CELL } else { marks }
@@ -57,7 +58,7 @@ pub struct Row<'a> {
     pub lines: u64,
     /// Whether the row was too long to read, in which case it has no cells.
     pub too_long: bool,
-    /// All cells, one after another.
+    /// The bytes of all the row's cells, concatenated.
     pub(super) bytes: &'a [u8],
     /// Where each cell ends in `bytes`.
     pub(super) ends: &'a [usize],
@@ -74,7 +75,7 @@ impl<'a> Row<'a> {
         self.ends.len()
     }
 
-    /// All cells' bytes, one after another.
+    /// Returns the bytes of all the row's cells, concatenated.
     #[must_use]
     pub const fn bytes(&self) -> &'a [u8] {
         self.bytes
@@ -176,7 +177,7 @@ impl<'a> Row<'a> {
     }
 }
 
-/// A copy of a row that outlives the reading of the next one.
+/// An owned copy of a row, which stays valid after the next row has been read.
 #[derive(Debug)]
 pub struct OwnedRow {
     line: u64,
@@ -225,7 +226,7 @@ enum RowSource<R> {
     Workbook(Box<Grid>),
 }
 
-/// Rows at which spreadsheets cut off a longer file: before Excel 2007, and since.
+/// The row counts at which spreadsheets cut off a longer file: the limit before Excel 2007, and the current one.
 const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
 /// The limit on the memory used for reading ahead.
 const AHEAD_BYTES_MAX: usize = 1 << 20;

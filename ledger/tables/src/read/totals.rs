@@ -3,12 +3,14 @@
 //! A total may cover any run of rows that starts or ends at another total or subheading, or the whole table. So the
 //! running sums are saved at each of those positions, and a run is the difference between two of them.
 
-/// The maximum number of running sums saved across all positions. Totals beyond that are not checked.
+/// The maximum number of running sums that are saved for checking a table's totals rows. Totals rows beyond this limit
+/// are not checked.
 const FIGURES_SAVED_MAX: usize = 4_000_000;
-/// The maximum number of neighbouring positions with equal sums that are tried for one total.
+/// When one totals row is checked, at most this many neighbouring totals rows or subheadings with equal running sums
+/// are tried.
 const TIES_MAX: usize = 64;
 
-/// The place of a total or a subheading among the rows.
+/// The position of a totals row or a subheading among a table's rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Position(usize);
 
@@ -55,7 +57,7 @@ impl Totals {
         }
     }
 
-    /// Adds a data row that appeared at `position` and was at first suspected to be a total.
+    /// Adds a data row that appeared at `position` and was at first suspected to be a totals row.
     pub fn insert(&mut self, position: Position, figures: &[Option<u64>]) {
         self.add(figures);
         self.saved.iter_mut().skip(position.0 + 1).for_each(|later| later.add(figures));
@@ -67,7 +69,7 @@ impl Totals {
         self.current.rows
     }
 
-    /// Records that a total or a subheading follows the rows added so far.
+    /// Records that a totals row or a subheading follows the rows added so far.
     pub fn mark(&mut self) -> Position {
         let position = Position(self.saved.len());
         if self.saved.len() * self.current.sums.len().max(16) < FIGURES_SAVED_MAX {
@@ -76,7 +78,8 @@ impl Totals {
         position
     }
 
-    /// Returns whether the total at `position` agrees with its rows, or `None` if nothing can be compared.
+    /// Returns whether the totals row at `position` agrees with the rows that it covers, or `None` if nothing can be
+    /// compared.
     ///
     /// Call this after the last row, because a total may precede its rows.
     #[must_use]

@@ -16,7 +16,7 @@ const ROWS_SEARCHED_MAX: usize = 50;
 #[derive(Clone, Copy)]
 struct StationRow {
     line: u64,
-    /// The last column that describes the rows instead of holding figures.
+    /// The last column that holds row labels rather than figures.
     label_column: usize,
 }
 
@@ -97,7 +97,8 @@ impl<R: Read> Table<R> {
     }
 }
 
-/// Recognises a row of stations, and returns whether they are named as such (`УИК № 5`) or only numbered.
+/// Recognises a heading row with one station per column. Also returns whether the cells are labelled as stations
+/// (`УИК № 5`) rather than bare numbers.
 fn station_row(row: &Row<'_>) -> Option<(StationRow, bool)> {
     let number = |place: usize| Marks::default().read_as(Noun::Station, &row.text(place)).ok();
     let first = (1..row.width()).find(|place| number(*place).is_some() || is_total(&row.text(*place)))?;

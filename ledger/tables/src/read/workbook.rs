@@ -18,10 +18,10 @@ use zip::ZipArchive;
 
 /// The maximum size of a workbook file.
 pub const BOOK_BYTES_MAX: u64 = 64 << 20;
-/// The maximum number of XML tags in a part such as the shared strings or styles. Each takes a few bytes in the file
-/// but about thirty in memory.
+/// The maximum number of XML tags in one file inside a workbook, such as the shared strings or styles. Each takes a few
+/// bytes in the file but about thirty in memory.
 const MARKS_MAX: u64 = 16_000_000;
-/// The maximum number of sheets to search for the one that has cells.
+/// The maximum number of sheets that are searched for the one that contains data.
 const SHEETS_MAX: usize = 64;
 
 pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
@@ -193,7 +193,7 @@ fn read_only_filled_sheet(
     if filled.len() > 1 { Err(TableError::Sheets { names: listed(&filled) }) } else { Ok(found.unwrap_or_default()) }
 }
 
-/// Copies each part's modification time from the archive's directory to the part's own header.
+/// Copies each file's modification time from the ZIP archive's central directory to the file's own header.
 ///
 /// Some report generators write two different times. Spreadsheets accept that, but the `zip` crate does not.
 fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
@@ -211,7 +211,8 @@ fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
     Ok(())
 }
 
-/// Unpacks all parts without keeping them, and rejects an archive that is too large, encrypted or a text document.
+/// Unpacks all files in a workbook's ZIP archive without keeping them, and rejects an archive that is too large,
+/// encrypted or a text document.
 fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
     // Check the declared size first because that is free. It may understate the real size, which is measured below.
     if parts.decompressed_size().is_some_and(|size| size > u128::from(UNPACKED_BYTES_MAX)) {

@@ -53,7 +53,7 @@ pub struct Column {
     programs: bool,
 }
 
-/// The groups of columns, in the order in which formats for people show them.
+/// The groups of columns, in the order in which human-readable formats show them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum ColumnGroup {
     Names,
@@ -76,7 +76,7 @@ pub enum Cell {
     Share(u32),
     /// Yes or no.
     Flag(bool),
-    /// A time, ms UTC. Formats for people show it in Bishkek time.
+    /// A time in Unix milliseconds. Human-readable formats show it in Bishkek time.
     Time(u64),
 }
 
@@ -153,7 +153,8 @@ impl Table {
         }
     }
 
-    /// Returns the columns shown to people, each with its index, ordered with names first and proofs last.
+    /// Returns the columns of the human-readable formats, each with its index. Identifying columns come first, and
+    /// columns that prove the row's source come last.
     fn for_people(&self) -> Vec<(usize, &Column)> {
         let mut columns: Vec<_> = self.columns.iter().enumerate().filter(|(_, column)| column.people).collect();
         columns.sort_by_key(|(_, column)| column.group);
@@ -167,14 +168,14 @@ impl Column {
         Self { key: Cow::Borrowed(key), ..Self::from(title.into()) }
     }
 
-    /// Marks the column as identifying the row's subject. Formats for people show it first.
+    /// Marks the column as identifying the row's subject. Human-readable formats show it first.
     #[must_use]
     pub fn name(self) -> Self {
         Self { group: ColumnGroup::Names, ..self }
     }
 
-    /// Marks the column as proof of the row's source, such as an id, a root or an entry number. Formats for people show
-    /// it last.
+    /// Marks the column as proof of the row's source, such as an id, a root or an entry number. Human-readable formats
+    /// show it last.
     #[must_use]
     pub fn proof(self) -> Self {
         Self { group: ColumnGroup::Proofs, ..self }
@@ -206,7 +207,7 @@ impl From<&str> for Column {
 }
 
 impl Form {
-    /// Returns the format for a file extension, ignoring case. `csv` selects the CSV format for people.
+    /// Returns the format for a file extension, ignoring case. `csv` selects the human-readable CSV format.
     #[must_use]
     pub fn of_ending(ending: &str) -> Option<Self> {
         let is = |known: &str| ending.eq_ignore_ascii_case(known);

@@ -116,7 +116,7 @@ fn write_archive(table: &Table, rows: impl Iterator<Item = Vec<Cell>>) -> io::Re
     Ok(archive.finish()?.into_inner())
 }
 
-/// The parts that are the same in every workbook, with their paths.
+/// Returns the XML files that are the same in every workbook, with their paths in the ZIP archive.
 fn fixed_parts() -> [(&'static str, String); 4] {
     let part =
         |path: &str, kind: &str| format!(r#"<Override PartName="/xl/{path}.xml" ContentType="{MEDIA}.{kind}+xml"/>"#);

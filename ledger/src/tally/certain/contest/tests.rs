@@ -36,7 +36,7 @@ fn positions(named: &[ElectedCandidate]) -> BTreeSet<u32> {
     named.iter().map(|one| one.position).collect()
 }
 
-/// The result of exact counts.
+/// The outcome of a contest whose counts are known exactly.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Exact {
     Failed { cancelled: bool, against_all: bool },
@@ -44,7 +44,8 @@ enum Exact {
     SecondRound(BTreeSet<u32>),
 }
 
-/// Goes down the ranking and seats everybody who has votes and for whom there is room.
+/// Goes down the ranking and elects each candidate who has votes, as long as a seat is free and the limit per sex
+/// allows it.
 fn seat_in_turn(rules: &BoundedContest<'_>, counts: &[u64], order: &[u32], seats: u32, limit: u32) -> BTreeSet<u32> {
     let sex = |position: u32| rules.candidates[position as usize - 1].sex;
     let mut ranking: Vec<u32> = order.iter().copied().filter(|one| !rules.without_seat.contains(one)).collect();
