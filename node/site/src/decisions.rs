@@ -11,7 +11,8 @@ use super::stale_pages::is_late;
 use super::{Response, Scene, find, lists, tables, words};
 use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 
-/// How many of the newest acts and cases a page shows. The API lists all of them.
+/// How many of the newest legal acts, and of the newest complaint and incident cases, a page shows. The API lists all
+/// of them.
 const PAGE: usize = 200;
 
 /// `GET /{lang}/acts`.
@@ -47,14 +48,15 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("acts", title, main).answer(&scene)
 }
 
-/// Renders the acts and cases about a station, its units or its constituency. Empty if there are none.
+/// Renders the legal acts and cases (such as complaints) about a station, its units or its constituency. Empty if there
+/// are none.
 pub(super) fn for_station(scene: &Scene, station: u32, constituency: u32) -> Markup {
     for_subject(scene, |about| {
         about.station == Some(station) || (about.constituency == Some(constituency) && constituency != 0)
     })
 }
 
-/// Renders the acts, cases and tables about a constituency and its stations.
+/// Renders the legal acts, cases (such as complaints) and summary tables about a constituency and its stations.
 pub(super) fn for_constituency(scene: &Scene, number: u32) -> Markup {
     let within = |station| scene.definition.shown_constituency(station) == number;
     let its = |table: &&TableView| table.constituency == Some(number);
@@ -130,7 +132,7 @@ pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
     }
 }
 
-/// Renders an act's effect on its record page. Empty for other kinds of record.
+/// Renders a legal act's effect for the page that shows its record. Empty for other kinds of record.
 pub(super) fn record_effect(scene: &Scene, leaf: u64) -> Markup {
     let act = scene.view().decisions.acts.iter().find(|act| act.leaf == leaf);
     html! { @if act.is_some() { h2 { (scene.t(words::DECIDES)) } (acts(scene, act.into_iter())) } }
@@ -206,7 +208,7 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
     }
 }
 
-/// Joins the names of an act's candidates, in the act's order.
+/// Joins the names of the candidates that a legal act affects, in the order in which it lists them.
 fn names(scene: &Scene, act: &ActView) -> String {
     let constituency = act.about.constituency.and_then(|number| scene.definition.constituency(number));
     let name = |position: &u32| {

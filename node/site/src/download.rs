@@ -10,14 +10,14 @@ use tamga_tables::write::Form;
 
 use crate::{Lang, Site, tables};
 
-/// Identifies the content of a table file, apart from the size of the ledger.
+/// Identifies a downloadable table file by everything that determines its content except the ledger size.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TableFile {
     pub(crate) name: &'static str,
     pub(crate) form: Form,
     lang: Lang,
-    /// The number of definition parts read so far. Tables take their names from the definition, which a node reads in
-    /// the background.
+    /// The number of definition records read so far. Tables take place and candidate names from the definition, which a
+    /// node reads in the background.
     definition_parts: usize,
 }
 
@@ -31,7 +31,7 @@ impl TableFile {
         Some(Self { name, form: Form::of_ending(ending)?, lang, definition_parts })
     }
 
-    /// Returns the table's entity tag at a size of the ledger, without building the table.
+    /// Returns the table's HTTP ETag for a given ledger size, without building the table.
     #[must_use]
     pub fn tag(&self, size: u64) -> String {
         let Self { name, form, lang, definition_parts } = self;

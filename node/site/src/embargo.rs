@@ -9,7 +9,7 @@ use super::frame::PageContent;
 use super::{Response, Scene, find, words};
 use crate::view::{NoticeView, Supplement};
 
-/// Returns when the last embargo ends. Totals of hidden cells always wait for it.
+/// Returns when the last embargo ends. The totals of hidden cells are never published before then.
 fn last_end_ms(scene: &Scene) -> u64 {
     scene.supplement.last_embargo_ms.unwrap_or_else(|| scene.site.core.trust().election().embargo_ms)
 }
@@ -23,7 +23,7 @@ pub(super) fn applies_to(scene: &Scene, unit: UnitId) -> bool {
     scene.published.sequenced_ms < unit_end_ms(scene, unit)
 }
 
-/// Returns whether counts appear as each station closes.
+/// Returns whether the embargo ends separately for each station, so that counts appear as stations close.
 pub(super) fn is_per_station(scene: &Scene) -> bool {
     scene.definition.choices().embargo == EmbargoRule::OwnStation
 }
@@ -47,7 +47,7 @@ pub(super) fn for_election(scene: &Scene) -> Markup {
     }
 }
 
-/// Renders when a unit's embargo ends. It is empty once it has ended.
+/// Renders the time at which a unit's embargo ends, or nothing if it has already ended.
 pub(super) fn for_unit(scene: &Scene, unit: UnitId) -> Markup {
     until(scene, unit_end_ms(scene, unit))
 }
@@ -68,8 +68,8 @@ pub(super) fn find_notice<'a>(supplement: &'a Supplement, code: &str) -> Option<
     units.find_map(|details| Some((details.unit, details.notices.iter().find(|notice| notice.code == code)?)))
 }
 
-/// Renders links to the protocols that a unit has announced and not yet published. A mirror finds their pages by these
-/// links.
+/// Renders links to the protocols that a unit has announced but not yet published. A mirror's crawler follows these
+/// links to find their pages.
 pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
     let size = scene.published.checkpoint.size.get();
     let is_pending =
@@ -85,7 +85,8 @@ pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
     }
 }
 
-/// Renders the page that the QR code of an announced protocol leads to until that protocol is published.
+/// Renders the placeholder page that a protocol's QR code leads to while the protocol is announced but not yet
+/// published.
 pub(super) fn notice_page(scene: &Scene, unit: UnitId, notice: &NoticeView) -> Response {
     let station = unit.station;
     let time = scene.lang.clock_text(unit_end_ms(scene, unit));

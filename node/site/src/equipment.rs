@@ -10,7 +10,7 @@ use super::{Response, Scene, encoded, find, lists, words};
 use crate::record_index;
 use crate::view::{PieceView, UnitView};
 
-/// Maximum number of events on a page. The rest are available through the API.
+/// The maximum number of events shown on an equipment item's page. The rest are available through the API.
 const PAGE: usize = 100;
 
 /// `GET /{lang}/equipment/{serial}`.
@@ -89,7 +89,7 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// Renders one item as a list, because a six-column table is too wide for a phone.
+/// Renders one equipment item as a list, because a six-column table is too wide for a phone.
 fn card(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         dl {
@@ -173,7 +173,8 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
     }
 }
 
-/// Renders whether an item is ready, with the number of failed checks. Lost and retired items show a dash.
+/// Renders whether an equipment item is ready for use, with the number of failed checks. Lost and retired items show a
+/// dash.
 fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         @if matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) { "–" }
@@ -192,7 +193,7 @@ fn is_unchecked(piece: &PieceView) -> bool {
     piece.missing.len() == CHECKS.len()
 }
 
-/// Renders the names of the failed checks.
+/// Renders the names of the readiness checks that an equipment item has failed.
 fn failed_checks(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         @if !piece.ready && !is_unchecked(piece) && !matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) {

@@ -35,8 +35,8 @@ pub use crate::compat::files::*;
 const FILES_MAX: usize = 40_000;
 /// The sections that a mirror omits because they need a server, by the first path segment after the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
-/// Sections that are also written for past moments, along with all tables except the large one of stations. Links to
-/// other pages lead to their current version.
+/// The site sections that a mirror also writes for saved past states, along with all tables except the large stations
+/// table. Links to other pages lead to their current version.
 const PAST_SECTIONS: [&str; 4] = ["", "results", "constituencies", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
@@ -56,17 +56,19 @@ const STATIC_API_PATHS: [&str; 13] = [
     "/admitted/tile/{path}",
 ];
 
-/// Returns whether this site serves an API path. A node serves all of them, a mirror only those above.
+/// Returns whether this site serves an API path. A node serves all paths, and a mirror only `STATIC_API_PATHS`.
 pub(super) fn has_answer(site: &Site, address: &str) -> bool {
     !site.is_mirror || STATIC_API_PATHS.contains(&address)
 }
 
-/// Returns whether a page (given by its path after the language) exists for past moments. On a node all do.
+/// Returns whether a page can be shown for saved past states, which is always true on a node. `path` is the part of the
+/// URL path after the language prefix.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
 
-/// Returns a record's path after the language. In a mirror, this is the page that reads it from the tiles.
+/// Returns the path of a record's page, without the language prefix. In a mirror, this is the page that reads the
+/// record from the ledger's static files.
 pub(super) fn record(site: &Site, leaf: u64) -> String {
     if site.is_mirror { format!("verify#{leaf}") } else { format!("records/{leaf}") }
 }
@@ -206,14 +208,14 @@ fn write<E>(
     Ok(())
 }
 
-/// Returns the official hours of the last 24 hours as they appear in URLs, such as `21-00`.
+/// Returns the official turnout reporting times in the last 24 hours, as they appear in URLs, such as `21-00`.
 fn hours(latest: &PublishedState) -> Vec<String> {
     let now_ms = latest.sequenced_ms;
     let hours = latest.view.turnout.hours.iter().filter(|hour| (hour.at_ms..hour.at_ms + DAY_MS).contains(&now_ms));
     hours.map(|hour| clock(hour.at_ms)).collect()
 }
 
-/// Returns a digest of the data that tables are built from.
+/// Returns a digest of the data that the downloadable tables are built from.
 fn figures(latest: &PublishedState, supplement: &Supplement) -> String {
     let view = &latest.view;
     // The table of stations also includes protocols that are not part of any result.
@@ -253,7 +255,7 @@ pub(super) fn resolve(address: &str, own: &str) -> Option<(Page, Request)> {
     Some((page, Request { lang, segments, query, own: own.to_owned() }))
 }
 
-/// The state of the crawl.
+/// The state of the crawl that follows the site's links to find the pages for a mirror.
 struct Crawler {
     written: FileDigests,
     /// URLs that have been written or are queued.
@@ -380,7 +382,7 @@ pub fn at_node(address: &str) -> Option<String> {
     (found != address).then_some(found)
 }
 
-/// Strips a page's time and checkpoint, including the share text that mentions them.
+/// Removes the time and checkpoint from a rendered page, including the text for sharing that mentions them.
 fn strip_timestamps(page: &str) -> String {
     let mut page = page.to_owned();
     for (start, end) in [

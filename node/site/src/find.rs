@@ -14,9 +14,9 @@ use super::lang::Lang;
 use super::names::{has_number, normalise_for_search, transliterate};
 use super::{Scene, Site, constituency, is_single_office, paper, territories, words};
 
-/// Queries are truncated to this many characters.
+/// Search queries are truncated to this many characters.
 const LETTERS_MAX: usize = 200;
-/// Maximum number of results of each kind.
+/// The maximum number of search results shown in each category.
 const SHOWN_MAX: usize = 30;
 
 /// Renders the search field, pre-filled with `asked`.
@@ -211,7 +211,7 @@ fn station_terms() -> String {
     Lang::ALL.map(|lang| lang.phrase(words::STATION)).join(" ")
 }
 
-/// Returns whether any name contains the query exactly, ignoring case.
+/// Returns whether any of `names` contains the search query as typed, ignoring case.
 fn is_spelled(asked: &str, names: &[&str]) -> bool {
     let asked = asked.to_lowercase();
     names.iter().any(|name| name.to_lowercase().contains(&asked))

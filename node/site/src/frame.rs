@@ -13,7 +13,7 @@ use super::{Scene, Site, check, encoded, files, has_rules_4, is_single_office, w
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                       form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
-/// The policy for verification pages, which connect to the nodes that the reader specifies.
+/// The Content Security Policy for verification pages, which connect to the nodes that the reader specifies.
 const VERIFIER_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; \
                              form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 /// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
@@ -40,7 +40,7 @@ pub(super) struct PageContent<'a> {
     path: &'a str,
     title: &'a str,
     main: Markup,
-    /// A one-line summary for sharing.
+    /// A one-line summary of the page, used when it is shared.
     about: Option<String>,
     json: Option<&'a str>,
     scripts: &'a [Asset],
@@ -48,7 +48,7 @@ pub(super) struct PageContent<'a> {
 }
 
 impl<'a> PageContent<'a> {
-    /// Creates a page from its path after the language, its heading and its content.
+    /// Creates a page from its path (without the language prefix), its heading and its content.
     pub(super) const fn new(path: &'a str, title: &'a str, main: Markup) -> Self {
         Self { path, title, main, about: None, json: None, scripts: &[], status: StatusCode::OK }
     }
@@ -58,17 +58,17 @@ impl<'a> PageContent<'a> {
         Self { about: Some(about), ..self }
     }
 
-    /// Sets the URL of the same data as JSON.
+    /// Sets the URL at which the page's data is available as JSON.
     pub(super) fn json(self, address: &'a str) -> Self {
         Self { json: Some(address), ..self }
     }
 
-    /// Adds scripts besides the live-update script.
+    /// Sets the scripts that the page loads in addition to the live-update script.
     pub(super) fn scripts(self, scripts: &'a [Asset]) -> Self {
         Self { scripts, ..self }
     }
 
-    /// Sets the status to 404, for a page that explains what to do about it.
+    /// Sets the HTTP status to 404. Use this for a page that tells the reader what to do about a missing item.
     pub(super) fn missing(self) -> Self {
         Self { status: StatusCode::NOT_FOUND, ..self }
     }
@@ -110,7 +110,7 @@ impl<'a> PageContent<'a> {
     }
 }
 
-/// Renders the share text, with figures, time and URL, and a permanent link whose figures will not change.
+/// Renders the text for sharing a page, with figures, time and URL, and a permanent link whose figures will not change.
 fn share(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
     let lang = scene.lang;
     let own = check::own_address(scene);
@@ -138,7 +138,7 @@ fn html_response(lang: Lang, whole: String) -> Response {
     respond(fields, whole)
 }
 
-/// Renders an error page, which has no checkpoint.
+/// Renders an error page. Unlike other pages, it shows no checkpoint.
 fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, text: Phrase) -> Response {
     let main = html! {
         h1 { (lang.phrase(title)) }
@@ -183,7 +183,7 @@ pub fn lost(site: &Arc<Site>, lang: Lang) -> Response {
     error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
-/// Returns the 404 page for a past moment whose figures were not saved.
+/// Returns the 404 page for a past time whose figures were not saved.
 pub fn not_kept(site: &Arc<Site>, lang: Lang) -> Response {
     error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_KEPT, words::NOT_KEPT_TEXT)
 }
@@ -213,7 +213,7 @@ struct PageLayout<'a> {
     path: &'a str,
     title: &'a str,
     about: Option<&'a str>,
-    /// Time of the newest entry.
+    /// The time of the newest ledger entry that the page reflects.
     time_ms: Option<u64>,
 }
 

@@ -6,7 +6,7 @@
 //! get no special treatment.
 
 const SOFT_HYPHEN: char = '\u{ad}';
-/// Shorter words fit without hyphenation.
+/// The minimum length of a word that gets soft hyphens. Shorter words fit without them.
 const LETTERS_MIN: usize = 7;
 
 /// Returns the text with soft hyphens inserted into its long words.

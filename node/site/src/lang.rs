@@ -142,7 +142,7 @@ impl Lang {
         share(part, whole).map_or_else(|_| "–".to_owned(), |hundredths| self.hundredths(hundredths))
     }
 
-    /// Formats coverage as `12 / 40`.
+    /// Formats how many of the expected places have reported, as in `12 / 40`.
     pub(super) fn coverage(self, coverage: Coverage) -> String {
         format!("{}\u{a0}/\u{a0}{}", self.number(coverage.n.into()), self.number(coverage.of.into()))
     }
@@ -176,7 +176,7 @@ impl Lang {
     }
 }
 
-/// Parses a quality value into thousandths, so `0.8` becomes 800.
+/// Parses an `Accept-Language` quality value into thousandths, so `0.8` becomes 800.
 fn thousandths(quality: &str) -> Option<u32> {
     let (whole, part) = quality.trim().split_once('.').unwrap_or((quality.trim(), ""));
     let whole: u32 = whole.parse().ok().filter(|whole| *whole <= 1)?;

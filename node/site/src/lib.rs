@@ -179,25 +179,25 @@ pub fn pages() -> impl Iterator<Item = (&'static str, Page)> {
 /// A published checkpoint and the public figures at its size.
 #[derive(Debug, Clone)]
 pub struct PublishedState {
-    /// The signed note with all cosignatures known.
+    /// The checkpoint's signed text, with all known cosignatures.
     pub note: String,
     /// The parsed checkpoint.
     pub checkpoint: Checkpoint,
-    /// Organisations that cosigned.
+    /// The organisations that cosigned the checkpoint.
     pub organisations: Vec<String>,
-    /// The cosigners, in the policy's order.
+    /// The checkpoint's cosigners, in the order in which the trust policy lists them.
     pub cosigners: Vec<Cosigner>,
-    /// When this node published it, in Unix milliseconds by the node's clock.
+    /// When this node published the checkpoint, in Unix milliseconds by the node's clock.
     pub published_ms: u64,
-    /// The sequenced time of the last entry that it covers, in Unix milliseconds.
+    /// The ledger time of the last entry that the checkpoint covers, in Unix milliseconds.
     pub sequenced_ms: u64,
     /// The public figures at exactly this checkpoint's size.
     pub view: Arc<View>,
 }
 
 impl PublishedState {
-    /// Builds the published form of a verified checkpoint. The publication time is set to the time of its last entry,
-    /// which is the best estimate available afterwards.
+    /// Builds the published state for a verified checkpoint. The publication time is set to the time of the
+    /// checkpoint's last entry, because the real time is no longer known.
     #[must_use]
     pub fn new(verified: &VerifiedCheckpoint, view: Arc<View>) -> Self {
         let cosigners = verified.cosignatures().iter().map(|cosignature| Cosigner {
@@ -222,31 +222,31 @@ impl PublishedState {
 pub struct Cosigner {
     /// The cosigner's name.
     pub name: String,
-    /// The organisation it counts for, if any.
+    /// The organisation that the cosignature counts for, if any.
     pub organisation: Option<String>,
-    /// When it signed, in Unix seconds by its own clock.
+    /// When the cosigner signed, in Unix seconds by its own clock.
     pub time_s: u64,
 }
 
-/// The identity of a checkpoint, which accompanies every figure.
+/// Identifies a checkpoint. It accompanies every published figure, to show where the figure comes from.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct CheckpointInfo {
     origin: String,
-    /// The number of entries that it covers.
+    /// The number of entries that the checkpoint covers.
     pub size: u64,
     sha256: Hash,
     blake3: Hash,
     sequenced: String,
-    /// The sequenced time of the last entry that it covers, in Unix milliseconds.
+    /// The ledger time of the last entry that the checkpoint covers, in Unix milliseconds.
     pub sequenced_ms: u64,
     published_ms: u64,
-    /// The earlier size at which the figures were computed, if computing them at this size failed.
+    /// The earlier ledger size that the figures come from, if computing them at the checkpoint's size failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     figures_size: Option<u64>,
 }
 
 impl CheckpointInfo {
-    /// Returns the identity of a published checkpoint.
+    /// Returns the details that identify a published checkpoint.
     #[must_use]
     pub fn new(published: &PublishedState) -> Self {
         let checkpoint = &published.checkpoint;
@@ -263,7 +263,7 @@ impl CheckpointInfo {
     }
 }
 
-/// The pages' access to the ledger. It is implemented by a node, and by a mirror's verified copy.
+/// The interface through which pages read the ledger. It is implemented by a node, and by a mirror's verified copy.
 pub trait Ledger: Debug + Send + Sync {
     /// Returns the trust configuration from the genesis record.
     fn trust(&self) -> &Trust;
@@ -273,14 +273,14 @@ pub trait Ledger: Debug + Send + Sync {
     fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>>;
     /// Returns a record's leaf index.
     fn lookup(&self, id: &RecordId) -> Option<LeafIndex>;
-    /// Whether the ledger has this checkpoint's roots at its size. Blocks.
+    /// Returns whether the ledger's root hashes at the checkpoint's size match the checkpoint. Blocks.
     fn has(&self, checkpoint: &Checkpoint) -> bool;
     /// Returns the encoded decisions that lead from the genesis record to the current policy, or nothing if they cannot
     /// be read. Blocks.
     fn history(&self) -> Vec<u8>;
     /// Returns the known nodes.
     fn nodes(&self) -> Vec<SeenNode>;
-    /// Whether the roll should be sealed by now and is not.
+    /// Returns whether the Roll seal is due but still missing.
     fn is_roll_due(&self) -> bool;
 }
 
@@ -289,13 +289,13 @@ pub trait Ledger: Debug + Send + Sync {
 pub struct SeenNode {
     /// The node's id.
     pub id: u32,
-    /// Its organisation.
+    /// The organisation that runs the node.
     pub organisation: String,
     /// Whether this is the node that serves the page.
     pub own: bool,
-    /// The number of entries that it has, if known.
+    /// The number of entries in the node's ledger, if known.
     pub size: Option<u64>,
-    /// The time since it was last heard from, in ms.
+    /// The time since the node was last heard from, in ms.
     pub heard_ms: Option<u64>,
 }
 
@@ -313,13 +313,13 @@ pub struct Site {
 }
 
 impl Site {
-    /// Returns the saved past state with this size. Blocks.
+    /// Returns the past state that was saved at this ledger size. Blocks.
     #[must_use]
     pub fn moment(&self, size: u64) -> Option<Arc<PublishedState>> {
         self.moments.read(size, &*self.core)
     }
 
-    /// Returns the supplement of a published view.
+    /// Returns the additional figures for a published state, such as certain results and territory totals.
     #[must_use]
     pub fn supplement(&self, published: &PublishedState) -> Arc<Supplement> {
         self.moments.supplements().get(&published.view)
@@ -333,7 +333,7 @@ pub struct Request {
     pub lang: Lang,
     /// The path parameters, by name.
     pub segments: Vec<(String, String)>,
-    /// Parameters of the query.
+    /// The URL's query parameters.
     pub query: Vec<(String, String)>,
     /// The site's origin as the reader sees it (`https://HOST`), so that commands on a page work when pasted.
     pub own: String,
@@ -359,19 +359,20 @@ pub struct Scene {
     own: String,
     /// The path parameters, by name.
     segments: Vec<(String, String)>,
-    /// Parameters of the query.
+    /// The URL's query parameters.
     query: Vec<(String, String)>,
-    /// The requested past moment, or `None` for the latest state.
+    /// The past time or ledger size that the `at` query parameter asks for, or `None` for the latest state.
     at: Option<String>,
-    /// Whether the lists had caught up with the newest checkpoint. If not, an item missing from them may still exist.
+    /// Whether the record index had caught up with the newest checkpoint. If not, an item missing from it may still
+    /// exist.
     has_read: bool,
 }
 
 impl Scene {
-    /// Prepares to render a page at the latest checkpoint, or at the moment that the query names. Blocks.
+    /// Prepares to render a page at the latest checkpoint, or at the saved past state that the query names. Blocks.
     ///
     /// # Errors
-    /// Returns an error page if that moment is not saved, or if the node has only just started reading its ledger.
+    /// Returns an error page if that state was not saved, or if the node has only just started reading its ledger.
     pub fn new(site: &Arc<Site>, latest: Arc<PublishedState>, request: Request) -> Result<Self, Box<Response>> {
         let at = request.parameter("at").map(str::to_owned);
         let Request { lang, segments, query, own } = request;
@@ -399,7 +400,8 @@ impl Scene {
         self.lang.phrase(word)
     }
 
-    /// Lets `say!` take a scene in place of a language.
+    /// Translates and formats a message in the page's language, so that `say!` accepts a `Scene` in place of a
+    /// language.
     fn format(&self, context: &str, english: &str, values: &[(&str, &dyn std::fmt::Display)]) -> String {
         self.lang.language().format(context, english, values)
     }
@@ -435,7 +437,7 @@ impl Scene {
         self.supplement.is_counted(self.view())
     }
 
-    /// Returns a constituency's display name. The only constituency of a single office has no number.
+    /// Returns a constituency's display name. In an election for a single office, the name has no constituency number.
     fn constituency_name(&self, constituency: &Constituency) -> String {
         self.lang.constituency_in(&self.definition, constituency)
     }
@@ -449,7 +451,7 @@ impl Scene {
         &self.published.view
     }
 
-    /// Returns a link within the site in this language. Links from a page about a past moment stay at that moment.
+    /// Returns a link within the site, in the page's language. If the page shows a past state, so does the link.
     fn link(&self, rest: &str) -> String {
         let own = format!("/{}/{rest}", self.lang.code());
         match &self.at {
@@ -458,8 +460,8 @@ impl Scene {
         }
     }
 
-    /// Renders a hidden field that keeps a form at the page's past moment, because submitting a form replaces the
-    /// query.
+    /// Renders a hidden form field that preserves the page's `at` parameter (the past state shown), because submitting
+    /// a form replaces the query string.
     fn same_moment(&self) -> Markup {
         html! { @if let Some(at) = &self.at { input type="hidden" name="at" value=(at); } }
     }

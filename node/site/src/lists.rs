@@ -13,16 +13,16 @@ use crate::record_index::{self, Line, Lists};
 
 /// The number of records per page.
 const PAGE: usize = 100;
-/// The kinds of records that decide about the election as a whole. Legal acts have their own list (`decisions`).
+/// The kinds of record that concern the election as a whole. Legal acts have their own list (`decisions`).
 const DECISIONS: [Kind; 3] = [Kind::Election, Kind::Governance, Kind::Seal];
 
-/// Returns the lines that the page's checkpoint covers. The lists themselves extend to the newest checkpoint.
+/// Returns the record summaries that the page's checkpoint covers. `lines` may extend to the newest checkpoint.
 pub(super) fn up_to<'a>(scene: &Scene, lines: &'a [Line]) -> &'a [Line] {
     let size = scene.published.checkpoint.size.get();
     lines.get(..lines.partition_point(|line| line.leaf < size)).unwrap_or_default()
 }
 
-/// Counts the records at the page's checkpoint, by record kind and flag or refusal code.
+/// Counts the flagged and refused records at the page's checkpoint, by record kind and by flag or refusal code.
 fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
     let mut found = BTreeMap::new();
     if scene.at.is_none() {
@@ -160,7 +160,7 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
     }
 }
 
-/// Renders a notice if the lists, which are built in the background, lag behind the page's checkpoint.
+/// Renders a notice if the record index, which is built in the background, lags behind the page's checkpoint.
 pub(super) fn lag_notice(scene: &Scene, covered: u64) -> Markup {
     html! {
         @if covered < scene.published.checkpoint.size.get() {
@@ -251,7 +251,7 @@ pub(super) const fn basis_word(basis: ProtocolBasis) -> Phrase {
     }
 }
 
-/// Returns the phrase for a protocol's basis within a sentence, such as "counted by hand".
+/// Returns a mid-sentence phrase for how a protocol's figures were obtained, such as "counted by hand".
 pub(super) const fn counted_word(basis: ProtocolBasis) -> Phrase {
     match basis {
         ProtocolBasis::Machine => words::COUNTED_MACHINE,

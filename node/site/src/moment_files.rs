@@ -27,17 +27,17 @@ use crate::{CheckpointInfo, Cosigner, PublishedState};
 const LAYOUT: u32 = 1;
 /// Maximum length of the header line.
 const HEAD_BYTES_MAX: usize = 4_096;
-/// The maximum size of a snapshot file. The next constant limits its decompressed state. A national election needs less
-/// than a tenth of this.
+/// The maximum size of a compressed snapshot file. A national election needs less than a tenth of this.
+/// `STATE_BYTES_MAX` limits the decompressed size.
 const FILE_BYTES_MAX: u64 = 32 << 20;
 const STATE_BYTES_MAX: u64 = 256 << 20;
 
 /// Storage for snapshots of published states.
 #[derive(Debug)]
 pub(super) enum MomentFiles {
-    /// A folder of files named by tree size.
+    /// A folder with one file per snapshot, named by its ledger size.
     Folder(Arc<dyn Disk>, PathBuf),
-    /// In memory, where snapshots share their unchanged parts.
+    /// Snapshots kept in memory, where they share their unchanged parts.
     Memory(Mutex<BTreeMap<u64, Arc<PublishedState>>>),
 }
 
@@ -66,7 +66,7 @@ impl Default for MomentFiles {
 }
 
 impl MomentFiles {
-    /// Lists the saved snapshots in ascending order of size, deleting unreadable files.
+    /// Lists the saved snapshots in ascending order of ledger size, deleting unreadable files.
     pub(super) fn open(&self) -> std::io::Result<Vec<CheckpointInfo>> {
         let Self::Folder(disk, folder) = self else { return Ok(Vec::new()) };
         disk.create_dir_all(folder)?;
@@ -118,7 +118,8 @@ impl MomentFiles {
         disk.replace(&folder.join(size.to_string()), &bytes)
     }
 
-    /// Loads the snapshot for `size`, if it exists and is intact, and registers its supplement. Blocks.
+    /// Loads the snapshot for ledger size `size`, if it exists and is intact, and registers its additional figures in
+    /// `supplements`. Blocks.
     pub(super) fn get(&self, size: u64, supplements: &Supplements) -> Option<Arc<PublishedState>> {
         let bytes = match self {
             Self::Folder(disk, folder) => disk.read(&folder.join(size.to_string()), FILE_BYTES_MAX).ok()?,

@@ -22,17 +22,18 @@ use crate::record_index::{Line, Lists};
 use crate::view::{ActView, Supplements};
 use crate::{CheckpointInfo, Ledger, PublishedState};
 
-/// The maximum number of moments on disk. The oldest are removed first.
+/// The maximum number of past states kept on disk. The oldest are removed first.
 const KEPT_MAX: usize = 256;
-/// The maximum number of moments when they are stored in memory.
+/// The maximum number of past states kept when they are stored in memory instead of on disk.
 pub const KEPT_IN_MEMORY_MAX: usize = 96;
-/// The number of moments loaded from disk that stay in memory, besides the current state. A page needs at most two.
+/// How many past states stay in memory after being loaded from disk, besides the current state. A page needs at most
+/// two.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
 /// The length of a day, in ms.
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// The store of saved moments.
+/// The store of saved past states ("moments"), such as the results as of 21:00.
 #[derive(Debug)]
 pub struct Moments {
     files: MomentFiles,
@@ -46,11 +47,12 @@ pub struct Moments {
 #[derive(Debug, Default)]
 struct MomentIndex {
     last: Option<Arc<PublishedState>>,
-    /// The saved moments, in ascending order of size.
+    /// A summary of each saved past state, in ascending order of ledger size.
     moments: Vec<CheckpointInfo>,
 }
 
-/// Counts the acts and seals that a checkpoint covers. These are the records that can change results abruptly.
+/// Counts the legal acts and stage seals that a checkpoint covers. These are the records that can change results
+/// abruptly.
 fn decisions(published: &PublishedState) -> u64 {
     let by_kind = &published.view.counts.by_kind;
     [Kind::LegalAct, Kind::Seal].iter().filter_map(|kind| by_kind.get(kind)).flatten().sum()
@@ -63,7 +65,7 @@ impl Default for Moments {
 }
 
 impl Moments {
-    /// Creates a store in `folder`, or in memory if there is none, as in simulations.
+    /// Creates a store of past states in `folder`, or in memory if `folder` is `None`, as in simulations.
     #[must_use]
     pub fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>) -> Self {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
@@ -76,20 +78,20 @@ impl Moments {
         }
     }
 
-    /// Shares the supplements of the [`Views`](crate::view::Views) that computes the published views. Without this,
-    /// pages lack certain results, territories and releases.
+    /// Sets the registry of additional figures, which must be the one used by the [`Views`](crate::view::Views) that
+    /// computes the published figures. Without this, pages lack certain results, territories and releases.
     #[must_use]
     pub fn with_supplements(self, supplements: Arc<Supplements>) -> Self {
         Self { supplements, ..self }
     }
 
-    /// Returns the supplements of the current state and of the moments in memory.
+    /// Returns the additional figures of the current state and of the past states in memory.
     #[must_use]
     pub fn supplements(&self) -> &Supplements {
         &self.supplements
     }
 
-    /// Finds the moments saved by earlier runs. Blocks.
+    /// Finds the past states saved by earlier runs. Blocks.
     pub fn open(&self) {
         match self.files.open() {
             Ok(found) => self.index.write().moments = found,
@@ -110,7 +112,7 @@ impl Moments {
         before.into_iter().chain(decided.then(|| Arc::clone(next))).collect()
     }
 
-    /// Saves a moment. Blocks.
+    /// Saves a published state so that it can be shown later. Blocks.
     pub fn keep(&self, published: &Arc<PublishedState>) {
         let size = published.checkpoint.size.get();
         if self.index.read().moments.iter().any(|moment| moment.size == size) {
@@ -131,15 +133,15 @@ impl Moments {
         }
     }
 
-    /// Sets the newest checkpoint, relative to which times of day are resolved.
+    /// Sets the newest checkpoint, which determines the day that a time such as `21:00` refers to.
     pub fn reach(&self, latest: &Arc<PublishedState>) {
         self.index.write().last = Some(Arc::clone(latest));
     }
 
-    /// Returns the size of the moment that `asked` names.
+    /// Returns the ledger size of the saved past state that `asked` names.
     ///
     /// `asked` is an exact size, a time like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`, meaning its
-    /// most recent occurrence. A time selects the latest moment that is not after it.
+    /// most recent occurrence. A time selects the latest saved state that is not after it.
     pub fn find(&self, asked: &str) -> Option<u64> {
         let index = self.index.read();
         let now = index.last.as_ref()?;
@@ -159,18 +161,20 @@ impl Moments {
         index.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
-    /// Returns the default starting moment for showing changes: the one at 21:00, or else the first one saved.
+    /// Returns the ledger size from which changes are shown by default: that of the state saved for 21:00, or else of
+    /// the oldest saved state.
     pub fn usual(&self) -> Option<u64> {
         self.find(SINCE).or_else(|| self.index.read().moments.first().map(|first| first.size))
     }
 
-    /// Returns the state of a moment if it is in memory.
+    /// Returns the past state saved at this ledger size, if it is in memory.
     pub fn loaded(&self, size: u64) -> Option<Arc<PublishedState>> {
         let latest = self.index.read().last.clone().filter(|latest| latest.checkpoint.size.get() == size);
         latest.or_else(|| self.open.lock().get(&size).cloned())
     }
 
-    /// Returns the state of a moment, if the ledger still has the same roots there. Loads one moment at a time. Blocks.
+    /// Returns the past state saved at this ledger size, if its root hashes still match the ledger. Only one state is
+    /// loaded at a time. Blocks.
     pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<PublishedState>> {
         if let Some(loaded) = self.loaded(size) {
             return Some(loaded);
@@ -188,7 +192,7 @@ impl Moments {
         Some(found)
     }
 
-    /// Returns all saved moments, in ascending order of size.
+    /// Returns a summary of each saved past state, in ascending order of ledger size.
     pub fn all(&self) -> Vec<CheckpointInfo> {
         self.index.read().moments.clone()
     }
@@ -212,11 +216,11 @@ const SINCE: &str = "21:00";
 
 /// The changes between two published checkpoints.
 pub struct Changes<'a> {
-    /// The legal acts recorded in between.
+    /// The legal acts recorded between the two checkpoints.
     pub acts: Vec<&'a ActView>,
-    /// Protocols that replace another one, and recounts.
+    /// The corrected protocols and recounts recorded between the two checkpoints.
     pub corrections: Vec<Line>,
-    /// The earlier and current result of each constituency whose counts, coverage or seats have changed.
+    /// The earlier and current result of each constituency whose counts, reporting progress or seats have changed.
     pub moved: Vec<(Option<&'a ConstituencyResult>, &'a ConstituencyResult)>,
 }
 

@@ -22,7 +22,8 @@ impl Lang {
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
     }
 
-    /// Like [`constituency`](Self::constituency), but a single office has no constituency to name.
+    /// Like [`constituency`](Self::constituency), but allows for a single-office election, which has no constituency to
+    /// name.
     pub(super) fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
         if super::is_single_office(definition) {
             return self.language().say("The whole election").to_owned();
@@ -76,7 +77,7 @@ const STATION_WORDS: &str = "уик ушк участок участогу уч�
 struct StationLabel<'a> {
     ky: &'a str,
     ru: &'a str,
-    /// The number and whatever follows it.
+    /// The end of the title, starting at the station number.
     rest: &'a str,
 }
 

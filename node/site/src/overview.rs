@@ -40,7 +40,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the race for one office: the outcome once it is known, and the candidates against the 50 % line.
+/// Renders an election for a single office: the outcome once it is known, and each candidate's share relative to the 50
+/// % mark.
 fn single_office(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section aria-labelledby="votes" {
@@ -105,7 +106,7 @@ fn heading(scene: &Scene) -> String {
     }
 }
 
-/// Describes how many protocols have been counted. A station has one for its hall and one for each mobile box.
+/// Describes how many protocols have been counted. A station has one for its polling room and one for each mobile box.
 pub(super) fn describe_coverage(scene: &Scene, coverage: Coverage) -> String {
     let n = scene.lang.number(coverage.n.into());
     let of = scene.lang.number(coverage.of.into());
@@ -293,7 +294,7 @@ fn turnout(scene: &Scene) -> Markup {
     }
 }
 
-/// Returns a sentence that says whom the definition's turnout counts.
+/// Returns a sentence that explains which voters the election's definition includes in turnout.
 pub(super) fn describe_turnout_base(scene: &Scene) -> &'static str {
     match scene.definition.choices().turnout_base {
         Base::ValidBallots => scene.say("Turnout counts the valid ballots in the protocols so far."),
@@ -303,8 +304,8 @@ pub(super) fn describe_turnout_base(scene: &Scene) -> &'static str {
     }
 }
 
-/// Renders the turnout in these constituencies, if the definition takes it from the protocols and not from
-/// identifications.
+/// Renders the turnout of the constituencies in `results`, if the definition takes turnout from the protocols instead
+/// of from identifications.
 pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup {
     let is_from_protocols = scene.definition.choices().turnout_base != Base::IdentifiedVoters;
     let voters: u64 = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
@@ -325,7 +326,7 @@ pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup 
     }
 }
 
-/// Counts the polling stations whose hall has opened. Mobile boxes go out the day before and do not count as stations.
+/// Counts the polling stations that have opened their premises. Mobile boxes, which go out the day before, are ignored.
 fn opened_stations(scene: &Scene) -> Coverage {
     let mut opened = Coverage::default();
     for hall in scene.view().units.iter().filter(|unit| !unit.unit.is_mobile()) {
@@ -335,12 +336,12 @@ fn opened_stations(scene: &Scene) -> Coverage {
     opened
 }
 
-/// Whether voting has begun in a hall or with a mobile box.
+/// Returns whether voting has begun at any polling station or mobile box.
 fn has_begun(scene: &Scene) -> bool {
     scene.view().units.iter().any(|unit| unit.status != UnitStatus::NotOpened)
 }
 
-/// Whether all stations have closed, with their mobile boxes.
+/// Returns whether all stations and their mobile boxes have closed.
 pub(super) fn have_all_closed(scene: &Scene) -> bool {
     let units = &scene.view().units;
     !units.is_empty() && units.iter().all(|unit| unit.status == UnitStatus::Closed)

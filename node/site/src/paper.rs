@@ -15,7 +15,7 @@ use super::frame::{PageContent, still_indexing};
 use super::{Scene, check, decisions, embargo, find, lists, station, unit_notes, with_security_headers, words};
 use crate::record_index::check_leaf;
 
-/// The number of characters in a code, excluding the hyphen.
+/// The number of characters in the short code printed on a protocol, excluding the hyphen.
 const CODE_LEN: usize = 10;
 
 /// Extracts a short code from typed, pasted or scanned text: the code itself, a URL that ends in it, or the text of a
@@ -51,12 +51,12 @@ pub(super) fn code_in(text: &str) -> Option<String> {
     (code.len() == CODE_LEN + 1).then_some(code)
 }
 
-/// Returns the leaf index of the protocol with this code.
+/// Returns the leaf index of the protocol with this short code.
 pub(super) fn find_leaf(scene: &Scene, code: &str) -> Option<u64> {
     scene.site.record_index.now().coded(code)
 }
 
-/// Returns whether a protocol with this code is published or announced.
+/// Returns whether a protocol with this short code has been published or announced.
 pub(super) fn is_known(scene: &Scene, code: &str) -> bool {
     find_leaf(scene, code).is_some() || embargo::find_notice(&scene.supplement, code).is_some()
 }
@@ -64,7 +64,7 @@ pub(super) fn is_known(scene: &Scene, code: &str) -> bool {
 /// A published protocol.
 struct PublishedProtocol {
     leaf: u64,
-    /// Its record's id.
+    /// The id of the protocol's record.
     id: String,
     unit: UnitId,
     protocol: Protocol,
@@ -85,12 +85,12 @@ fn read(scene: &Scene, code: &str) -> Option<PublishedProtocol> {
     })
 }
 
-/// One figure, with the ledger's value and the value typed from the paper, if any.
+/// One figure of a protocol, with the ledger's value and any value that the reader typed in from the paper copy.
 struct FigureRow {
-    /// The form field's name: `l` (line) or `c` (count), followed by a number.
+    /// The name of the HTML input: `l` (protocol line) or `c` (vote count), followed by a number.
     field: String,
     name: String,
-    /// The line's code, if this row is a line of the form.
+    /// The code of the protocol line that this row shows, or `None` for a vote count.
     code: Option<String>,
     value: u64,
     typed: Option<u64>,
@@ -126,7 +126,7 @@ fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
     counts.chain(found.protocol.lines.iter().filter(is_shown).enumerate().map(line)).collect()
 }
 
-/// `GET /{lang}/p/{code}`: the protocol, with a field beside each figure for the one on the paper.
+/// `GET /{lang}/p/{code}` shows a protocol, with an input beside each figure for comparing it with the paper copy.
 pub(super) fn page(scene: Scene) -> Response {
     let asked = scene.segment("code").to_owned();
     let found = code_in(&asked).and_then(|code| read(&scene, &code).map(|found| (code, found)));
@@ -244,7 +244,8 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
     }
 }
 
-/// Renders the page for a code that no published protocol has. A notice may have announced it.
+/// Renders the page for a short code that matches no published protocol. The protocol may only have been announced so
+/// far.
 fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
     if !scene.has_read {
         return still_indexing(&scene.site, scene.lang);
@@ -279,7 +280,8 @@ fn complaint(scene: &Scene, code: &str, station: u32) -> String {
     )
 }
 
-/// `GET /{lang}/p/{code}/copy.txt`: the comparison, and the command with which an observer records the copy.
+/// `GET /{lang}/p/{code}/copy.txt` compares a protocol with its paper copy, and gives the command with which an
+/// observer records that copy in the ledger.
 pub(super) fn copy(scene: Scene) -> Response {
     let asked = scene.segment("code").to_owned();
     let found = code_in(&asked).and_then(|code| read(&scene, &code).map(|found| (code, found)));

@@ -15,8 +15,8 @@ fn what_programs_could_ask_of_79e1e5b_is_still_there() {
     assert_still_documented(include_str!("../../../tests/compat/http-79e1e5b.json"));
 }
 
-/// Asserts that today's OpenAPI document has every route, parameter and field of an earlier one, with the same types.
-/// The `api` story checks that running nodes answer as documented.
+/// Asserts that the current OpenAPI document has every route, parameter and field of an earlier one, with the same
+/// types. The end-to-end `api` test checks that running nodes respond as documented.
 fn assert_still_documented(promised: &str) {
     let promised: Value = serde_json::from_str(promised).unwrap();
     let now: Value = serde_json::from_str(OPENAPI).unwrap();

@@ -33,7 +33,7 @@ pub(super) enum Outlook {
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
     pub(super) row: &'a ConstituencyResult,
-    /// The certain result, under rules version 4. It alone decides who is named.
+    /// The constituency's certain result, under rules version 4. If present, it alone decides who is shown as a winner.
     pub(super) certain: Option<&'a CertainResult>,
     /// Whether the figures are from the hand count rather than the preliminary machine count.
     pub(super) by_hand: bool,
@@ -47,8 +47,8 @@ pub(super) struct Race<'a> {
 }
 
 impl<'a> Race<'a> {
-    /// Evaluates a race. `same_sex_max` is the gender quota, or 0 for none. `majority` means that the seat needs more
-    /// than half of the votes.
+    /// Evaluates a constituency's result for display. `same_sex_max` is the gender quota, or 0 for none. `majority`
+    /// means that the seat needs more than half of the votes.
     pub(super) fn new(
         (same_sex_max, majority): (u32, bool),
         constituency: &'a Constituency,
@@ -125,7 +125,7 @@ impl<'a> Race<'a> {
         race
     }
 
-    /// Returns the count that the figures come from.
+    /// Returns the count, by hand or by machine, that the displayed figures come from.
     pub(super) const fn basis(&self) -> &BasisResult {
         if self.by_hand { &self.row.hand } else { &self.row.machine }
     }
@@ -157,7 +157,7 @@ impl<'a> Race<'a> {
         candidates.map(|one| scene.lang.candidate(one)).collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the number of decided seats.
+    /// Returns the number of seats whose winner is known.
     pub(super) fn decided(&self) -> u32 {
         if self.outlook == Outlook::Elected { self.first.len() as u32 } else { 0 }
     }
@@ -170,8 +170,8 @@ impl<'a> Race<'a> {
         self.constituency.candidates.iter().find(|candidate| candidate.position == position)
     }
 
-    /// Returns the local votes of annulled units, by ballot position. The acts in force have removed these from the
-    /// figures.
+    /// Returns the votes that annulled units counted for this constituency, by ballot position. Legal acts have removed
+    /// these votes from the totals.
     pub(super) fn taken_out(&self, view: &View) -> Vec<u64> {
         let mut sum = vec![0; self.constituency.candidates.len()];
         for id in &self.row.standing.annulled_units {
@@ -185,12 +185,14 @@ impl<'a> Race<'a> {
     }
 }
 
-/// Returns the votes at an index of the ballot, or `None` if nothing has been counted, which is not the same as zero.
+/// Returns the votes for the ballot choice at index `place`, or `None` if nothing has been counted, which is not the
+/// same as zero.
 pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
 }
 
-/// Returns what a certain result has settled, or `None` if it names nobody and the election may still succeed.
+/// Returns the outcome and the candidates that a certain result establishes, or `None` if it names nobody and the
+/// election may still succeed.
 fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandidate>)> {
     if !result.elected.is_empty() {
         Some((Outlook::Elected, result.elected.clone()))
@@ -207,7 +209,7 @@ pub(super) fn struck_positions(view: &View, constituency: u32) -> &[u32] {
     row.map_or(&[][..], |row| &row.standing.struck)
 }
 
-/// Returns the unit's protocol that would count, unless it is blocked.
+/// Returns a unit's hand or machine protocol in force, unless it is blocked.
 fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&ProtocolView> {
     view.unit(id)?.protocol(by_hand).filter(|protocol| !protocol.blocked)
 }
@@ -223,14 +225,14 @@ fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<ElectedCandidat
     elected.into_iter().filter(sure).collect()
 }
 
-/// Evaluates the race in every constituency, in order.
+/// Evaluates every constituency's result for display, in order.
 pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
     let rows = scene.view().results.constituencies.iter();
     rows.filter_map(|row| Some(evaluate_current(scene, scene.definition.constituency(row.constituency)?, row)))
         .collect()
 }
 
-/// Evaluates the race in one constituency, at the page's checkpoint.
+/// Evaluates one constituency's result for display, at the page's checkpoint.
 pub(super) fn evaluate_current<'a>(
     scene: &'a Scene,
     constituency: &'a Constituency,
@@ -239,7 +241,7 @@ pub(super) fn evaluate_current<'a>(
     evaluate(scene, &scene.supplement, constituency, row)
 }
 
-/// Evaluates the race in one constituency. `supplement` and `row` must belong to the same view.
+/// Evaluates one constituency's result for display. `supplement` and `row` must come from the same checkpoint.
 pub(super) fn evaluate<'a>(
     scene: &Scene,
     supplement: &'a Supplement,
@@ -279,7 +281,7 @@ pub(super) fn heading(scene: &Scene, race: &Race<'_>) -> &'static str {
     }
 }
 
-/// Summarises a race in one line: the heading, then each leading candidate's name and votes.
+/// Summarises a constituency's result in one line: the heading, then each leading candidate's name and votes.
 pub(super) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
     let one = |one: &ElectedCandidate| {
         let name = race.candidate(one.position).map(|candidate| scene.lang.candidate(candidate)).unwrap_or_default();
@@ -290,7 +292,8 @@ pub(super) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
     if names.is_empty() { format!("{heading}.") } else { format!("{heading}: {}.", names.join(", ")) }
 }
 
-/// Renders a race's card: the elected or leading candidates with their votes, and what is still missing.
+/// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
+/// undecided.
 pub(super) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         li.race id=(format!("c{}", race.constituency.number)) {
@@ -332,7 +335,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Describes who holds the seats, if acts have changed that since the count.
+/// Describes who holds the seats, if legal acts have changed that since the count.
 fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
@@ -351,7 +354,7 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// Returns one sentence for each thing that is still unknown, with the reason.
+/// Returns one sentence for each part of a constituency's result that is still unknown, with the reason.
 pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let lang = scene.lang;
     let row = race.row;

@@ -9,18 +9,19 @@ use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{Scene, constituency, words};
 
-/// The figures of one ranking.
+/// The figures for a table that ranks candidates by their votes.
 pub(super) struct RankingTable<'a> {
     pub(super) caption: &'a str,
     pub(super) constituency: &'a Constituency,
     /// Votes by ballot position, followed by "against all" and invalid ballots.
     pub(super) counts: &'a [u64],
     pub(super) shares: ShareColumn,
-    /// The race, if these are a whole constituency's figures. Only then are winners and the 50 % line marked.
+    /// The constituency's result, if the table covers a whole constituency. Only then are winners and the 50 % line
+    /// marked.
     pub(super) race: Option<&'a Race<'a>>,
 }
 
-/// Renders the ranking of a whole constituency.
+/// Renders a whole constituency's candidates, ranked by their votes.
 pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Markup {
     let ranking = RankingTable {
         caption: constituency::count_caption(scene, race.by_hand),

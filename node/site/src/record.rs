@@ -46,7 +46,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
 }
 
-/// The protocol that this one replaces, if it is published.
+/// Returns the published protocol with record id `id` and its leaf index, for comparison with a correction.
 fn earlier(scene: &Scene, id: &tamga_ledger::ids::RecordId) -> Option<(u64, Protocol)> {
     let leaf = scene.site.core.lookup(id)?;
     let leaf = check_leaf(leaf.get(), scene.published.checkpoint.size)?;
@@ -217,7 +217,8 @@ mod tests {
     use tamga_ledger::record::UnitId;
     use tamga_ledger::summary::paper_qr;
 
-    /// Rasterises the path's `Mx yhWvH…` rectangles. Returns the side length and whether each pixel is dark.
+    /// Rasterises the `Mx yhWvH…` rectangles of a QR code's SVG path. Returns the side length and whether each pixel is
+    /// dark.
     fn dark(svg: &str) -> (usize, Vec<bool>) {
         let side: usize = svg.split_once("width=\"").unwrap().1.split_once('"').unwrap().0.parse().unwrap();
         let path = svg.rsplit("d=\"").next().unwrap().split_once('"').unwrap().0;

@@ -7,13 +7,13 @@ use tamga_words::{results as sentences, say};
 use super::race::Race;
 use super::{Scene, words};
 
-/// A column of shares.
+/// A table column with each candidate's percentage of the vote.
 #[derive(Debug, Clone)]
 pub(super) struct ShareColumn {
     kind: BaseKind,
-    /// The value of the base.
+    /// The denominator of the percentages, such as the number of valid ballots.
     base: u64,
-    /// One share for each candidate, followed by "against all". Empty if the shares are withheld.
+    /// The vote share of each candidate, followed by "against all", in hundredths of a per cent. Empty if withheld.
     hundredths: Vec<u32>,
 }
 
@@ -22,7 +22,7 @@ impl ShareColumn {
         Self::from_parts(base.kind, base.value, shares)
     }
 
-    /// Returns the shares of a race's hand count or machine count.
+    /// Returns the vote shares in a constituency's hand count or machine count.
     pub(super) fn for_race(scene: &Scene, race: &Race<'_>, by_hand: bool) -> Self {
         let (kind, roll) = match race.certain {
             Some(result) if by_hand => return Self::new(result.base, &result.shares),
@@ -33,8 +33,8 @@ impl ShareColumn {
         Self::from_tally(race.row, by_hand, kind, roll)
     }
 
-    /// Computes the shares from a tally. `roll` is only used if the base is the roll. A scanner's count has no protocol
-    /// lines, so all ballots take the place of a line.
+    /// Computes vote shares from a constituency's tally. `roll` is only used if it is the denominator. A scanner's
+    /// count has no protocol lines, so where `kind` names a line, the total number of ballots is used instead.
     fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
         let basis = if by_hand { &row.hand } else { &row.machine };
         let valid = row.valid_of(basis);
@@ -55,17 +55,17 @@ impl ShareColumn {
         Self { kind, base, hundredths }
     }
 
-    /// Returns the share at an index of the ballot, in hundredths of a per cent.
+    /// Returns the vote share of the ballot choice at index `place`, in hundredths of a per cent.
     pub(super) fn get(&self, place: usize) -> Option<u32> {
         self.hundredths.get(place).copied()
     }
 
-    /// Formats the share at an index of the ballot, or a dash if there is none.
+    /// Formats the vote share of the ballot choice at index `place`, or a dash if there is none.
     pub(super) fn format(&self, scene: &Scene, place: usize) -> String {
         self.get(place).map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
     }
 
-    /// Returns the column's heading, which names the base.
+    /// Returns the column's heading, which says what the percentages are taken of.
     pub(super) fn heading(&self, scene: &Scene) -> &'static str {
         match self.kind {
             BaseKind::ValidBallots => scene.t(words::SHARE_OF_VALID),
@@ -76,20 +76,20 @@ impl ShareColumn {
         }
     }
 
-    /// Returns a sentence that defines the base and gives its value.
+    /// Returns a sentence that defines the denominator of the percentages and gives its value.
     pub(super) fn describe_base(&self, scene: &Scene) -> String {
         let base = sentences::base(self.kind.slug(), scene.lang.language());
         say!(scene, "Shares are based on {base} ({value}).", base, value = scene.lang.number(self.base))
     }
 
-    /// Returns a sentence that explains the 50 % line.
+    /// Returns a sentence that explains the 50 % line drawn across the candidates' bars.
     pub(super) fn describe_majority(&self, scene: &Scene) -> String {
         let needed = scene.lang.number(self.base / 2 + 1);
         say!(scene, "The line marks 50 %. Votes needed for a majority on this count: {needed}.", needed)
     }
 
-    /// Draws a share as a bar, optionally against the 50 % line. It is decorative, because the figure is shown next to
-    /// it.
+    /// Draws a vote share as a bar, optionally marking 50 %. The bar is decorative, because the figure is shown
+    /// next to it.
     pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Markup {
         html! {
             svg.share.majority[has_half_line] viewBox="0 0 10000 100" preserveAspectRatio="none" aria-hidden="true" {

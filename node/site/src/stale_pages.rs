@@ -13,8 +13,8 @@ use crate::record_index::Lists;
 use crate::view::{CaseView, Supplement, View};
 use crate::{PublishedState, Site};
 
-/// The URLs that were written and the state they show. This is only kept in memory, because another software version
-/// may render the same state differently.
+/// The URLs of the pages written to a mirror, and the state that they show. This is only kept in memory, because
+/// another software version may render the same state differently.
 #[derive(Debug)]
 pub(super) struct RenderedPages {
     pub(super) known: BTreeSet<String>,
@@ -22,7 +22,7 @@ pub(super) struct RenderedPages {
     pub(super) supplement: Arc<Supplement>,
 }
 
-/// The stations whose data has changed.
+/// The stations whose data has changed since a mirror's pages were last rendered.
 #[derive(Debug)]
 pub(super) struct ChangedStations {
     stations: BTreeSet<u32>,
@@ -87,7 +87,7 @@ impl ChangedStations {
     }
 }
 
-/// Returns whether a case is still open past its deadline, as of the given state.
+/// Returns whether a case, such as a complaint, is still open past its deadline at the checkpoint `at`.
 pub(super) fn is_late(case: &CaseView, at: &PublishedState) -> bool {
     case.open && (1..at.sequenced_ms).contains(&case.deadline_ms)
 }

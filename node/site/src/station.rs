@@ -201,7 +201,8 @@ fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
     format!("{}: {}.", constituency::count_caption(scene, by_hand), names.collect::<Vec<_>>().join(", "))
 }
 
-/// Returns the station's closing time and the acts in force that extend it. A mobile box has no opening hours.
+/// Returns the station's closing time and the legal acts in force that extend it. Acts about mobile boxes are ignored,
+/// because those have no opening hours.
 fn closing<'a>(scene: &'a Scene, station: &Station) -> (u64, Vec<&'a ActView>) {
     let is_longer = |act: &&ActView| {
         let is_hall = act.about.whole_unit().is_none_or(|unit| !unit.is_mobile());
@@ -284,8 +285,8 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-/// Ranks the candidates by their votes here, using the best available count, and returns whether that is the hand
-/// count. Struck-out candidates are omitted. Returns `None` if no counts are shown.
+/// Ranks the candidates by their votes in this unit, using the best available count, and returns whether that is the
+/// hand count. Struck-out candidates are omitted. Returns `None` if no counts are shown.
 fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<(bool, Vec<(&'a Candidate, u64)>)> {
     let shown = |protocol: &&ProtocolView| !protocol.counts.is_empty() && !protocol.blocked;
     let hand = unit.hand.as_ref().filter(shown);
@@ -441,7 +442,8 @@ fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// Renders each discrepancy with its two figures and any explanation, so that a blameless unit is not accused.
+/// Renders each discrepancy between a unit's report and the ledger, with both figures and any explanation, so that a
+/// blameless unit is not accused.
 fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     let lang = scene.lang;
     let unexplained = unit.discrepancies.iter().any(|one| !unit.explained.contains_key(&one.term));
@@ -476,15 +478,15 @@ fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// Finds the form that has exactly these lines.
+/// Finds the protocol form in the definition that has exactly these lines.
 pub(super) fn form_of<'a>(scene: &'a Scene, lines: &[LineValue]) -> Option<&'a Form> {
     let codes: BTreeSet<&str> = lines.iter().map(|line| line.code.as_str()).collect();
     let same = |form: &&Form| form.lines.iter().map(|line| line.code.as_str()).collect::<BTreeSet<_>>() == codes;
     scene.definition.forms().values().find(same)
 }
 
-/// Returns whether a line is withheld for secrecy. With too few ballots, the ledger holds neither the votes nor lines
-/// that reveal how ballots were marked, and stores 0 instead.
+/// Returns whether a protocol line is withheld for ballot secrecy. With too few ballots, the ledger holds neither the
+/// votes nor lines that reveal how ballots were marked, and stores 0 instead.
 pub(super) fn is_withheld(form: Option<&Form>, counts: &[u64], code: &str) -> bool {
     counts.is_empty() && form.is_some_and(|form| form.lines.iter().any(|line| line.code == code && line.discloses == 1))
 }

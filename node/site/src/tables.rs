@@ -18,14 +18,14 @@ use super::{
     Scene, certain, chart, check, constituency, decisions, files, find, lists, station, with_security_headers, words,
 };
 
-/// The maximum number of acts, and of protocols, in the feed.
+/// The maximum number of legal acts, and of protocols, in the Atom feed.
 const FEED_MAX: usize = 50;
 
 /// The names of the tables, as used in URLs.
 pub(super) const NAMES: [&str; 7] =
     ["candidates", "stations", "constituencies", "territories", "territory-votes", "turnout", "acts"];
 
-/// Returns whether the page of tables lists a table. It leaves out those that say nothing in this election.
+/// Returns whether the downloads page lists a table. Tables that do not apply to this election are left out.
 fn is_listed(scene: &Scene, name: &str) -> bool {
     match name {
         "constituencies" => !scene.is_single_office(),

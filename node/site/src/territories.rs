@@ -158,7 +158,8 @@ fn ranking(scene: &Scene, shown: &TerritoryCounts) -> Markup {
     }
 }
 
-/// Names the candidates with the most shown votes, and that number. Struck candidates are left out.
+/// Names the candidates with the most published votes in a territory, and their vote count. Candidates who were struck
+/// off are left out.
 fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
     let [shown] = &result.constituencies[..] else { return None };
     let struck = race::struck_positions(scene.view(), shown.constituency);

@@ -28,7 +28,7 @@ use super::record_index::RecordIndex;
 use super::view::{UnitView, Views};
 use super::{Ledger, PublishedState, Response, Scene, SeenNode, Site, files};
 
-/// Runs a script of `tests/browser` in Node.js.
+/// Runs a script from `tests/browser` in Node.js.
 pub(super) fn run_script(script: &str) {
     let path = format!("{}/../../tests/browser/{script}", env!("CARGO_MANIFEST_DIR"));
     match std::process::Command::new("node").arg(path).output() {
@@ -86,7 +86,8 @@ fn site_for(world: &World) -> (Arc<Site>, Arc<PublishedState>) {
     build_site(&election(), world, &Views::default())
 }
 
-/// Like [`site_of`], for any election. `views` may have computed earlier views of the same world.
+/// Builds the site and its published checkpoint for any election. `views` may already have computed figures for earlier
+/// states of `world`.
 fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, Arc<PublishedState>) {
     let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
     let checkpoint = trust.verify_checkpoint(publish(&trust, world, 3).as_bytes()).unwrap();
@@ -156,7 +157,7 @@ fn protocol(world: &mut World, station: u32, sum: u64, first: u64) {
     assert!(world.submit(&Submission::public(signed)).is_accepted());
 }
 
-/// Builds a world in which station 1's protocol breaks a control relation and station 2's is valid.
+/// Builds a test ledger in which station 1's protocol breaks a control relation and station 2's is valid.
 fn counted() -> World {
     let mut world = World::open();
     world.time_ms = EMBARGO_MS;

@@ -25,7 +25,7 @@ macro_rules! named {
     };
 }
 
-/// Defines the messages of the verification script, by the names that it uses.
+/// Defines the translated messages of the browser's verification script, under the names by which it looks them up.
 macro_rules! script {
     ($($name:ident: $($text:literal)=>+;)*) => {
         pub(super) const SCRIPT: &[(&str, Phrase)] = &[$((stringify!($name), Phrase::new(&[$($text),+]))),*];

@@ -147,7 +147,7 @@ const HISTOGRAMS: &Described = &[
     ("tamga_submit_seconds", Unit::Seconds, "Time from a submission to its answer."),
 ];
 
-/// Registers every help text with the recorder.
+/// Registers the help text of every metric with the metrics recorder.
 pub(crate) fn describe() {
     GAUGES.iter().for_each(|(name, unit, help)| describe_gauge!(*name, *unit, *help));
     COUNTERS.iter().for_each(|(name, unit, help)| describe_counter!(*name, *unit, *help));
@@ -157,17 +157,18 @@ pub(crate) fn describe() {
 /// Samples of free disk space over the last hour, one per minute, for estimating when it will run out.
 #[derive(Debug, Default)]
 pub(crate) struct DiskUse {
-    /// Time in milliseconds, free bytes.
+    /// The samples, as pairs of time in milliseconds and free bytes.
     seen: VecDeque<(u64, u64)>,
 }
 
 impl DiskUse {
     const EVERY_MS: u64 = 60_000;
     const KEPT: usize = 61;
-    /// The minimum span for an estimate. Shorter ones mislead, because the Raft log allocates whole files at once.
+    /// The minimum period that the disk space samples must cover for an estimate. Shorter ones mislead, because the
+    /// Raft log allocates whole files at once.
     const SPAN_MS_MIN: u64 = 20 * 60_000;
 
-    /// Records a sample, at most once per minute.
+    /// Records a sample of free disk space, at most once per minute.
     pub(crate) fn see(&mut self, now_ms: u64, free: u64) {
         match self.seen.back() {
             Some((last_ms, _)) if now_ms < last_ms.saturating_add(Self::EVERY_MS) && now_ms >= *last_ms => return,
@@ -202,7 +203,7 @@ mod tests {
 
     use super::*;
 
-    /// Names of metrics in the sources of a folder.
+    /// Adds the metric names that appear in a folder's source files to `names`.
     fn names_in(folder: &Path, names: &mut BTreeSet<String>) {
         for entry in std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
             if entry.is_dir() {

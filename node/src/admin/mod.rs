@@ -38,7 +38,7 @@ use crate::witnesses::Witnesses;
 
 /// How often histograms are drained.
 const METRICS_UPKEEP: Duration = Duration::from_secs(5);
-/// An organisation is reported as missing once it takes longer than this to sign.
+/// An organisation is reported as missing once it takes longer than this to cosign a checkpoint.
 const SIGNED_WITHIN_MS: u64 = 2_000;
 
 /// The state behind the admin endpoints. The node's core may still be starting.
@@ -71,7 +71,7 @@ impl Admin {
         Self { metrics, ..Self::default() }
     }
 
-    /// Attaches the core once it has started. Later calls have no effect.
+    /// Attaches the node's core once it has started. Later calls have no effect.
     pub fn set_core(&self, core: &Arc<Core>) {
         let _only_the_first_counts = self.core.set(Arc::clone(core));
     }

@@ -18,10 +18,11 @@ use super::Site;
 use crate::server::Secure;
 use crate::view::UnitView;
 
-/// The address to show in one response.
+/// The site's public address, as it should appear in one response.
 #[derive(Debug, Clone)]
 pub(crate) struct OwnAddress {
-    /// `https://example.org`; `None` if neither the configuration nor the request names one, as over gRPC.
+    /// The address, such as `https://example.org`. `None` if neither the configuration nor the request gives one, as
+    /// over gRPC.
     pub(crate) url: Option<String>,
     is_configured: bool,
 }
@@ -51,7 +52,8 @@ fn asked_at(headers: &HeaderMap, uri: &Uri, secure: bool) -> Option<String> {
 }
 
 impl OwnAddress {
-    /// Keeps a response out of shared caches if the address in it came from the request.
+    /// Keeps a response out of shared caches if the site address in it came from the request instead of the
+    /// configuration.
     pub(crate) fn restrict_caching(&self, mut response: Response) -> Response {
         let headers = response.headers_mut();
         if !self.is_configured && headers.get(CACHE_CONTROL).is_none_or(|value| value != "no-store") {

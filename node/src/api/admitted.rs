@@ -13,7 +13,7 @@ use super::problem::Problem;
 use super::tiles::IMMUTABLE;
 use super::{Site, SiteState};
 
-/// The list of admitted voters, built on the first request after the seal. Nobody is admitted later, so it never
+/// The list of admitted voters, built on the first request after the Voting seal. Nobody is admitted later, so it never
 /// changes.
 #[derive(Debug, Default)]
 pub(super) struct AdmittedVoters(OnceLock<Option<Buckets>>);
@@ -40,7 +40,8 @@ impl Site {
     }
 }
 
-/// `GET /api/v1/admitted`: the number of admitted voters, their root, and the seal that carries it.
+/// `GET /api/v1/admitted` returns the number of admitted voters, the Merkle root of their list, and the Voting seal
+/// that contains that root.
 pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem> {
     let site = buckets(&site).await?;
     let found = site.buckets()?;
@@ -58,7 +59,7 @@ pub(super) async fn index(State(site): SiteState) -> Result<Response, Problem> {
     Ok(file(site.buckets()?.index()))
 }
 
-/// Parses a tile path and checks that it exactly matches a tile of the tree.
+/// Parses a tile path and checks that it exactly matches a tile of the admitted voters' Merkle tree.
 fn parse(path: &str, size: TreeSize) -> Result<TilePath, Problem> {
     let tile: TilePath =
         path.parse().map_err(|error: tamga_ledger::tree::TileError| Problem::bad_tile_path(error.to_string()))?;
@@ -84,7 +85,7 @@ pub(super) async fn tile(State(site): SiteState, Path(path): Path<String>) -> Re
     read(&site, tile, Buckets::tile).await
 }
 
-/// Reads a tile or bucket on a blocking thread, because the list may be in a file.
+/// Reads part of the admitted voters' list or its Merkle tree on a blocking thread, because the list may be in a file.
 async fn read(
     site: &Arc<Site>,
     tile: TilePath,

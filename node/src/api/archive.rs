@@ -22,14 +22,14 @@ const PAGE_MAX: usize = 100;
 #[derive(Debug, Serialize)]
 struct CheckpointJson {
     size: u64,
-    /// When this node published it, by its own clock; the cosignatures in the note carry their own times.
+    /// When this node published the checkpoint, by its own clock. The cosignatures carry their own times.
     published: String,
     published_ms: u64,
-    /// Organisations that cosigned, under the policy in force there.
+    /// The organisations that cosigned the checkpoint, under the trust policy that applies to it.
     organisations: Vec<String>,
-    /// The number of organisations in that policy.
+    /// The number of organisations in the trust policy that applies to the checkpoint.
     organisations_total: usize,
-    /// Number of the trust policy's epoch; 0 is the genesis record's.
+    /// The version number of the checkpoint's trust policy. The policy in the genesis record is 0.
     policy_epoch: usize,
     note: String,
 }

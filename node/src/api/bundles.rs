@@ -23,30 +23,31 @@ use super::problem::Problem;
 use super::{Site, tiles};
 use crate::server::Caller;
 
-/// Largest bundle that is sent whole. Bundles of identifications are smaller.
+/// The size limit for sending a bundle of ledger entries in one piece instead of streaming it. Bundles of
+/// identifications are smaller.
 const WHOLE_BYTES_MAX: usize = 256 * 1024;
-/// Memory for cached bundles.
+/// The memory limit for the cache of entry bundles.
 const CACHE_BYTES_MAX: usize = 4 << 20;
-/// The number of large bundles whose layout is cached. A layout takes up to 1 KiB.
+/// The number of large entry bundles whose length and chunk boundaries are cached. Each takes up to 1 KiB.
 const LAYOUTS_KEPT: NonZeroUsize = NonZeroUsize::new(256).unwrap();
-/// Largest piece of a streamed bundle: the largest entry with its length prefix.
+/// The maximum size of one chunk of a streamed entry bundle: the largest entry with its length prefix.
 const PIECE_BYTES_MAX: usize = PREFIX_BYTES + u16::MAX as usize;
 const PREFIX_BYTES: usize = 2;
-/// Bytes of entries that are read at once while a bundle is measured.
+/// The maximum number of bytes read at once while computing the length of an entry bundle.
 const SCAN_BYTES_MAX: usize = 1 << 20;
 
-/// How a bundle is served.
+/// How a bundle of ledger entries is served: from memory if it is small, and otherwise streamed.
 #[derive(Debug, Clone)]
 enum CachedBundle {
     Whole(Bytes),
     Streamed(Arc<Layout>),
 }
 
-/// The length of a large bundle, and where its pieces begin.
+/// The length of a large entry bundle, and the boundaries of the chunks in which it is streamed.
 #[derive(Debug)]
 struct Layout {
     bytes: usize,
-    /// The first leaf of each piece, followed by the leaf after the bundle.
+    /// The first leaf index of each streamed chunk, followed by the first leaf index after the bundle.
     boundaries: Vec<u64>,
 }
 
@@ -56,7 +57,7 @@ impl Layout {
     }
 }
 
-/// Recently read bundles. A published bundle never changes.
+/// A cache of recently read bundles of ledger entries. A published bundle never changes.
 #[derive(Debug)]
 pub(super) struct BundleCache {
     whole: Mutex<WholeBundles>,

@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::{HeaderValue, Uri, header};
 
-/// Marks the response `no-store` unless its address is one that caches should keep.
+/// Marks the response `no-store` unless the request's URL is canonical, so that made-up URLs cannot fill shared caches.
 pub(super) async fn uncached_if_made_up(request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let is_canonical = is_canonical(route, request.uri());
@@ -19,7 +19,7 @@ pub(super) async fn uncached_if_made_up(request: Request, next: Next) -> Respons
     response
 }
 
-/// Whether an address is spelled as the site and its clients spell it.
+/// Returns whether a URL has the canonical form that the site and its clients use.
 pub(super) fn is_canonical(route: &str, uri: &Uri) -> bool {
     // Percent-encoding and leading zeros spell one path in many ways. Only tile paths are padded by design.
     let is_padded = |segment: &str| segment.parse::<u64>().is_ok_and(|number| number.to_string() != segment);

@@ -15,32 +15,32 @@ use super::problem::Problem;
 use super::quota::Quota;
 use crate::server::Caller;
 
-/// Size of each of the four memory quotas.
+/// The size of each memory quota: for responses, downloads, tables and polling devices.
 const QUOTA_BYTES: usize = 8 << 20;
 /// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
-/// The number of blocking threads for readers, and separately for devices. Each thread also makes the allocator keep
-/// memory.
+/// The number of blocking threads for readers, and separately for polling devices. It is small because the allocator
+/// retains memory for each thread.
 const THREADS_MAX: usize = 4;
-/// Readers' handlers that may be queued on the async runtime ahead of a submission.
+/// The maximum number of readers' request handlers that may be queued on the async runtime ahead of a submission.
 const SCHEDULED_MAX: usize = 16;
-/// Requests that may wait for a heavy job.
+/// The maximum number of requests waiting to run an expensive job, such as building a table.
 const HEAVY_QUEUE_MAX: usize = 96;
-/// How long a request waits for its turn at a heavy job.
+/// How long a request may wait for its turn to run an expensive job, such as building a table.
 const HEAVY_WAIT_MAX: Duration = Duration::from_secs(20);
-/// Longest pause after a heavy job.
+/// The longest pause between two expensive jobs, such as building tables.
 const HEAVY_PAUSE_MAX: Duration = Duration::from_secs(2);
 
 /// The quotas and threads of one public listener.
 #[derive(Debug)]
 pub(super) struct Capacity {
-    /// Bytes of readers' requests and of responses that are held whole.
+    /// The memory quota for readers' requests and for responses that are not streamed.
     pub(super) responses: Arc<Quota>,
-    /// Bytes of the buffers of streamed responses.
+    /// The memory quota for the buffers of streamed responses.
     pub(super) downloads: Arc<Quota>,
-    /// Bytes of finished tables, counted once however many readers share them.
+    /// The memory quota for generated table files, each counted once however many readers share it.
     pub(super) tables: Arc<Quota>,
-    /// Bytes of the requests and responses that polling devices and authors depend on.
+    /// The memory quota for the requests and responses that polling devices and record authors depend on.
     pub(super) devices: Arc<Quota>,
     /// Slots for open-ended streams.
     pub(super) streams: Arc<Quota>,
@@ -112,7 +112,7 @@ impl Threads {
     }
 }
 
-/// The right to run one heavy job. Only one exists at a time.
+/// A permit to run one expensive job, such as building a table. Only one exists at a time.
 #[derive(Debug)]
 pub(super) struct HeavyTurn {
     blocking: Arc<dyn BlockingExecutor>,

@@ -45,7 +45,8 @@ pub(super) fn range(uri: &Uri, besides: &[&str]) -> Result<(Range, BTreeMap<Stri
     Ok((Range { from, limit: limit as usize }, given))
 }
 
-/// Parses the number of a constituency, station or kind. One that is too large matches nothing.
+/// Parses the number of a constituency, station or record kind. A number that is too large saturates, and so matches
+/// nothing.
 pub(super) fn small(name: &str, text: &str) -> Result<u32, Problem> {
     Ok(u32::try_from(number(name, text)?).unwrap_or(u32::MAX))
 }
@@ -56,7 +57,7 @@ pub(super) fn figures(headers: &HeaderMap, published: &PublishedState, what: &st
     lazy_figures(headers, published, what, || answer)
 }
 
-/// Like [`figures`], for a large answer: it is only computed if the caller does not have it.
+/// Like [`figures`], for a large response, which is only computed if the caller's cached copy is out of date.
 pub(super) fn lazy_figures(
     headers: &HeaderMap,
     published: &PublishedState,
@@ -67,8 +68,8 @@ pub(super) fn lazy_figures(
     middleware::conditional(headers, tag, "no-cache", || Json(answer()).into_response())
 }
 
-/// Like `figures`, for lists and the definition. They lag behind the checkpoint, so the ETag also includes their own
-/// size.
+/// Like `figures`, for data from the record index, including the definition. The index lags behind the checkpoint, so
+/// the ETag also includes the number of entries indexed.
 pub(super) fn listed(
     headers: &HeaderMap,
     published: &PublishedState,
@@ -202,7 +203,8 @@ pub(super) async fn station(
     Ok(own.restrict_caching(figures(&headers, &published, &format!("station-{wanted}"), answer)))
 }
 
-/// `GET /api/v1/stations/{number}/records?from=&limit=`: phases, batches, openings, protocols, in order.
+/// `GET /api/v1/stations/{number}/records?from=&limit=` lists a station's records in order: phase changes, ballot
+/// batches, opened totals and protocols.
 pub(super) async fn station_records(
     State(site): SiteState,
     Path(wanted): Path<String>,
@@ -269,8 +271,8 @@ pub(super) fn list(
     Ok(listed(headers, &published, what, lists.size(), answer))
 }
 
-/// Converts one list item to JSON. Take `remarks`, the codes of its flags, from the index: the item itself only holds
-/// codes below 64.
+/// Converts a record summary to JSON. Pass its flag codes from the record index as `remarks`, because the summary
+/// itself only holds codes below 64.
 pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
     let detail = match Kind::from_number(line.kind) {
         Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),
@@ -296,7 +298,7 @@ pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Valu
     })
 }
 
-/// `GET /api/v1/nodes`: this node's own view of the nodes, which no checkpoint covers.
+/// `GET /api/v1/nodes` returns the status of the nodes as this node sees it. No checkpoint vouches for this data.
 pub(super) async fn nodes(State(site): SiteState) -> Result<Response, Problem> {
     let status = site.core.status();
     // Omit the addresses of peer listeners, which are not public.

@@ -20,11 +20,11 @@ struct Summary {
     source: CheckpointInfo,
     /// Time since this node published the checkpoint, by its own clock.
     age_ms: u64,
-    /// A sentence stating up to which sequenced time the ledger is confirmed, and by how many organisations.
+    /// A sentence that says up to what time the ledger is confirmed, and by how many organisations.
     confirmed: String,
-    /// Number of the trust policy's epoch; 0 is the genesis record's.
+    /// The version number of the trust policy. The policy in the genesis record is 0.
     policy_epoch: usize,
-    /// Organisations that cosigned.
+    /// The organisations that cosigned the checkpoint.
     organisations: Vec<String>,
     /// The number of organisations in the trust policy.
     organisations_total: usize,

@@ -20,10 +20,10 @@ use super::problem::Problem;
 use super::site::{field_hint, flag_text, refusal_text};
 use crate::core::DraftFailed;
 
-/// The route for drafts.
+/// The route at which an author requests a sequence number for a draft record.
 pub(super) const DRAFTS: &str = "/api/v1/authors/{key}/drafts";
 
-/// Longest request body: the largest record in base64, with room for a reservation.
+/// The maximum size of a request body: the largest record in base64, plus a signed request for sequence numbers.
 pub(super) const BODY_BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
 
 #[derive(Deserialize)]
@@ -31,16 +31,16 @@ pub(super) const BODY_BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
 struct DraftRequest {
     /// Canonical bytes of the record, without signatures, in base64.
     record: String,
-    /// The number of consecutive records by this author, including this one. Omitted if the record already has a
-    /// number.
+    /// How many consecutive sequence numbers to allocate, starting with this record's. Omitted if the record already
+    /// has one.
     #[serde(default)]
     numbers: u32,
-    /// The request for those numbers, signed by one of the record's signers, in base64.
+    /// The request for sequence numbers, signed by one of the record's signers, in base64.
     #[serde(default)]
     reservation: Option<String>,
 }
 
-/// `POST /api/v1/authors/{key}/drafts`. Assigns a number without changing the ledger.
+/// `POST /api/v1/authors/{key}/drafts` assigns a sequence number to a draft record without changing the ledger.
 pub(super) async fn ask(
     State(site): SiteState,
     Path(key): Path<String>,

@@ -61,16 +61,17 @@ struct Feed {
     covered: watch::Receiver<u64>,
     /// Every protocol before this leaf has been sent.
     next_leaf: u64,
-    /// The size of the last checkpoint sent.
+    /// The size of the last checkpoint sent to the reader.
     size: Option<TreeSize>,
-    /// The last number of identified voters and roll size sent.
+    /// The turnout last sent to the reader: the number of identified voters and the size of the roll.
     sent_turnout: Option<(u64, u64)>,
     ready: VecDeque<(&'static str, Value)>,
 }
 
 /// Returns the leaf from which to send protocols, given the reader's last event id and the published size.
 ///
-/// The lists lag behind that size for a while after each restart, and the protocols that they catch up on are not new.
+/// After a restart, the record index lags behind the published size for a while. The protocols that it indexes while
+/// catching up are not new, so they must not be sent as events.
 fn first_leaf_to_send(last: Option<u64>, size: u64) -> u64 {
     // A reader coming from a node that is ahead already has what this one will publish next. A leaf far beyond that
     // belongs to another ledger, so such a reader starts again.
@@ -157,7 +158,7 @@ impl Feed {
         }
     }
 
-    /// The next protocol that is listed and not yet sent.
+    /// Returns the event for the next indexed protocol that has not been sent to the reader.
     fn protocol(&mut self) -> Option<Event> {
         let lists = self.site.record_index.now();
         let (here, _) = record_index::page(lists.kind(Kind::Protocol as u16), self.next_leaf, 1);

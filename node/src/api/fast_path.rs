@@ -24,7 +24,7 @@ const BLAKE3: &str = "/blake3/tile/{*path}";
 const JSON: &str = "application/json";
 const INCLUSION: &str = "/api/v1/proofs/inclusion";
 
-/// Answers requests for tiles and proofs that are in memory.
+/// Answers requests for Merkle tree tiles and proofs directly from memory, bypassing the router.
 pub(crate) struct FastPath {
     site: Arc<Site>,
     sha256: RouteMetrics,
@@ -32,7 +32,7 @@ pub(crate) struct FastPath {
     inclusion: RouteMetrics,
 }
 
-/// A response body with its specific headers, before the common ones are added.
+/// A response body with its own headers, before the headers common to all responses are added.
 struct CachedResponse {
     content_type: &'static str,
     cache: &'static str,
@@ -49,7 +49,8 @@ impl FastPath {
         }
     }
 
-    /// Returns the response if it is available immediately. Otherwise nothing has been counted or charged.
+    /// Returns the response if it is available immediately. On `None`, neither the metrics nor the caller's rate limit
+    /// have been affected.
     pub(crate) fn answer<B>(&self, request: &Request<B>) -> Option<Response> {
         if request.method() != Method::GET {
             return None;

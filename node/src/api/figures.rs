@@ -16,12 +16,12 @@ use super::problem::Problem;
 use super::{SiteState, number};
 use crate::view::Turnout;
 
-/// Identifications up to one official hour.
+/// The cumulative number of identifications at one official turnout reporting hour.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Cumulative<'a> {
-    /// The hour's label, or `after` for the total so far.
+    /// The reporting hour's label, or `after` for the total so far.
     label: &'a str,
-    /// The hour's time, or `None` for `after`.
+    /// The time of the reporting hour, or `None` for the total so far.
     at_ms: Option<u64>,
     /// Whether the hour is still in the future at this checkpoint, so that its figures are the current ones and will
     /// grow.
@@ -29,8 +29,8 @@ pub(super) struct Cumulative<'a> {
     local: u64,
     remote: u64,
     pub(super) total: u64,
-    /// The share of the voters on the roll, in hundredths of a per cent, as on pages and in tables. `None` if it is
-    /// withheld.
+    /// The turnout as a share of the voters on the roll, in hundredths of a per cent, as on pages and in tables. `None`
+    /// if it is withheld.
     share_hundredths: Option<u32>,
 }
 

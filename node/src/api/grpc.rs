@@ -36,9 +36,10 @@ use crate::server::{Caller, Meter, RefusalMark};
 const CHECKPOINT_COST: u32 = 1;
 const HISTORY_COST: u32 = 2;
 pub(super) const RECEIPT_COST: u32 = 5;
-/// The cost of a refused submission. It is high because a refusal is signed, and an unknown key causes a quorum read.
+/// The rate-limit cost of a refused submission. It is high because a refusal is signed, and an unknown key causes a
+/// quorum read.
 const REFUSAL_COST: u32 = 20;
-/// Estimated memory of one submission in flight on a stream, without its bytes.
+/// The estimated memory for one submission in flight on a stream, excluding the submission's own bytes.
 const STREAMED_SUBMISSION_BYTES: usize = 2 * 1024;
 
 fn caller<T>(request: &Request<T>) -> Option<Caller> {
@@ -70,8 +71,8 @@ impl Sender {
     }
 }
 
-/// Answers one submission. Only refused submissions are charged, and an empty budget stops only connections that have
-/// had a refusal: polling stations may share their address with whoever spent it.
+/// Answers one submission. Only refused submissions count against the rate limit. Reaching the limit only blocks
+/// connections that have had a refusal, because a polling station may share its IP address with an abusive client.
 async fn answer(site: Arc<Site>, sender: Sender, request: SubmitRequest) -> SubmitReply {
     let SubmitRequest { correlation, submission, wait_ms } = request;
     if sender.refused_before.is_set() && !site.device_budgets.can_pay(sender.caller, REFUSAL_COST) {
@@ -148,11 +149,13 @@ impl Submission for SubmissionService {
 
 // ---- The gRPC service for programs that read: checkpoints, receipts, entries, and every document of the HTTP side
 
-/// The maximum number of entries in one message. `BUNDLE_BYTES_MAX` limits the size of its entries and of its bodies.
+/// The maximum number of entries in one streamed message. `BUNDLE_BYTES_MAX` limits the size of the entries and of
+/// their confidential bodies.
 const BUNDLE_ENTRIES_MAX: u64 = 256;
 const BUNDLE_BYTES_MAX: usize = 64 * 1024;
 
-/// The maximum size of a document. With framing, it stays below the default 4 MiB limit of gRPC clients.
+/// The maximum size of an HTTP API response returned over gRPC. With framing, it stays below the default 4 MiB limit of
+/// gRPC clients.
 const DOCUMENT_BYTES_MAX: usize = 4_000_000;
 
 /// The gRPC service `Reading`.
@@ -204,7 +207,7 @@ impl ReadingService {
         Ok(GetDocumentReply { content_type: field(header::CONTENT_TYPE), etag: field(header::ETAG), body })
     }
 
-    /// Charges a call that polling devices depend on.
+    /// Charges a call against the separate rate limit for calls that polling devices depend on.
     fn charge_device<T>(&self, request: &Request<T>, cost: u32) -> Result<(), Status> {
         self.site.device_budgets.charge(caller(request), cost).map_err(Problem::into_grpc)
     }
@@ -311,8 +314,8 @@ impl Reading for ReadingService {
     }
 }
 
-/// Charges for one message of a stream. A caller whose budget is empty is slowed down first, and refused only if it is
-/// still empty afterwards.
+/// Charges one streamed message against the caller's rate limit. A caller who has reached the limit is slowed down
+/// first, and refused only if still over it afterwards.
 async fn pay_for_bundle(site: &Site, caller: Option<Caller>, bundle: &EntryBundle) -> Result<(), Status> {
     let bytes = bundle.entries.iter().chain(&bundle.confidential).map(Bytes::len).sum();
     let cost = site.budgets.price_of_bytes(bytes).max(1);

@@ -20,7 +20,7 @@ use super::SiteState;
 use super::problem::Problem;
 use crate::core::InquiryFailed;
 
-/// The endpoint's path.
+/// The route for inquiries about whether a voter has been admitted.
 pub(super) const INQUIRIES: &str = "/api/v1/inquiries";
 const CBOR: &str = "application/cbor";
 const JSON: &str = "application/json";

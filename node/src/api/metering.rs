@@ -21,15 +21,15 @@ use super::quota::Lease;
 use super::{Site, SiteState, drafts, is_grpc, openapi};
 use crate::server::Caller;
 
-/// Estimated memory of one reader's request without its response.
+/// The estimated memory for one reader's request, excluding its response.
 pub(super) const REQUEST_BYTES: usize = 8 * 1024;
-/// Estimated memory of one device's call without its response. It is set low because every station may be waiting for a
-/// receipt at the same time.
+/// The estimated memory for one polling device's call, excluding its response. It is set low because every station may
+/// be waiting for a receipt at the same time.
 const DEVICE_REQUEST_BYTES: usize = 2 * 1024;
-/// Buffers of a gRPC stream: a message, its encoding, and the unsent end of the previous one.
+/// The estimated buffer memory of a gRPC stream: a message, its encoding, and the unsent end of the previous message.
 const GRPC_STREAM_BYTES: usize = 320 * 1024;
 
-/// Marks a response whose body is produced piece by piece. The lease covers its buffers.
+/// Marks a response whose body is streamed, and holds the memory quota reserved for its buffers.
 #[derive(Debug, Clone)]
 pub(super) struct StreamLease(pub(super) Arc<Lease>);
 
@@ -40,7 +40,7 @@ enum Traffic {
     Submission,
     /// A call that a polling device or an author depends on, with the memory to reserve for it.
     Device(usize),
-    /// A balancer's endless health check.
+    /// A load balancer's long-running health check stream.
     HealthWatch,
     /// An endless stream of small messages.
     Subscription,
@@ -72,7 +72,7 @@ fn classify(request: &Request) -> Traffic {
     }
 }
 
-/// Refuses a request if its quota is exhausted, and ties the quota to the response otherwise.
+/// Refuses a request if its memory quota is exhausted. Otherwise reserves memory until the response is dropped.
 pub(super) async fn within_capacity(State(site): SiteState, request: Request, next: Next) -> Response {
     let grpc = is_grpc(&request);
     match respond(&site, request, next).await {
@@ -136,7 +136,7 @@ async fn finish(body: Body) -> Result<(Body, usize), Problem> {
     Ok((Body::new(StreamBody::new(futures::stream::iter(frames))), length))
 }
 
-/// A body that keeps a lease alive until it and all the bytes that it has yielded are dropped.
+/// A response body that holds its memory quota until it and all the bytes that it has yielded are dropped.
 struct LeasedBody {
     inner: Body,
     lease: Arc<Lease>,

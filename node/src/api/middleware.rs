@@ -26,17 +26,18 @@ use crate::server::{Caller, caller_network};
 
 /// The header that identifies a request. The same id appears in problem documents and in the node's log.
 pub(crate) const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
-/// The maximum number of addresses whose budgets are tracked. A forgotten address gets a full budget, which is better
-/// than unbounded memory.
+/// The maximum number of IP addresses whose rate-limit budgets are tracked. A forgotten address gets a full budget,
+/// which is better than unbounded memory.
 const CALLERS_MAX: usize = 100_000;
-/// Bytes of a bundle or table that cost one unit, on top of the cost of the request.
+/// The number of downloaded bytes that cost one rate-limit token, on top of the cost of the request. Applies to entry
+/// bundles and tables.
 const BYTES_PER_UNIT: usize = 32 * 1024;
 
 tokio::task_local! {
     static CURRENT: Cell<u64>;
 }
 
-/// Numbers requests since the process began.
+/// A counter that numbers requests from the start of the process.
 #[derive(Debug, Default)]
 pub(crate) struct Requests(AtomicU64);
 
@@ -45,7 +46,7 @@ impl Requests {
         self.0.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// The id of a request that is answered outside of [`assign_request_id`].
+    /// Allocates an id for a request that bypasses [`assign_request_id`].
     pub(crate) fn next_id(&self) -> String {
         format!("{:08x}", self.next())
     }
@@ -94,7 +95,7 @@ impl RouteMetrics {
     }
 }
 
-/// Returns the cost of a request to `route`. One unit is a small response from memory.
+/// Returns the rate-limit cost of a request to `route`. A small response from memory costs 1.
 pub(super) fn cost(route: &str) -> u32 {
     match route {
         // These cacheable routes are cheap, so that copying the whole ledger stays possible.
@@ -112,7 +113,7 @@ pub(super) fn cost(route: &str) -> u32 {
     }
 }
 
-/// The remaining budget of each caller, as a token bucket.
+/// The remaining rate-limit budget of each caller, as a token bucket.
 #[derive(Debug)]
 pub(crate) struct Budgets {
     per_second: f64,
@@ -121,18 +122,19 @@ pub(crate) struct Budgets {
 }
 
 impl Budgets {
-    /// Creates the budgets. If `per_second` is 0, there is no limit.
+    /// Creates the rate limiter. If `per_second` is 0, there is no limit.
     pub(crate) fn new(per_second: u32, burst: u32) -> Self {
         Self { per_second: per_second.into(), burst: burst.max(per_second).into(), left: Mutex::default() }
     }
 
-    /// Takes `cost` from a caller's budget, or returns the 429 problem. A request without a caller is free.
+    /// Takes `cost` from a caller's rate-limit budget, or returns a 429 error. A request without a caller is free.
     pub(crate) fn charge(&self, caller: Option<Caller>, cost: u32) -> Result<(), Problem> {
         let spent = caller.map_or(Ok(()), |caller| self.spend(caller.0, cost, Instant::now()));
         spent.map_err(Problem::too_many_requests)
     }
 
-    /// Charges for the size of a response. The price is capped at half the burst, so that every file can be afforded.
+    /// Charges the size of a response against the caller's rate limit. The cost is capped at half the burst, so that no
+    /// file is too large to download.
     pub(super) fn charge_bytes(&self, caller: Option<Caller>, bytes: usize) -> Result<(), Problem> {
         self.charge(caller, self.price_of_bytes(bytes))
     }
@@ -141,13 +143,13 @@ impl Budgets {
         ((bytes / BYTES_PER_UNIT) as f64).min(self.burst / 2.0) as u32
     }
 
-    /// Whether the caller could pay `cost` now.
+    /// Returns whether the caller's rate-limit budget currently covers `cost`.
     pub(super) fn can_pay(&self, caller: Option<Caller>, cost: u32) -> bool {
         let account = caller.and_then(|caller| self.left.lock().get(&caller_network(caller.0)).copied());
         account.is_none_or(|(budget, since)| budget + since.elapsed().as_secs_f64() * self.per_second >= cost.into())
     }
 
-    /// Takes `cost` from a caller's budget, or returns the number of seconds until it can be afforded.
+    /// Takes `cost` from a caller's rate-limit budget, or returns the number of seconds until the budget covers it.
     fn spend(&self, caller: IpAddr, cost: u32, now: Instant) -> Result<(), u32> {
         if self.per_second == 0.0 {
             return Ok(());
@@ -175,7 +177,7 @@ impl Budgets {
     }
 }
 
-/// Refuses a request that exceeds the caller's budget.
+/// Refuses a request that exceeds the caller's rate limit.
 pub(crate) async fn within_budget(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str);
     match site.budgets.charge(request.extensions().get().copied(), cost(route)) {

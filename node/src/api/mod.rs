@@ -115,7 +115,7 @@ use tamga_site::record_index::RecordIndex;
 /// The maximum size of an incoming gRPC message: the largest submission (251 KiB) plus framing.
 const REQUEST_BYTES_MAX: usize = 256 * 1024;
 const _: () = assert!(tamga_ledger::submission::LARGE_SUBMISSION_BYTES_MAX + 64 <= REQUEST_BYTES_MAX);
-/// The maximum size of a reader's gRPC message, which holds up to 256 record ids or one address.
+/// The maximum size of a reader's gRPC message, which holds up to 256 record ids or one URL.
 const READ_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// How often the gRPC health status is updated.
 const HEALTH_EVERY: Duration = Duration::from_secs(1);
@@ -129,14 +129,15 @@ pub struct Site {
     limits: Limits,
     stop: Stop,
     pub(crate) record_index: Arc<RecordIndex>,
-    /// The number of entries that the lists cover, updated whenever they grow.
+    /// The number of entries that the record index covers, updated whenever it grows.
     covered: watch::Sender<u64>,
     pub(crate) moments: Arc<Moments>,
-    /// The view of this state that the page renderer uses.
+    /// The data sources that the page renderer uses.
     pub(crate) pages: Arc<tamga_site::Site>,
     requests: middleware::Requests,
     budgets: middleware::Budgets,
-    /// A separate budget per address for the gRPC calls of polling devices, which may share an address with readers.
+    /// A separate rate limit per IP address for the gRPC calls of polling devices, which may share an address with
+    /// readers.
     device_budgets: middleware::Budgets,
     capacity: capacity::Capacity,
     address: Option<PublicAddress>,
@@ -149,8 +150,8 @@ pub struct Site {
 pub(crate) type SiteState = State<Arc<Site>>;
 
 impl Site {
-    /// Creates the public interface of a core, and starts the task that maintains its lists. `stop` ends that task and
-    /// any endless responses.
+    /// Creates a node's public interface, and starts the task that maintains its record index. `stop` ends that task
+    /// and any open-ended response streams.
     #[must_use]
     pub fn new(
         core: Arc<Core>,
@@ -234,7 +235,7 @@ impl Site {
         Ok(self.latest_published()?.checkpoint.size)
     }
 
-    /// Returns whether the lists have caught up with a checkpoint. Call this before searching them.
+    /// Returns whether the record index has caught up with a checkpoint. Call this before searching the index.
     fn has_read(&self, published: &PublishedState) -> bool {
         self.record_index.now().has_read(published.checkpoint.size)
     }
@@ -257,7 +258,8 @@ impl Site {
         self.core.receipt(leaf, Duration::ZERO).await
     }
 
-    /// Returns the saved past state with this ledger size, if there is one. Loading one from disk is a heavy job.
+    /// Returns the saved past state with this ledger size, if there is one. Loading it from disk waits in the queue for
+    /// expensive jobs.
     pub(crate) async fn moment(
         &self,
         size: u64,
@@ -270,7 +272,7 @@ impl Site {
         Ok(self.capacity.heavy_turn(caller).await?.run(move || pages.moment(size)).await)
     }
 
-    /// Follows the published checkpoint until the node stops.
+    /// Updates the record index and saves past states as checkpoints are published, until the node stops.
     async fn keep_lists(self: Arc<Self>) {
         let mut published = self.core.published();
         let site = Arc::clone(&self);
@@ -303,8 +305,8 @@ impl Site {
         }
     }
 
-    /// Advances the lists one step towards `published`. Returns whether more remains, and the size at which they were
-    /// last saved. If `saved` is `None`, the lists are first loaded from their file. Blocks.
+    /// Advances the record index one step towards `published`. Returns whether more remains, and the ledger size at
+    /// which the index was last saved. If `saved` is `None`, the index is first loaded from its file. Blocks.
     fn advance_lists(&self, published: TreeSize, saved: Option<u64>) -> (Result<bool, StoreError>, u64) {
         let ((disk, path, every), store, lists) = (self.core.lists_file(), self.core.store(), &self.record_index);
         let saved = saved.unwrap_or_else(|| {
@@ -403,8 +405,8 @@ fn services(site: &Arc<Site>) -> Router {
     std::mem::take(routes.axum_router_mut())
 }
 
-/// Reports gRPC health. Reading is served until the node leaves, has to stop, or finds its ledger damaged. Submission
-/// and the server as a whole are served only while the node is also ready.
+/// Reports gRPC health. The `Reading` service is healthy until the node starts shutting down, has to stop, or finds its
+/// ledger damaged. `Submission` and the server as a whole also require the node to be ready.
 fn health(site: &Arc<Site>) -> HealthReporter {
     let reporter = HealthReporter::new();
     let site = Arc::clone(site);

@@ -95,7 +95,7 @@ mod tests {
         assert_eq!(served, documented);
     }
 
-    /// The response for an unknown address points to this list.
+    /// The list of routes at `/api` must be complete, because the response for an unknown URL refers callers to it.
     #[test]
     fn the_short_list_at_api_leaves_out_no_route() {
         let list = include_str!("index.txt");

@@ -17,7 +17,7 @@ use crate::core::ReceiptError;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Problem {
     pub(crate) status: StatusCode,
-    /// Last part of the problem's type.
+    /// The last part of the `type` URI in the problem document.
     pub(crate) slug: &'static str,
     pub(crate) title: &'static str,
     pub(crate) detail: String,
@@ -117,8 +117,8 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
-    /// Keeps this problem if the node has indexed everything published, and otherwise asks the caller to retry. The
-    /// lists are rebuilt after a restart, and until then a missing item may well exist.
+    /// Returns this error if `read` says that the record index has caught up, and otherwise asks the caller to retry.
+    /// The index is rebuilt after a restart, and until then a missing item may well exist.
     pub(crate) fn if_all_is_read(self, read: bool) -> Self {
         if read {
             return self;

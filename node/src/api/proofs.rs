@@ -23,7 +23,7 @@ use super::problem::{self, Problem};
 use super::tile_cache::ProofTiles;
 use super::{Site, SiteState, number, parameters, tiles};
 
-/// `GET /api/v1/proofs/inclusion?leaf=&size=`; without `size` against the latest published checkpoint.
+/// `GET /api/v1/proofs/inclusion?leaf=&size=`. `size` defaults to that of the latest published checkpoint.
 ///
 /// The tiles are fetched first, from memory or from the store, and then the proof is computed.
 pub(super) async fn inclusion(State(site): SiteState, uri: Uri) -> Result<Response, Problem> {
@@ -50,7 +50,7 @@ const ANSWER_BYTES: usize = 4 << 10;
 struct InclusionRequest {
     leaf: LeafIndex,
     size: TreeSize,
-    /// Whether the caller named the size.
+    /// Whether the caller specified the tree size explicitly.
     named: bool,
     /// The latest published tree head.
     published: TreeHead,
@@ -97,7 +97,7 @@ impl<H> Serialize for TreeProof<H> {
 }
 
 impl InclusionRequest {
-    /// Returns the tree positions that the proof concerns.
+    /// Returns the leaf index and the tree size, which determine the Merkle tree tiles that the proof needs.
     const fn places(&self) -> [u64; 2] {
         [self.leaf.get(), self.size.get()]
     }
@@ -126,14 +126,15 @@ impl InclusionRequest {
 
 type NoProof = ProveError<StoreError>;
 
-/// The tiles of both trees that a proof reads.
+/// The tiles of the SHA-256 and BLAKE3 Merkle trees that a proof reads.
 struct Tiles {
     sha256: ProofTiles<Sha256Tree>,
     blake3: ProofTiles<Blake3Tree>,
 }
 
 impl Tiles {
-    /// Returns the tiles for proofs about `places`, if all are in memory.
+    /// Returns the Merkle tree tiles for proofs about the leaf indexes and tree sizes in `places`, if all are in
+    /// memory.
     fn kept(site: &Site, places: &[u64], published: TreeSize) -> Option<Self> {
         let cache = &site.tile_cache;
         Some(Self {
@@ -159,7 +160,7 @@ impl Tiles {
     }
 }
 
-/// `GET /api/v1/proofs/consistency?from=&to=`; without `to` against the latest published checkpoint.
+/// `GET /api/v1/proofs/consistency?from=&to=`. `to` defaults to the size of the latest published checkpoint.
 pub(super) async fn consistency(State(site): SiteState, uri: Uri) -> Result<Response, Problem> {
     let given = parameters(&uri, &["from", "to"])?;
     let published = site.published_size()?;

@@ -17,7 +17,8 @@ use crate::server::{Caller, caller_network};
 #[derive(Debug)]
 pub(super) struct Quota {
     total: usize,
-    /// False behind a proxy, where all readers have the same address.
+    /// Whether each IP address is limited to a part of the quota. False behind a proxy, where all readers have the same
+    /// address.
     per_address: bool,
     usage: Mutex<QuotaUsage>,
 }
@@ -41,7 +42,7 @@ impl Quota {
         Arc::new(Self { total, per_address, usage: Mutex::default() })
     }
 
-    /// Borrows `amount`, or returns the 503 problem.
+    /// Borrows `amount` from the quota, or returns a 503 error.
     pub(super) fn lease(self: &Arc<Self>, caller: Option<Caller>, amount: usize) -> Result<Lease, Problem> {
         let network = caller.filter(|_| self.per_address).map(|caller| caller_network(caller.0));
         let mut lease = Lease { quota: Arc::clone(self), network, amount: 0 };
@@ -51,7 +52,7 @@ impl Quota {
 }
 
 impl Lease {
-    /// Borrows `amount` more, or returns the 503 problem.
+    /// Borrows `amount` more from the quota, or returns a 503 error.
     ///
     /// A lease may exceed the whole quota if it is the only one. Otherwise a very large response could never be sent.
     pub(super) fn grow(&mut self, amount: usize) -> Result<(), Problem> {

@@ -15,7 +15,8 @@ use crate::core::Core;
 use crate::proto::shares_server::Shares;
 use crate::proto::{GetSharesReply, GetSharesRequest};
 
-/// The cost of one request. Checking it takes one signature, and only a holder's request reads the disk.
+/// The rate-limit cost of one request for shares. It needs one signature check, and only a holder's request causes a
+/// disk read.
 const SHARES_COST: u32 = 20;
 
 /// The gRPC service `Shares`.
@@ -56,7 +57,8 @@ fn refusal(error: &ShareRequestError) -> Status {
     }
 }
 
-/// Reads the holder's ciphertext of each requested record, or an empty one if there is none. Blocks.
+/// Reads the holder's encrypted shares from each requested record. The result is empty for a record that has none.
+/// Blocks.
 fn read_ciphertexts(
     core: &Core,
     request: &VerifiedShareRequest,

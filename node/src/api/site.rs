@@ -149,7 +149,7 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     if shows_address { address.restrict_caching(response) } else { response }
 }
 
-/// Loads the past moments that a page needs, so that rendering it does not occupy a reader's thread for long.
+/// Preloads the saved past states that a page needs, so that rendering it does not occupy a reader's thread for long.
 async fn load_moments(
     site: &Site,
     route: &str,

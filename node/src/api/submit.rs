@@ -23,10 +23,10 @@ use crate::proto::submission_server::SubmissionServer;
 use crate::server::Shortcut;
 
 const PATH: &str = "/tamga.v1.Submission/Submit";
-/// The route label that the router uses in metrics for all calls to this service.
+/// The route label that the router uses in metrics for all calls to the gRPC service `Submission`.
 const ROUTE: &str = "/tamga.v1.Submission/{*rest}";
 
-/// The handler for `Submit`.
+/// The handler for the gRPC method `Submit`.
 pub(crate) struct Submit {
     site: Arc<Site>,
     service: SubmissionServer<SubmissionService>,

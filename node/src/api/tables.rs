@@ -20,26 +20,26 @@ use super::quota::{Lease, Quota};
 use super::{Site, middleware};
 use crate::server::Caller;
 
-/// Most tables in the cache. Their bytes are limited by a quota.
+/// The maximum number of table files in the cache. A memory quota limits their total size.
 const CACHED_MAX: usize = 64;
 /// Bytes of a CSV file that are decompressed at once.
 const PIECE_BYTES: usize = 16 * 1024;
-/// Memory of a download that is decompressed: the decoder and the pieces in flight.
+/// The estimated memory for a download that is decompressed on the fly: the decoder and the chunks in flight.
 const DECODER_BYTES: usize = 96 * 1024;
 
 /// Which table a reader wants.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Key {
     file: TableFile,
-    /// The size of a past moment, or `None` for the latest state.
+    /// The ledger size of the requested past state, or `None` for the latest state.
     moment: Option<u64>,
 }
 
-/// A finished table.
+/// A generated table file in the cache.
 #[derive(Debug)]
 struct CachedTable {
     key: Key,
-    /// Size of the ledger that it shows.
+    /// The ledger size at which the table was generated.
     size: u64,
     headers: HeaderMap,
     bytes: Bytes,
@@ -48,7 +48,7 @@ struct CachedTable {
     _memory: Lease,
 }
 
-/// Finished tables, oldest first.
+/// The cache of generated table files, oldest first.
 #[derive(Debug, Default)]
 pub(super) struct TableCache(Mutex<Vec<Arc<CachedTable>>>);
 
@@ -79,7 +79,7 @@ impl TableCache {
 pub(crate) struct TableRequest {
     pub(crate) file: TableFile,
     pub(crate) caller: Option<Caller>,
-    /// Builds the table.
+    /// The function that builds the table.
     pub(crate) page: Page,
     pub(crate) request: Request,
 }
@@ -135,7 +135,7 @@ fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<CachedTab
     Ok(table)
 }
 
-/// Keeps a table, and with it its lease, alive while a reader downloads it.
+/// Keeps a cached table file, and the memory quota reserved for it, alive while a reader downloads it.
 struct Download(Arc<CachedTable>);
 
 impl AsRef<[u8]> for Download {

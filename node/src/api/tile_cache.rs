@@ -15,7 +15,8 @@ use parking_lot::Mutex;
 use tamga_ledger::store::{Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 
-/// Hash tiles kept: 10 KiB each, 10 MiB in total; enough for both trees over 130,000 entries.
+/// The number of Merkle tree tiles in the cache. At 10 KiB each, they take 10 MiB and cover both trees for 130,000
+/// entries.
 const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
 /// The lowest cached subtree height. Lower ones are hashed on demand, which costs four hashes per proof and saves three
 /// quarters of the memory.
@@ -64,7 +65,7 @@ impl Tile {
     }
 }
 
-/// The cached hash tiles of both trees.
+/// The cached hash tiles of the SHA-256 and BLAKE3 Merkle trees.
 #[derive(Debug)]
 pub(super) struct TileCache {
     tiles: Mutex<LruCache<(&'static str, TilePath), Arc<Tile>>>,
@@ -123,12 +124,12 @@ impl<H: StoredTree> ProofTiles<H> {
         Self { tiles, published, tree: PhantomData }
     }
 
-    /// The tiles for proofs about the entries and sizes at `places`, if all are in memory.
+    /// Returns the tiles for proofs about the leaf indexes and tree sizes in `places`, if all are in memory.
     pub(super) fn kept(cache: &TileCache, places: &[u64], published: TreeSize) -> Option<Self> {
         Some(Self::new(cache.kept_all::<H>(&paths(places, published))?, published))
     }
 
-    /// As [`kept`](Self::kept), from the store where they are not in memory. May block.
+    /// Like [`kept`](Self::kept), but reads missing tiles from the store. May block.
     pub(super) fn read(
         cache: &TileCache,
         store: &Store,
@@ -146,8 +147,8 @@ impl<H: StoredTree> ProofTiles<H> {
     }
 }
 
-/// Returns the tiles needed for proofs about `places`: on each level, the tile above each place. A subtree's sibling is
-/// in the same tile, and so are the subtrees that end at a given size.
+/// Returns the tiles needed for proofs about the leaf indexes and tree sizes in `places`: on each level, the tile above
+/// each one. A subtree's sibling is in the same tile, and so are the subtrees that end at a given size.
 fn paths(places: &[u64], published: TreeSize) -> Vec<TilePath> {
     let mut paths = Vec::new();
     for level in (0_u8..).take_while(|level| published.get() >> (level * TILE_HEIGHT) > 0) {
@@ -160,7 +161,7 @@ fn paths(places: &[u64], published: TreeSize) -> Vec<TilePath> {
     paths
 }
 
-/// Reads the subtree hashes of the tree of one size.
+/// Reads subtree hashes from cached tiles, for a Merkle tree of a fixed size.
 pub(super) struct Hashes<'a, H> {
     tiles: &'a ProofTiles<H>,
     size: TreeSize,

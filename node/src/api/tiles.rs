@@ -102,7 +102,8 @@ pub(crate) fn cache_of(tile: &TilePath) -> &'static str {
     if tile.width() == TileWidth::Full { IMMUTABLE } else { PARTIAL }
 }
 
-/// Builds a bundle of the entries' class V bodies, each with a length prefix. An entry without one has length 0.
+/// Builds a bundle of the confidential bodies with voters' tags (class V) for a tile's entries, each with a length
+/// prefix. An entry without one has length 0.
 fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
     let first = tile.index() * TILE_WIDTH;
     let mut bundle = Vec::new();
@@ -118,7 +119,8 @@ fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreE
     Ok(bundle)
 }
 
-/// Returns an entry's confidential body if the Voting seal makes its class public, and otherwise an empty one.
+/// Returns an entry's confidential body if it is of a kind that the Voting seal makes public, and otherwise an empty
+/// one.
 pub(crate) fn public_body(store: &Store, leaf: LeafIndex) -> Result<Vec<u8>, StoreError> {
     store.confidential(leaf).map(public)
 }

@@ -33,11 +33,11 @@ const RETRY: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Snapshot {
     pub(crate) position: LogPosition,
-    /// The signed note.
+    /// The published checkpoint's signed text.
     pub(crate) note: Bytes,
 }
 
-/// Tracks how much of the log may be purged, and which checkpoint replaces it.
+/// Tracks how much of the Raft log may be purged, and which checkpoint replaces the purged entries.
 #[derive(Debug, Default)]
 pub(crate) struct Compaction {
     inner: Mutex<CompactionState>,
@@ -74,7 +74,7 @@ impl Compaction {
         self.applied_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Returns the checkpoint that can replace the log up to its position.
+    /// Returns the latest published checkpoint, which can replace the Raft log up to its log position.
     pub(crate) fn latest(&self) -> Option<Snapshot> {
         self.inner.lock().latest.clone()
     }

@@ -24,7 +24,8 @@ pub(crate) struct DamageWatch {
 }
 
 impl DamageWatch {
-    /// Waits for damage, then logs it, saves it and gives up leadership. Runs until the node stops.
+    /// Waits until damage is found in the ledger, then logs it, records it on disk and gives up leadership. Runs until
+    /// the node stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let damage = loop {
             if let Some(damage) = self.ledger.damage.known() {

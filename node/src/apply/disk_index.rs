@@ -11,14 +11,14 @@ use tamga_ledger::state::State;
 use crate::shared::lock::Lock;
 use crate::shared::settings::Tuning;
 
-/// Maximum number of entries kept in memory, and so read from the journal at startup (about 10 MB).
+/// The maximum number of entries that the judging state keeps in memory, and so has to load at startup (about 10 MB).
 const ENTRIES_MAX: u32 = 1 << 18;
 
 /// Maintains a state's on-disk index and deletes obsolete files. All methods block and must not run concurrently.
 #[derive(Debug, Clone)]
 pub(crate) struct DiskIndexWriter {
     pub(crate) folder: Arc<StateFolder>,
-    /// Files that the head file on disk may refer to, which must not be deleted.
+    /// The index files that the saved state's `head` file may still refer to. They must not be deleted.
     pub(crate) named: Vec<String>,
     entries: u32,
     /// Disk space to leave for the ledger, because a failed ledger write stops the node.

@@ -45,7 +45,7 @@ use crate::shared::outbox::Outbox;
 use crate::shared::verify::{CheckedItem, PreparedBatch, Verifier};
 use crate::shared::waiters::Waiters;
 
-/// The number of entries whose signatures are checked ahead of the one being applied.
+/// The number of Raft log entries whose signatures are checked ahead of the one being applied.
 const AHEAD: usize = 4;
 
 /// The replicated state machine that consensus drives.
@@ -174,7 +174,7 @@ pub(crate) struct Apply {
     pub(crate) outbox: Arc<Outbox>,
     /// Write access to the judging state.
     pub(crate) state: Arc<Lock<State>>,
-    /// Sends pending checkpoints to `publish`.
+    /// Sends pending checkpoints to the task that cosigns and publishes them.
     pub(crate) pending_checkpoints: mpsc::UnboundedSender<PendingCheckpoint>,
 }
 
@@ -368,8 +368,8 @@ impl Apply {
     /// Returns the pending checkpoint at the end of the ledger again, unless this node knows that it is published. Does
     /// not change the judging state.
     ///
-    /// Nodes that restarted before signing it only sign once a peer shows its signature, so without this it might never
-    /// be signed.
+    /// A node that restarted before signing the checkpoint only signs it after seeing a peer's signature, so without
+    /// this it might never be signed.
     fn repeat_pending_checkpoint(&self) -> Option<CandidateHead> {
         let state = self.ledger.state.read();
         let head = state.head();
@@ -406,7 +406,8 @@ impl Apply {
     }
 }
 
-/// Pending checkpoints within this many entries of the end of the log get signed, and so need a view.
+/// A pending checkpoint is only signed if it is within this many entries of the end of the Raft log, so only then are
+/// its public figures computed.
 const NEAR_TIP_ENTRIES: u64 = 64;
 
 #[derive(Debug, Clone, Copy)]
@@ -416,8 +417,8 @@ struct Timing {
     skew_ms: i64,
 }
 
-/// Checks that a batch was committed where its proposer signed it for: in that leader's term, and in the current
-/// cluster epoch. A batch of one record may instead carry the next epoch, which that record starts.
+/// Checks that a batch was committed in the Raft term that its proposer signed it for, and in the current cluster
+/// epoch. A batch of one record may instead carry the next epoch, which that record starts.
 fn check_place(batch: Batch, items: usize, position: LogPosition, epoch: u32) -> Result<Batch, String> {
     let Batch { proposer, term, .. } = batch;
     let begins_next = items == 1 && epoch.checked_add(1) == Some(batch.epoch);

@@ -31,7 +31,7 @@ pub(crate) struct OpenLedger {
     pub(crate) view_store: Arc<dyn ViewStore>,
     pub(crate) replayed: ReplayOutcome,
     pub(crate) published: Option<Arc<PublishedState>>,
-    /// Saves the judging state from now on.
+    /// Writes later saves of the judging state to disk.
     pub(crate) saver: Saver,
     /// The latest published checkpoint and its log position.
     pub(crate) snapshot: Option<Snapshot>,
@@ -113,15 +113,15 @@ pub(crate) async fn open_ledger(
     Ok(OpenLedger { store, state, views, view_store, replayed, published, saver, snapshot })
 }
 
-/// A saved state, together with the folder that holds its on-disk index.
+/// The result of loading the saved judging state, with the folder that holds its on-disk index.
 type Saved = Result<(State, Mark, Arc<StateFolder>), Unusable>;
 
 fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<StateFolder> {
     StateFolder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
 }
 
-/// Loads the saved state. `view_from` is the size at which the published view must be recomputed; a state saved beyond
-/// that size is unusable.
+/// Loads the saved judging state. `view_from` is the ledger size at which the published figures must be recomputed; a
+/// state saved beyond that size is unusable.
 async fn load_state(
     setup: &CoreSetup,
     deps: &CoreDeps,

@@ -28,7 +28,7 @@ const ENTRIES_A_TASK: usize = 512;
 #[derive(Debug, Clone)]
 pub(crate) struct ParsedEntry {
     pub(crate) leaf: LeafIndex,
-    /// The encoded entry, as hashed by both trees.
+    /// The encoded entry, as hashed into both Merkle trees.
     pub(crate) bytes: Vec<u8>,
     pub(crate) entry: Entry,
     /// The confidential body. Empty if there is none or it was withheld.
@@ -61,14 +61,15 @@ impl ParsedEntry {
 /// An entry and the result of verifying its signatures. The result is `None` for a stub, which has no signatures.
 pub(crate) type VerifiedEntry = (ParsedEntry, Option<Result<Box<Authentic>, Rejection>>);
 
-/// The settings for verifying and re-judging entries. A body may be missing, but one that is present must match.
+/// The settings for verifying and re-judging entries. A confidential body may be missing, but one that is present must
+/// match its digest.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rejudge<'a> {
     pub(crate) election: ElectionId,
     pub(crate) blocking: &'a Arc<dyn BlockingExecutor>,
 }
 
-/// An entry that judging failed to reproduce.
+/// An entry that came out differently when its record was judged again.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("ledger entry {leaf}: {what}")]
 pub(crate) struct EntryMismatch {
@@ -77,7 +78,7 @@ pub(crate) struct EntryMismatch {
 }
 
 impl Rejudge<'_> {
-    /// Verifies the signatures of a round with the keys known now.
+    /// Verifies the signatures of a group of entries with the keys known now.
     pub(crate) async fn verify(&self, round: Vec<ParsedEntry>, keys: &KeyCache) -> Vec<VerifiedEntry> {
         let size = round.len().div_ceil(TASKS).max(ENTRIES_A_TASK);
         let mut rest = round.into_iter();
@@ -104,7 +105,8 @@ impl Rejudge<'_> {
         verified
     }
 
-    /// Verifies the cell proofs that judging will need, in parallel. Each clone passes its result to the original.
+    /// Verifies the cell proofs that judging will need, in parallel. Each task works on a clone of its record, which
+    /// shares the cached result with the original.
     async fn verify_proofs(&self, round: &[VerifiedEntry]) {
         let mut proofs = Vec::new();
         for (read, result) in round {

@@ -23,7 +23,7 @@ use crate::shared::key_cache::KeyCache;
 use crate::shared::lock::Lock;
 use crate::view::{View, Views};
 
-/// Maximum number of entries and (below) bytes per round.
+/// The maximum number of entries read in one replay step. `ROUND_BYTES` limits their total size.
 const ROUND_ENTRIES: u64 = 2_048;
 const ROUND_BYTES: usize = 8 << 20;
 /// How often a long replay logs its progress.
@@ -32,7 +32,7 @@ const PROGRESS: Duration = Duration::from_secs(5);
 /// The results of a replay, other than the state itself.
 #[derive(Debug, Default)]
 pub(crate) struct ReplayOutcome {
-    /// The view at the size that was asked for.
+    /// The public figures at the ledger size given in `Replay::view_at`.
     pub(crate) view: Option<Arc<View>>,
     /// The size of the last pending checkpoint.
     pub(crate) last_pending_size: u64,
@@ -50,12 +50,12 @@ pub(crate) struct Replay<'a> {
     pub(crate) blocking: &'a Arc<dyn BlockingExecutor>,
     pub(crate) views: &'a Views,
     pub(super) index_writer: &'a DiskIndexWriter,
-    /// The ledger size at which to compute a view, if any.
+    /// The ledger size at which to compute the public figures, if any.
     pub(crate) view_at: Option<TreeSize>,
 }
 
 impl Replay<'_> {
-    /// Brings `state` from its own size to the store's.
+    /// Replays stored entries into `state` until it has reached the end of the store.
     pub(crate) async fn run(&self, state: &Arc<Lock<State>>) -> Result<ReplayOutcome, CoreError> {
         let begun = state.read().head().size;
         let mut replayed = ReplayOutcome { view: None, last_pending_size: state.read().last_cut_size(), entries: 0 };
@@ -96,7 +96,7 @@ impl Replay<'_> {
         Ok(replayed)
     }
 
-    /// Moves old data to the on-disk index. Returns whether to try again after the next round.
+    /// Moves old data to the on-disk index. Returns whether to try again after the next replay step.
     async fn move_to_disk(&self, state: &Arc<Lock<State>>) -> bool {
         let index_writer = self.index_writer.clone();
         let state = Arc::clone(state);

@@ -34,13 +34,13 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
 
-/// How often to check whether a save is due.
+/// How often to check whether the judging state needs saving.
 const TICK: Duration = Duration::from_secs(1);
-/// How long a save waits for its size to be published. Waiting lets the replay at startup pass through the published
-/// size and compute the view there.
+/// How long a save of the judging state waits for its ledger size to be published. Waiting lets the replay at startup
+/// pass through the published size and compute the public figures there.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
-/// A cell proof counts as this many entries towards the next save, because a start has to verify it again. With the
-/// default tuning that leaves 100 proofs, or about four seconds of one core.
+/// A cell proof counts as this many entries towards the next save, because an unsaved one must be verified again at
+/// startup. With the default tuning that is at most 100 proofs, or about four seconds on one core.
 const ENTRIES_PER_PROOF: u64 = 100;
 
 /// The reason a saved state cannot be used at startup.
@@ -62,11 +62,11 @@ pub(crate) enum Unusable {
     Store(#[from] StoreError),
 }
 
-/// Writes saves, one at a time.
+/// Saves the judging state to disk, one save at a time.
 #[derive(Debug)]
 pub(crate) struct Saver {
     pub(super) index_writer: DiskIndexWriter,
-    /// The position of the last durable save.
+    /// How much of the judging state the last durable save wrote.
     mark: Mark,
 }
 
@@ -181,7 +181,7 @@ impl StateSaver {
         }
     }
 
-    /// Saves once. If `wait` is set, waits a limited time for the saved size to be published.
+    /// Saves the judging state once. If `wait` is set, waits a limited time for the saved ledger size to be published.
     async fn save(self: &Arc<Self>, wait: bool) -> Result<(), SaveError> {
         let mut saver = self.saver.lock().await;
         let started = tokio::time::Instant::now();
@@ -202,8 +202,8 @@ impl StateSaver {
         }
     }
 
-    /// Writes one save and returns whether the head was replaced. If `wait` is set and the node is stopping, gives up
-    /// and leaves the work to the final save.
+    /// Saves the judging state and returns whether the `head` file was replaced, which commits the save. If `wait` is
+    /// set and the node is stopping, gives up and leaves the work to the final save.
     async fn save_with(self: &Arc<Self>, saver: &mut Saver, wait: bool) -> Result<bool, SaveError> {
         // Moving data to disk requires the saver, which we hold, so these values cannot change.
         let name = self.state.read().journal_name();
@@ -249,8 +249,8 @@ impl StateSaver {
         }
     }
 
-    /// Returns whether the store contains everything in the save (apply judges before it stores). If `wait` is set,
-    /// first waits a limited time for that size to be published.
+    /// Returns whether the store has every entry that the saved state includes. It may not, because entries are judged
+    /// before they are stored. If `wait` is set, first waits a limited time for the saved size to be published.
     async fn is_behind(&self, mark: &Mark, wait: bool) -> bool {
         let size = mark.size();
         if wait {

@@ -24,7 +24,8 @@ use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreErr
 const PAUSE_FACTOR: u32 = 200;
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// Opens the index, recreating it if it is damaged. Falls back to memory if it cannot be opened on disk.
+/// Opens the cache of published figures, recreating it if it is damaged. Falls back to memory if it cannot be opened on
+/// disk.
 pub(crate) async fn open_index(index: Index, deps: &CoreDeps, data_dir: &Path) -> Arc<dyn ViewStore> {
     match open_with(index, deps, data_dir, SledViews::open_or_renew).await {
         Ok(views) => views,
@@ -49,7 +50,7 @@ async fn open_with(
     Ok(Arc::new(deps.blocking.run(move || open(disk, &folder)).await?))
 }
 
-/// Loads the cached view and its supplement, if both match the ledger's tree head at `size`.
+/// Loads the cached public figures (`View` and `Supplement`), if both match the ledger's tree head at `size`.
 pub(crate) async fn load_view(
     deps: &CoreDeps,
     views: &Arc<dyn ViewStore>,

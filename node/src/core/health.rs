@@ -25,7 +25,7 @@ use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::stall::Stall;
 
-/// How often the signs are checked.
+/// How often the node checks whether it has stalled.
 const TICK: Duration = Duration::from_millis(250);
 /// The pause between two probes of the disk, and between two probes of the quorum.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
@@ -33,11 +33,13 @@ const PROBE_PAUSE: Duration = Duration::from_secs(1);
 const DISK_LIMIT: Duration = Duration::from_secs(4);
 /// The longest time to apply one batch. Closing a segment of the ledger takes several syncs in a row.
 const APPLY_LIMIT: Duration = Duration::from_secs(6);
-/// The longest time without a sign of a quorum. An ordinary election is shorter.
+/// How long the node may go without evidence of a Raft quorum before it counts as stalled. An ordinary leader election
+/// is shorter.
 const QUORUM_LIMIT: Duration = Duration::from_secs(5);
 /// Nodes announce themselves every two seconds, so a node that can call this one has done so within this time.
 const RECENT_CALL: Duration = Duration::from_secs(3);
-/// How long calls must stay one-sided after that.
+/// How long most voters must keep answering this node without calling it, beyond `RECENT_CALL`, before it counts as
+/// unreachable.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
 
 /// Measures how long a value has stayed the same although it was expected to change.
@@ -64,7 +66,7 @@ const fn log_progress(status: &Status) -> LogProgress {
     (status.committed, status.applied)
 }
 
-/// The observations of one tick.
+/// The observations from one periodic health check.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sample {
     disk_probes: u64,
@@ -72,11 +74,11 @@ struct Sample {
     log: LogProgress,
     /// This node is installing a snapshot or has a full disk, so its log is not expected to advance.
     paused: bool,
-    /// Most voters answer this node, but do not call it.
+    /// Whether most Raft voters answer this node's calls but do not call it.
     one_sided: bool,
 }
 
-/// Turns samples into stalls.
+/// Detects from periodic health samples that the node has stalled.
 #[derive(Debug, Default)]
 struct Detector {
     disk: Standstill<u64>,
@@ -86,7 +88,8 @@ struct Detector {
 }
 
 impl Detector {
-    /// Returns the stall that is closest to the cause: a hung disk soon shows the other signs too.
+    /// Adds a sample and returns the detected stall, if any. Of several, it returns the one closest to the root cause,
+    /// because a hung disk soon triggers the others too.
     fn tick(&mut self, sample: Sample) -> Option<Stall> {
         let (committed, applied) = sample.log;
         let behind = applied < committed && !sample.paused;
@@ -108,9 +111,9 @@ impl Detector {
 pub(crate) struct HealthMonitor {
     context: Arc<Context>,
     members: Arc<Members>,
-    /// Disk probes that have returned.
+    /// The number of test writes to the disk that have finished.
     disk_probes: AtomicU64,
-    /// Quorum probes that have succeeded.
+    /// The number of test reads that a Raft quorum has confirmed.
     quorum_probes: AtomicU64,
 }
 
@@ -183,7 +186,8 @@ impl HealthMonitor {
         }
     }
 
-    /// Makes a linearizable read while the log stands still. A log that advances already proves a quorum.
+    /// Tests for a quorum with a linearizable read while the Raft log is not advancing. An advancing log already proves
+    /// a quorum.
     async fn probe_quorum(&self, consensus: &Consensus) {
         loop {
             let before = log_progress(&consensus.status());
@@ -207,12 +211,12 @@ mod tests {
         Some(LogPosition { term: 1, leader: NodeId(1), index })
     }
 
-    /// An idle, healthy node at the given tick.
+    /// Returns the health sample of an idle, healthy node at the given tick.
     fn idle(tick: u64) -> Sample {
         Sample { disk_probes: tick / 4, quorum_probes: tick / 4, log: (at(7), at(7)), ..Sample::default() }
     }
 
-    /// The first stall within a minute, and the second in which it is reported.
+    /// Returns the first stall detected within a simulated minute, and the second in which it is reported.
     fn first_stall(sample: impl Fn(u64) -> Sample) -> Option<(Stall, u64)> {
         let mut detector = Detector::default();
         (1..=240).find_map(|tick| Some((detector.tick(sample(tick))?, tick / 4)))

@@ -102,7 +102,7 @@ impl Core {
         Self::start_under(Supervisor::default(), setup, deps).await
     }
 
-    /// As [`Core::start`], with its tasks under the supervisor of a whole node.
+    /// Like [`Core::start`], but runs the core's tasks under the whole node's supervisor.
     pub(crate) async fn start_under(
         supervisor: Supervisor,
         setup: CoreSetup,
@@ -140,7 +140,7 @@ impl Core {
         Answer::Unavailable { code: "stalled", text, retry_after_ms: 1_000 }
     }
 
-    /// The election this node serves.
+    /// Returns the trust configuration of the election that this node serves.
     #[must_use]
     pub fn trust(&self) -> &Arc<Trust> {
         &self.parts.context.trust
@@ -153,7 +153,8 @@ impl Core {
     }
 
     /// Adds outside witnesses' cosignatures, which the caller must have verified, to the archived checkpoint of this
-    /// size. They do not count towards any quorum. Returns the updated note, or `None` if there is no such checkpoint.
+    /// size. They do not count towards any quorum. Returns the updated signed checkpoint, or `None` if there is no such
+    /// checkpoint.
     pub(crate) async fn add_outside_cosignatures(
         &self,
         size: TreeSize,
@@ -167,12 +168,13 @@ impl Core {
         self.parts.ledger.damage.is_known() || self.parts.ledger.check_disk_index().is_err()
     }
 
-    /// Returns the nodes' log keys, one per node, that readers of a checkpoint of this size know.
+    /// Returns the keys with which the nodes sign checkpoints on behalf of the log: one per node, limited to those that
+    /// a reader of a checkpoint of this size can know.
     pub(crate) fn log_keys(&self, size: TreeSize) -> Vec<VerifierKey> {
         self.parts.members.trust_now().log_keys_at(size)
     }
 
-    /// Returns the time on this node's clock, ms UTC.
+    /// Returns the time on this node's clock, in Unix milliseconds.
     pub(crate) fn now_ms(&self) -> u64 {
         self.parts.context.now_ms()
     }
@@ -184,7 +186,7 @@ impl Core {
         on_disk.then(|| (Arc::clone(&context.deps.disk), context.data_dir.join("moments")))
     }
 
-    /// Returns the supplements of the views that this node computes.
+    /// Returns the registry of additional figures, such as certain results, for each view that this node computes.
     pub(crate) fn supplements(&self) -> Arc<tamga_site::view::Supplements> {
         Arc::clone(self.parts.ledger.views.supplements())
     }
@@ -232,7 +234,8 @@ impl Core {
         self.parts.ledger.covering(leaf, wait).await
     }
 
-    /// Whether the published checkpoint covers the Voting seal, so that class V bodies are public.
+    /// Returns whether the published checkpoint covers the Voting seal, which makes the confidential bodies with
+    /// voters' tags (class V) public.
     #[must_use]
     pub fn confidential_is_public(&self) -> bool {
         self.parts.ledger.published.borrow().as_ref().is_some_and(|published| published.view.voting_sealed)
@@ -252,7 +255,8 @@ impl Core {
         list.map_or_else(Buckets::from_rows, Buckets::from_file).filter(|_| ledger.check_disk_index().is_ok())
     }
 
-    /// Returns the file for the site's lists, and the number of new entries after which it is rewritten.
+    /// Returns the disk and path of the site's record index file, and the number of new entries after which it is
+    /// rewritten.
     pub(crate) fn lists_file(&self) -> (&dyn Disk, PathBuf, u64) {
         let context = &self.parts.context;
         (context.deps.disk.as_ref(), context.data_dir.join("lists"), context.tuning.save_entries.saturating_mul(10))
@@ -270,8 +274,8 @@ impl Core {
         self.parts.context.stall()
     }
 
-    /// Whether this node serves, as `/readyz` reports it: its [status](NodeStatus::is_ready) is good and it is not
-    /// stalled.
+    /// Returns whether this node can serve requests, as `/readyz` reports it: its [status](NodeStatus::is_ready) is
+    /// good and it is not stalled.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         self.stall().is_none() && self.status().is_ready()
@@ -282,7 +286,8 @@ impl Core {
         self.parts.record_gauges();
     }
 
-    /// Refusals at admission since the start, by author (where proven) and code.
+    /// Returns the number of submissions refused at admission since startup, by author (if authenticated) and refusal
+    /// code.
     #[must_use]
     pub fn refusals(&self) -> BTreeMap<(Option<KeyId>, String), u64> {
         self.parts.intake.refusals.all()
@@ -310,14 +315,14 @@ impl Core {
         self.parts.forwarded.relay.serve(request)
     }
 
-    /// Peer service: receives a note with the cosignatures of node `from`. Returns this node's note for the same text
-    /// with all known signatures, or an empty string if it has no pending checkpoint of that size.
+    /// Peer service: receives a checkpoint with the cosignatures of node `from`. Returns this node's copy of that
+    /// checkpoint with all known signatures, or an empty string if it has no pending checkpoint of that size.
     pub async fn offer_cosignature(&self, from: u32, note: &str) -> String {
         self.parts.checkpoints.handle_offer(from, note).await
     }
 
-    /// Peer service: returns this node's note for `size` with all known signatures, or an empty string if there is
-    /// none. Size 0 selects the latest published checkpoint.
+    /// Peer service: returns this node's checkpoint of size `size` with all known signatures, or an empty string if
+    /// there is none. Size 0 selects the latest published checkpoint.
     pub async fn cosignatures(&self, size: TreeSize) -> String {
         self.parts.checkpoints.signatures(size).await
     }
@@ -344,7 +349,7 @@ impl Core {
         self.parts.members.history()
     }
 
-    /// Peer service: returns the highest known note that this cosigner key has signed, or an empty string.
+    /// Peer service: returns the largest known checkpoint that this cosigner key has signed, or an empty string.
     pub async fn highest_cosigned(&self, key: &PublicKey) -> String {
         self.parts.checkpoints.highest_cosigned(key).await
     }
@@ -424,8 +429,8 @@ impl Core {
         self.parts.drafts.review(record, numbers, reservation).await
     }
 
-    /// Peer service: handles another node's request to assign these sequence numbers of an author. Returns `None` if
-    /// this node's ledger does not know the author.
+    /// Peer service: handles another node's request to reserve a range of an author's sequence numbers. Returns `None`
+    /// if this node's ledger does not know the author.
     #[must_use]
     pub fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
         self.parts.drafts.claim_numbers(request)
@@ -448,8 +453,8 @@ impl Core {
         self.parts.announcer.announced(from, request).await
     }
 
-    /// Peer service: node `from` asks this one to confirm its data folder's [incarnation](Birth). None if that is not
-    /// possible now.
+    /// Peer service: handles node `from`'s request to confirm its [incarnation](Birth), the random id of its data
+    /// folder. Returns `None` if that is not possible now.
     pub async fn witness(&self, from: u32, birth: Birth) -> Option<BirthReply> {
         self.parts.incarnation.witness(from, birth).await
     }
@@ -486,7 +491,7 @@ impl Core {
         self.parts.context.consensus.get()
     }
 
-    /// Returns the highest size that this node's key has signed, according to its last-signed state.
+    /// Returns the largest checkpoint size that this node has cosigned, according to its last-signed state.
     #[cfg(any(test, feature = "testing"))]
     #[must_use]
     pub fn cosigned_size(&self) -> u64 {

@@ -62,7 +62,7 @@ use crate::shared::outbox::{OpenError, Outbox, OutboxWriter};
 use crate::shared::supervisor::Supervisor;
 use crate::view::ViewStore;
 
-/// The parts that the `Core` handle uses.
+/// The node's components that the `Core` handle uses.
 pub(crate) struct Parts {
     pub(crate) context: Arc<Context>,
     pub(crate) ledger: Arc<Ledger>,
@@ -81,7 +81,7 @@ pub(crate) struct Parts {
     pub(crate) state_saver: Arc<StateSaver>,
 }
 
-/// The parts that only run as background tasks, and the inputs of those tasks.
+/// The node's components that only run as background tasks, and the inputs of those tasks.
 pub(super) struct Background {
     pub(super) forwarding: Arc<Forwarder>,
     pub(super) health: Arc<HealthMonitor>,
@@ -96,7 +96,7 @@ pub(super) struct Background {
     pub(super) view_store: Arc<dyn ViewStore>,
 }
 
-/// Opens the parts' files and wires the parts together.
+/// Opens the files of the node's components and wires the components together.
 pub(super) async fn assemble(
     setup: CoreSetup,
     deps: CoreDeps,
@@ -193,7 +193,8 @@ fn new_members(ledger: Arc<Ledger>, roster: Roster, addresses: Arc<Addresses>) -
     Arc::new(Members { context, ledger, roster, addresses, peer_status: PeerStatuses::default(), peers, trusted })
 }
 
-/// Chooses this node's cluster epoch. A decision that is not in the ledger yet must be signed by the organisations.
+/// Chooses this node's cluster epoch. A decision to start a new epoch that is not in the ledger yet must be signed by
+/// the organisations.
 fn choose_epoch(
     opened: &OpenLedger,
     genesis: &Trust,

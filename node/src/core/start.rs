@@ -94,8 +94,8 @@ pub(super) struct CoreResources {
     lock: LockGuard,
 }
 
-/// Starts consensus. Also returns the initial members if the log still has to be initialised once the node is
-/// confirmed.
+/// Starts consensus. Also returns the initial members if the Raft log still has to be initialised, which happens once
+/// peers have confirmed this node's data folder.
 async fn start_consensus(
     parts: &Parts,
     background: &Background,
@@ -154,7 +154,8 @@ async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError)
     gap.unwrap_or_else(|| CoreError::Consensus(error.to_string()))
 }
 
-/// Initialises the log if needed, or returns the members to initialise it with once this node is confirmed.
+/// Initialises the Raft log if needed. If peers have yet to confirm this node's data folder, returns the members to
+/// initialise it with later.
 async fn begin(parts: &Parts, consensus: &Consensus, members: &[Member]) -> Result<Option<Vec<Member>>, CoreError> {
     if !consensus.log_was_new() {
         parts.incarnation.confirm_used_log().await?;

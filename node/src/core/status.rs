@@ -36,7 +36,7 @@ pub struct NodeStatus {
     pub log_purged: u64,
     /// The Raft index of the published checkpoint that replaces the purged entries, or 0 for none.
     pub snapshot_index: u64,
-    /// Entries that had to be judged again at the start.
+    /// The number of entries that had to be replayed at startup.
     pub replayed_entries: u64,
     /// Records in the outbox.
     pub outbox_records: u64,
@@ -46,15 +46,15 @@ pub struct NodeStatus {
     pub outbox_oldest_ms: u64,
     /// How long this node's oldest record has waited under the current leader, in ms, or 0 if the wait is still normal.
     pub starved_ms: u64,
-    /// The leader that this node is blocking for holding that record back.
+    /// The leader that this node is blocking because it keeps this node's oldest record out of the ledger.
     pub shunned: Option<u32>,
-    /// This node's clock minus the sequenced time at the last live batch, in ms.
+    /// This node's clock minus the timestamp of the last batch that arrived promptly, in ms.
     pub clock_skew_ms: i64,
     /// This node's clock minus the cluster's time, in ms. A node that is too far off does not lead.
     pub clock_off_ms: i64,
     /// The cosigner's state: `signing`, `withholding: …` or `stopped: …`.
     pub cosigner: String,
-    /// Highest size this node's key has signed.
+    /// The largest checkpoint size that this node has cosigned.
     pub cosigned_size: u64,
     /// The organisations that have not signed the newest pending checkpoint. Just after one is created, this briefly
     /// lists all of them.
@@ -80,9 +80,9 @@ pub struct NodeStatus {
     pub unborn: Option<String>,
     /// The software version of this node.
     pub software: String,
-    /// Highest version of the judging rules that this software has.
+    /// The highest rules version that this node's software supports.
     pub rules_version: u32,
-    /// All nodes that are in force, this one included.
+    /// All nodes that have not been removed, including this one.
     pub nodes: Vec<NodeLine>,
     /// Why this node must stop, if it must.
     pub fatal: Option<String>,
@@ -122,21 +122,21 @@ impl NodeStatus {
 pub struct NodeLine {
     /// The node's id.
     pub id: u32,
-    /// Its organisation.
+    /// The organisation that runs the node.
     pub organisation: String,
     /// The role that the organisations assigned: `voter` or `learner`.
     pub decided: NodeRole,
-    /// Its role in the Raft membership, or `none` until the leader has added it.
+    /// The node's role in the Raft membership, or `none` until the leader has added it.
     pub member: &'static str,
-    /// Where it is reached, if that is known.
+    /// The node's network address, if known.
     pub address: Option<String>,
-    /// The software version that it last announced.
+    /// The software version that the node last announced.
     pub software: Option<String>,
-    /// Highest version of the judging rules that its software has.
+    /// The highest rules version that the node's software supports.
     pub rules_version: Option<u32>,
-    /// The number of entries that it had applied at its last announcement.
+    /// The number of entries that the node had applied when it last announced its status.
     pub applied_size: Option<u64>,
-    /// The time since its last announcement, in ms.
+    /// The time since the node last announced its status, in ms.
     pub heard_ms: Option<u64>,
 }
 

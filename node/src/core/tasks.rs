@@ -25,7 +25,8 @@ use crate::shared::supervisor::{Supervisor, TaskResult};
 /// The delay between attempts to learn the cluster's commit position.
 const CATCH_UP_RETRY: Duration = Duration::from_millis(100);
 
-/// Starts all tasks. `first` holds the members with which to initialise the log once this node is confirmed.
+/// Starts all tasks. `first` holds the members with which to initialise the Raft log once peers have confirmed this
+/// node's data folder.
 pub(super) fn spawn(
     parts: &Parts,
     consensus: &Consensus,
@@ -87,7 +88,7 @@ pub(super) fn spawn(
     tasks.started
 }
 
-/// Starts tasks of one core.
+/// Spawns the background tasks of a node's core.
 struct Tasks<'a> {
     supervisor: Supervisor,
     consensus: &'a Consensus,

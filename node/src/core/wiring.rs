@@ -42,7 +42,7 @@ use crate::shared::proofs::ProofVerifier;
 use crate::shared::verify::{PreparedBatches, VerifiedCache, Verifier};
 use crate::shared::waiters::Waiters;
 
-/// The parts that several stages use. Each method creates one further part on top of them.
+/// The shared components of a node. Each method builds one further component on top of them.
 pub(super) struct PartBuilder {
     pub(super) context: Arc<Context>,
     pub(super) ledger: Arc<Ledger>,
@@ -55,7 +55,8 @@ pub(super) struct PartBuilder {
     waiters: Arc<Waiters>,
     queue: Arc<Queue>,
     compaction: Arc<Compaction>,
-    /// Write access to the judging state, which only apply, catch-up and the state saver receive.
+    /// Write access to the judging state. Only the components that apply batches, catch up and save the state receive
+    /// it.
     state: Arc<Lock<State>>,
 }
 

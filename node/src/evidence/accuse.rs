@@ -17,29 +17,31 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::EvidenceCollector;
 
-/// Maximum number of notes per signer and of batch pairs per proposer. Matches the limit on files per key.
+/// The maximum number of conflicting checkpoints kept per signer, and of conflicting batch pairs per proposer. It
+/// matches the limit on evidence files per key.
 const SUSPECTS_MAX: usize = super::FILES_MAX as usize;
 
-/// Notes with conflicting roots, keyed by their text and signers.
+/// Signed checkpoints whose roots conflict with this node's, keyed by their text and signers.
 #[derive(Debug, Default)]
 pub(crate) struct Suspects {
     notes: Mutex<BTreeMap<[u8; 32], Suspect>>,
-    /// Held while the evidence about a note is written, so that a second caller finds the file.
+    /// Held while the evidence about a conflicting checkpoint is written, so that a second caller finds the file.
     writing: Mutex<()>,
-    /// Digests of the batch pairs already written, by proposer.
+    /// The digests of the conflicting batch pairs already saved as evidence, by proposing node.
     pairs: Mutex<BTreeMap<u32, BTreeSet<[u8; 32]>>>,
 }
 
 #[derive(Debug, Clone)]
 struct Suspect {
     note: UnverifiedCheckpoint,
-    /// Set once evidence against a published checkpoint was written, which is final. Holds the file's path if the write
-    /// succeeded.
+    /// Set once the final evidence, which uses a published checkpoint, has been produced. Holds the file's path if the
+    /// write succeeded.
     written: Option<Option<PathBuf>>,
 }
 
 impl Suspects {
-    /// Adds a note. Returns false if it is already known or all of its signers have reached their limit.
+    /// Adds a conflicting checkpoint. Returns false if it is already known or all of its signers have reached their
+    /// limit.
     fn add(&self, note: &UnverifiedCheckpoint) -> bool {
         let mut suspects = self.notes.lock();
         let of = |signer: &NoteSignature| suspects.values().filter(|known| has_signed(&known.note, signer)).count();
@@ -52,15 +54,16 @@ impl Suspects {
         new
     }
 
-    /// Records a proposer's batch pair. Returns false if it is already known or the proposer has reached the limit.
+    /// Records a pair of conflicting batches from one proposer. Returns false if it is already known or the proposer
+    /// has reached the limit.
     pub(super) fn is_new_pair(&self, proposer: u32, pair: [u8; 32]) -> bool {
         let mut pairs = self.pairs.lock();
         let pairs = pairs.entry(proposer).or_default();
         pairs.len() < SUSPECTS_MAX && pairs.insert(pair)
     }
 
-    /// Writes the evidence about a note at most once and returns the file's path. The task that watches publications
-    /// may have written it first. Blocks.
+    /// Writes the evidence about a conflicting checkpoint at most once and returns the file's path. The task that
+    /// watches publications may have written it first. Blocks.
     fn write_once(&self, note: &UnverifiedCheckpoint, write: impl FnOnce() -> Option<PathBuf>) -> Option<PathBuf> {
         let _writing = self.writing.lock();
         let id = id_of(note);
@@ -84,13 +87,14 @@ impl Suspects {
     }
 }
 
-/// Returns whether `signer`'s key has signed the note. All signatures on notes kept here are already verified.
+/// Returns whether `signer`'s key has signed the checkpoint `note`, whose signatures have already been verified.
 fn has_signed(note: &UnverifiedCheckpoint, signer: &NoteSignature) -> bool {
     let same = |line: &NoteSignature| line.key_hash() == signer.key_hash() && line.name() == signer.name();
     note.note().signatures().iter().any(same)
 }
 
-/// Hashes a note's text and signers, so that a resent note gets the same id even if its cosignature timestamps differ.
+/// Hashes a checkpoint's text and signers, so that a resent copy gets the same id even if its cosignature timestamps
+/// differ.
 fn id_of(note: &UnverifiedCheckpoint) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new();
     hasher.update(note.note().text().as_bytes());
@@ -103,8 +107,8 @@ fn id_of(note: &UnverifiedCheckpoint) -> [u8; 32] {
 }
 
 impl EvidenceCollector {
-    /// Records that a peer signed conflicting roots. Returns the path of the file, which is durable by then, or `None`
-    /// if nothing was written or the note was already known.
+    /// Records that a peer signed a checkpoint with conflicting roots. Returns the path of the evidence file, which is
+    /// durable by then, or `None` if nothing was written or the checkpoint was already known.
     pub(crate) async fn suspect(
         self: &Arc<Self>,
         theirs: &UnverifiedCheckpoint,
@@ -135,7 +139,7 @@ impl EvidenceCollector {
         written.await
     }
 
-    /// Checks the suspect notes against each newly published checkpoint, until the node stops.
+    /// Checks the stored conflicting checkpoints against each newly published one, until the node stops.
     pub(crate) async fn run(self: Arc<Self>) {
         let mut published = self.ledger.published.subscribe();
         loop {
@@ -159,13 +163,13 @@ impl EvidenceCollector {
         }
     }
 
-    /// Builds a claim from the signatures that this node holds on its own checkpoint of the same size.
+    /// Builds an accusation by pairing `theirs` with this node's own signed checkpoint of the same size.
     fn against_own(&self, theirs: &UnverifiedCheckpoint, ours: Option<&SignedNote>) -> Option<Claim> {
         let ours = ours.filter(|ours| !signers_of(&self.members.trust_now(), ours).is_empty())?;
         Some(Claim::Notes { first: theirs.note().to_string(), second: ours.to_string(), link: None })
     }
 
-    /// Builds a claim from a published checkpoint of the same or a larger size.
+    /// Builds an accusation by pairing `theirs` with a published checkpoint of the same or a larger size.
     fn against_published(&self, theirs: &UnverifiedCheckpoint) -> Result<Option<Claim>, StoreError> {
         let size = theirs.claimed().size;
         let claimed = theirs.claimed().roots;

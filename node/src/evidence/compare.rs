@@ -15,14 +15,14 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::EvidenceCollector;
 use crate::proto::{BatchDigest, CompareBatchesReply, CompareBatchesRequest};
 
-/// Maximum number and (below) total size of the batches kept for comparison. This covers the last few seconds to
-/// minutes.
+/// The maximum number of recent batches kept for comparison with other nodes. `KEPT_BYTES_MAX` limits their total size.
+/// Together they cover the last few seconds to minutes.
 const KEPT_MAX: usize = 512;
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of digests compared per request.
+/// The maximum number of batch digests compared per request.
 const COMPARED_MAX: usize = 1_024;
 
-/// Identifies a batch's slot and proposer.
+/// Identifies a batch by its cluster epoch, Raft term, number and proposer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct BatchKey {
     /// Cluster epoch.
@@ -46,7 +46,8 @@ struct BatchMap {
 }
 
 impl Batches {
-    /// Stores a batch. If a different batch was stored for the same slot, returns that one.
+    /// Stores a batch. If a different batch was stored with the same epoch, term, number and proposer, returns that
+    /// one.
     pub(crate) fn keep(&self, batch: &Batch, payload: &Bytes) -> Option<Bytes> {
         let Batch { epoch, term, number, proposer, .. } = *batch;
         // Copy the payload, because it would otherwise pin a connection buffer about twice its size.
@@ -77,7 +78,7 @@ impl Batches {
         self.0.lock().by_place.get(place).cloned()
     }
 
-    /// Returns our first batch whose digest differs from the peer's for the same slot.
+    /// Returns this node's first batch whose digest differs from the peer's digest for the same `BatchKey`.
     fn first_other(&self, theirs: &[BatchDigest]) -> Option<Bytes> {
         let inner = self.0.lock();
         let other = |digest: &BatchDigest| {
@@ -96,7 +97,8 @@ impl EvidenceCollector {
         CompareBatchesReply { batch: self.batches.first_other(&request.batches).unwrap_or_default() }
     }
 
-    /// Compares batches with a peer whose roots differ, and saves any pair that convicts a proposer.
+    /// Compares batches with a peer whose roots differ, and saves any pair that proves that a leader signed conflicting
+    /// batches.
     pub(crate) async fn compare_with(self: Arc<Self>, peer: u32) {
         let request = CompareBatchesRequest { batches: self.batches.digests() };
         let theirs = match self.members.peers.compare_batches(peer, request).await {
@@ -108,7 +110,8 @@ impl EvidenceCollector {
         self.context.deps.blocking.run(move || this.two_batches(&theirs)).await;
     }
 
-    /// Saves evidence if `theirs` is validly signed and conflicts with our batch for the same slot. Blocks.
+    /// Saves evidence if the batch `theirs` is validly signed and differs from this node's batch with the same
+    /// `BatchKey`. Blocks.
     pub(crate) fn two_batches(&self, theirs: &Bytes) {
         let key_of = |id| self.ledger.with_nodes(|nodes| nodes.batch_key(id));
         let Ok(signed) = SignedBatch::verify(theirs, self.context.trust.election_id(), key_of) else { return };
@@ -119,7 +122,7 @@ impl EvidenceCollector {
         }
     }
 
-    /// Saves a proposer's conflicting pair as evidence, unless it was already saved. Blocks.
+    /// Saves two conflicting batches from one proposer as evidence, unless they were already saved. Blocks.
     pub(crate) fn accuse_of_two(&self, proposer: u32, ours: &[u8], theirs: &[u8]) {
         let mut pair = [*blake3::hash(ours).as_bytes(), *blake3::hash(theirs).as_bytes()];
         pair.sort_unstable();

@@ -44,7 +44,7 @@ pub(crate) struct EvidenceFiles {
     written: AtomicU32,
     places: FileCounts,
     election: ElectionId,
-    /// The signed genesis record, which every file carries.
+    /// The signed genesis record, which every evidence file includes.
     genesis: Vec<u8>,
 }
 
@@ -68,7 +68,7 @@ impl EvidenceFiles {
         verified.map(|verified| (file, verified)).map_err(|error| error.to_string())
     }
 
-    /// Saves suspicious bytes that do not convict a key on their own. Blocks.
+    /// Saves suspicious bytes that do not by themselves prove misbehaviour by any key. Blocks.
     pub(crate) fn keep_raw(&self, what: &str, time_ms: u64, bytes: &[u8]) -> Option<PathBuf> {
         self.write(what, &format!("{what}.raw"), &[what.to_owned()], time_ms, bytes)
     }
@@ -107,7 +107,7 @@ impl EvidenceFiles {
     }
 }
 
-/// Counts the files written against each key. Its size is bounded by the number of registered keys.
+/// Counts the evidence files written against each key. The map's size is bounded by the number of registered keys.
 #[derive(Debug, Default)]
 struct FileCounts(Mutex<BTreeMap<String, u32>>);
 
@@ -139,14 +139,15 @@ pub(crate) struct EvidenceCollector {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) files: EvidenceFiles,
-    /// Notes whose roots conflict with this node's.
+    /// Signed checkpoints whose roots conflict with this node's.
     pub(crate) suspects: Suspects,
     /// Recently applied batches, for comparison with other nodes.
     pub(crate) batches: Batches,
 }
 
 impl EvidenceCollector {
-    /// Saves a claim as evidence if it verifies. Otherwise saves `raw`, which convicts no key. Blocks.
+    /// Saves an accusation as evidence if it verifies. Otherwise saves the bytes in `raw`, which prove nothing against
+    /// any key. Blocks.
     pub(crate) fn keep_evidence(&self, claim: Claim, raw: &[u8]) -> Option<PathBuf> {
         let what = claim.slug();
         let now_ms = self.context.now_ms();

@@ -60,11 +60,13 @@ pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 /// The result of the admission checks.
 enum AdmissionResult {
     Authentic,
-    /// A nationwide total that this node's state accepts. It must stay secret if a protocol is corrected first.
+    /// A constituency's total of remote ballots that this node's state accepts. It must stay secret if a protocol is
+    /// corrected first.
     Total,
     /// A cell proof that this node's state accepts if it is valid, which has not been verified yet.
     Proof(Box<Authentic>),
-    /// This node's state rejects the record, and it is a cell proof or its entry would show secret counts.
+    /// The rules reject the record, and it must stay out of the ledger because it is a cell proof or would reveal
+    /// secret counts.
     TurnedAway {
         author: Option<KeyId>,
         refusal: Refusal,
@@ -77,8 +79,8 @@ enum AdmissionResult {
 }
 
 impl AdmissionResult {
-    /// Returns whether this result could differ once the node has applied all committed records. An embargo cannot,
-    /// because it depends only on the time.
+    /// Returns whether this result could differ once the node has applied all committed records. A rejection due to the
+    /// embargo cannot, because it depends only on the time.
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
@@ -161,7 +163,8 @@ impl Intake {
         }
     }
 
-    /// Predicts the verdict, assuming that no other record comes first. Only used by a planted bug.
+    /// Predicts the verdict, assuming that no other record comes first. Only used by a bug that is deliberately
+    /// injected for testing.
     fn foreseen_verdict(&self, bytes: &[u8]) -> Option<Judgement> {
         let authentic = authenticate(bytes, self.context.trust.election_id(), &self.ledger.key_cache()).ok()?;
         let (verdict, leaf) = {
@@ -299,7 +302,8 @@ impl Intake {
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
 
-    /// Verifies a cell proof. Returns its slot if it may go into the outbox, and otherwise the answer.
+    /// Verifies a cell proof. If it may go into the outbox, returns the permit that limits concurrent proofs. Otherwise
+    /// returns the answer for the submitter.
     async fn admit_proof(
         &self,
         bytes: &Bytes,
@@ -337,8 +341,8 @@ impl Intake {
         }
     }
 
-    /// Submits a nationwide total. It gets a verdict or "busy", never a pending promise, whatever wait the caller asked
-    /// for. See `leader/totals.rs`.
+    /// Submits a constituency's total of remote ballots. The answer is a verdict or "busy", never a pending promise,
+    /// however long the caller asked to wait. See `leader/totals.rs`.
     async fn submit_total(&self, id: RecordId, bytes: Bytes, mut waiting: VerdictWaiter<'_>) -> Answer {
         self.send_total(id, bytes).await;
         match timeout(self.context.tuning.wait_default, waiting.verdict()).await {
@@ -347,7 +351,8 @@ impl Intake {
         }
     }
 
-    /// Hands a total to the leader once. The caller learns of a failure by getting no verdict.
+    /// Sends a total of remote ballots to the leader, without retrying. If that fails, the caller simply gets no
+    /// verdict.
     async fn send_total(&self, id: RecordId, bytes: Bytes) {
         let Some(status) = self.context.consensus.get().map(tamga_consensus::Consensus::status) else { return };
         if status.role == Role::Leader {
@@ -412,7 +417,8 @@ impl Intake {
         }
     }
 
-    /// Checks everything about a cell proof except the proof itself, which costs a thousand times as much.
+    /// Checks a cell proof record against all rules except the cryptographic verification, which costs a thousand times
+    /// as much.
     fn check_proof_rules(&self, proof: Authentic) -> AdmissionResult {
         let now_ms = self.time.now_ms();
         match self.ledger.state.read().review_without_proof(now_ms, &proof) {

@@ -15,7 +15,8 @@ use super::own_records::OwnRecords;
 /// How often to check whether voting is over.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How many polls a follower waits for the leader's table, and any node waits before it writes the table again.
+/// How many polls a follower waits for the leader to write the admission table, and how many any node waits before
+/// writing it again.
 const RETRY_AFTER_POLLS: u32 = 40;
 
 impl OwnRecords {
@@ -44,7 +45,7 @@ impl OwnRecords {
         Ok(())
     }
 
-    /// Returns the records that are due now, or `None` once voting is sealed.
+    /// Returns the admission table records that still have to be written, or `None` after the Voting seal.
     async fn missing_tables(self: &Arc<Self>) -> Option<Vec<AdmissionTable>> {
         let ledger = Arc::clone(&self.ledger);
         let now_ms = self.intake.time.now_ms();

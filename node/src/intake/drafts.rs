@@ -26,15 +26,16 @@ use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
-/// A node's answer to a query about a draft.
+/// A node's review of a draft record: its sequence number and the verdict that it would get.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DraftReview {
-    /// The sequence number for the record. For a list, this is the first record's number, and the rest are consecutive.
+    /// The sequence number for the record. If several were requested, this is the first, and the rest are consecutive.
     pub sequence: u64,
     /// The verdict that the record would get if all its signers signed it now. `None` if that would reveal who has been
     /// identified.
     pub verdict: Option<Verdict>,
-    /// The root over admitted voters, given for a Voting seal that is otherwise acceptable.
+    /// The Merkle root of the list of admitted voters. Only given if the draft is a Voting seal that is otherwise
+    /// acceptable.
     pub admitted_root: Option<Digest>,
 }
 
@@ -55,7 +56,7 @@ pub enum DraftFailed {
         "the request for a number is not signed with a valid key of one of the record's signers, or the clock of whoever signed it is off by more than a minute"
     )]
     Reservation,
-    /// No quorum was available for the read or for allocating numbers.
+    /// No quorum was available to read the current state or to allocate sequence numbers.
     #[error(transparent)]
     Unavailable(#[from] BarrierError),
 }
@@ -66,7 +67,7 @@ impl From<CodecError> for DraftFailed {
     }
 }
 
-/// The component that answers queries about drafts.
+/// Reviews draft records for their authors and allocates their sequence numbers.
 #[derive(Debug)]
 pub(crate) struct Drafts {
     pub(crate) context: Arc<Context>,

@@ -22,14 +22,14 @@ use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
 
-/// A call with this many records indicates high load, for the batching delay ([`AdaptiveLinger`]).
+/// A forwarding call with this many records indicates high load to the adaptive batching delay ([`AdaptiveLinger`]).
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);
 /// The delay after the leader has failed to accept records.
 const BACKOFF: Duration = Duration::from_millis(100);
 
-/// The current destination of records.
+/// The leader to which records are currently forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Target {
     Own { term: u64 },

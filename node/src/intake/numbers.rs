@@ -21,25 +21,27 @@ use tokio::time::{Duration, sleep};
 use super::drafts::Drafts;
 use crate::proto::{ClaimNumbersReply, ClaimNumbersRequest};
 
-/// How far beyond the ledger's highest used number allocations may go.
+/// How far beyond an author's highest sequence number in the ledger new numbers may be allocated.
 ///
 /// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). Whichever allocated
 /// number is used first, the others therefore remain valid, and an attacker who keeps requesting numbers cannot push
 /// them so far that pending drafts are refused.
 pub(crate) const NUMBERS_AHEAD: u64 = 192;
-/// The lower limit for unsigned requests, which keeps anonymous callers from exhausting the numbers above it.
+/// Like `NUMBERS_AHEAD`, for unsigned requests. It is smaller, so that anonymous callers cannot use up all the sequence
+/// numbers.
 const NUMBERS_AHEAD_UNSIGNED: u64 = 128;
-/// How many attempts to make when other nodes claim the same numbers.
+/// How many attempts to make when other nodes claim the same sequence numbers.
 const ROUNDS: u32 = 10;
 /// Maximum random backoff between attempts, so that two nodes do not keep colliding.
 const PAUSE_MS_MAX: u8 = 20;
 
-/// The highest allocated number for each author. Its size is bounded by the number of keys registered in the ledger.
+/// The highest allocated sequence number for each author. The map's size is bounded by the number of keys registered in
+/// the ledger.
 #[derive(Debug, Default)]
 pub(crate) struct Numbers(Mutex<BTreeMap<KeyId, u64>>);
 
 impl Numbers {
-    /// Returns the highest number allocated to this author, or 0 if there is none.
+    /// Returns the highest sequence number allocated to this author, or 0 if there is none.
     fn highest(&self, author: &KeyId) -> u64 {
         self.0.lock().get(author).copied().unwrap_or(0)
     }
@@ -68,8 +70,8 @@ impl Numbers {
 }
 
 impl Drafts {
-    /// Handles a peer's claim, reserving the numbers if they are free here. Returns `None` if the ledger does not know
-    /// the author.
+    /// Handles a peer's request to reserve sequence numbers, granting it if they are free on this node. Returns `None`
+    /// if the ledger does not know the author.
     pub(crate) fn claim_numbers(&self, request: &ClaimNumbersRequest) -> Option<ClaimNumbersReply> {
         let author = KeyId(request.author.as_ref().try_into().ok()?);
         let used = self.ledger.number_after(&author)? - 1;
@@ -111,7 +113,8 @@ impl Drafts {
         Ok(next + random % (ahead - count + 1))
     }
 
-    /// Returns whether a majority of the nodes, including this one, grants these numbers to this node.
+    /// Returns whether a majority of the nodes, including this one, lets this node allocate the author's sequence
+    /// numbers `first..=last`.
     async fn others_agree(&self, author: KeyId, first: u64, last: u64) -> Result<bool, String> {
         let others = self.members.peers.ids();
         let needed = others.len().div_ceil(2);

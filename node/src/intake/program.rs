@@ -15,11 +15,12 @@ use tokio::time::sleep;
 use super::own_records::OwnRecords;
 use crate::shared::answer::Answer;
 
-/// How often to retry writing the statement.
+/// How often to retry submitting the record that states which executable this node runs.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl OwnRecords {
-    /// Ensures that the statement is submitted, then waits until the node stops. Returns an error if it is refused.
+    /// Ensures that the record stating which executable this node runs is submitted, then waits until the node stops.
+    /// Returns an error if it is refused.
     pub(crate) async fn state_program(self: Arc<Self>) -> Result<(), String> {
         let program =
             self.context.tuning.executable_sha256.filter(|_| self.context.trust.election().rules_version >= 2);
@@ -36,7 +37,8 @@ impl OwnRecords {
         Ok(())
     }
 
-    /// Submits the statement if necessary. Returns whether it is in the ledger or has been promised.
+    /// Submits the record that states which executable this node runs, if necessary. Returns whether it is in the
+    /// ledger or has been promised.
     async fn has_stated(self: &Arc<Self>, program: Digest, started_ms: u64) -> Result<bool, String> {
         let stated = (self.members.promise_key().public_key().id(), Topic::Program as u8);
         let newest = self.ledger.state.read().statements().get(&stated).and_then(|newest| newest.statement.subject.0);

@@ -25,17 +25,19 @@ use crate::shared::answer::Answer;
 use crate::shared::proofs::SLOTS;
 use crate::shared::verify::digest;
 
-/// The number of proofs that may wait or be verified. With their parsed copies they take at most 16 MiB.
+/// The maximum number of cell proofs that are queued or being verified. With their parsed copies they take at most 16
+/// MiB.
 const QUEUED_MAX: usize = 24;
-/// The interval at which stations that were turned away should return: about the time for one proof.
+/// The spacing between the retry times given to stations while the queue is full. It is about the time to verify one
+/// cell proof.
 const RETURN_INTERVAL: Duration = Duration::from_millis(50);
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
-/// How long a unit must wait after its first invalid proof. Each further one doubles it.
+/// How long a unit must wait after its first invalid cell proof. Each further invalid proof doubles the wait.
 const BACKOFF_MIN: Duration = Duration::from_secs(2);
 const BACKOFF_MAX: Duration = Duration::from_secs(300);
 
-/// The proofs that wait for verification on this node.
+/// The cell proofs that are waiting for verification on this node.
 #[derive(Debug)]
 pub(crate) struct ProofQueue {
     units: Mutex<UnitQueue>,
@@ -48,7 +50,7 @@ struct UnitQueue {
     /// Each unit's last back-off period and when it ends. Only a unit's own signers can add it here, which bounds the
     /// size.
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
-    /// When the last station that was turned away will return.
+    /// The retry time given to the most recently deferred station.
     last_return: Option<Instant>,
 }
 
@@ -59,8 +61,8 @@ impl Default for ProofQueue {
 }
 
 impl UnitQueue {
-    /// Returns when the next station should return. All stations finish counting at about the same time, and uploading
-    /// their proofs again every second would cost more than verifying them.
+    /// Returns how long the next deferred station should wait before retrying. All stations finish counting at about
+    /// the same time, and uploading their proofs again every second would cost more than verifying them.
     fn schedule_return(&mut self) -> Duration {
         let now = Instant::now();
         let after = self.last_return.map_or(Duration::ZERO, |last| last.saturating_duration_since(now));
@@ -70,7 +72,7 @@ impl UnitQueue {
     }
 }
 
-/// A unit's place in the queue. Dropping it frees the place.
+/// A unit's place in the queue for cell proof verification. Dropping it frees the place.
 #[derive(Debug)]
 struct QueuePlace {
     queue: Arc<ProofQueue>,
@@ -135,7 +137,7 @@ fn defer(outcome: &'static str, text: &str, after: Duration) -> Answer {
 /// The result of queueing a proof.
 #[derive(Debug)]
 pub(super) enum ProofOutcome {
-    /// Pass the slot to [`Intake::hold_until_applied`] once the record is in the outbox.
+    /// The cell proof is valid. Pass the permit to [`Intake::hold_until_applied`] once the record is in the outbox.
     Valid(OwnedSemaphorePermit),
     Invalid,
     /// The proof was not verified. The answer says when to try again.
@@ -143,7 +145,8 @@ pub(super) enum ProofOutcome {
 }
 
 impl Intake {
-    /// Queues a proof that passes all other rules, and verifies it if a slot becomes free by `deadline`.
+    /// Queues a cell proof that passes all other rules, and verifies it if a verification permit becomes free by
+    /// `deadline`.
     pub(super) async fn verify_proof(&self, bytes: &[u8], proof: Authentic, deadline: Instant) -> ProofOutcome {
         let place = match self.proofs.enter(proof.record().scope) {
             Ok(place) => place,
@@ -169,7 +172,7 @@ impl Intake {
         verified.await.unwrap_or_else(|_| deferred())
     }
 
-    /// Keeps a slot until its record has left the outbox.
+    /// Holds a cell proof's verification permit until its record has left the outbox.
     pub(super) fn hold_until_applied(&self, id: RecordId, slot: OwnedSemaphorePermit) {
         let outbox = Arc::clone(&self.outbox);
         let context = Arc::clone(&self.context);

@@ -20,14 +20,14 @@ const REFUSALS_MAX: usize = 10_000;
 
 type Counts = BTreeMap<(Option<KeyId>, String), u64>;
 
-/// Refusals at admission by author and code.
+/// The number of submissions refused at admission, by author and refusal code.
 #[derive(Debug, Default)]
 pub(crate) struct RefusalCounts(Mutex<RefusalTally>);
 
 #[derive(Debug, Default)]
 struct RefusalTally {
     since_start: Counts,
-    /// Counts that are not in any summary yet.
+    /// The refusal counts that have not been reported in a summary record yet.
     due: Counts,
     /// The start of the period that `due` covers.
     from_ms: u64,
@@ -52,7 +52,7 @@ impl RefusalCounts {
         add(&mut inner.due, author, code, 1);
     }
 
-    /// Everything counted since the start.
+    /// Returns all refusal counts since startup.
     pub(crate) fn all(&self) -> Counts {
         self.0.lock().since_start.clone()
     }
@@ -97,7 +97,7 @@ fn rows(counts: Counts) -> Vec<RefusalCount> {
 const CODES_MAX: usize = 100;
 
 impl OwnRecords {
-    /// Writes summaries periodically until the node stops.
+    /// Periodically writes a record that summarises refused submissions, until the node stops.
     pub(crate) async fn summarise_refusals(self: Arc<Self>) {
         loop {
             tokio::select! {

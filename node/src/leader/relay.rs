@@ -134,7 +134,7 @@ impl Relay {
         self.members.peers.unanswered_for(node) >= self.context.tuning.peer_timeout * 5 / 4
     }
 
-    /// Shuns a leader that most voters cannot call. Runs until the node stops.
+    /// Blocks a leader that most Raft voters cannot reach, so that another is elected. Runs until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         tokio::select! {
             () = self.replace_unreachable_leaders(&consensus) => {}

@@ -33,8 +33,8 @@ const REPEAT_PENDING_AFTER: Duration = Duration::from_secs(15);
 const WARN_EVERY: Duration = Duration::from_secs(10);
 /// Batches larger than this are signed on a blocking thread.
 const SIGN_INLINE_BYTES: usize = 64 << 10;
-/// A batch with this many records indicates high load, for the batching delay ([`AdaptiveLinger`]). Other nodes
-/// batch-verify its signatures.
+/// A batch with this many records indicates high load to the adaptive batching delay ([`AdaptiveLinger`]). Other nodes
+/// verify its signatures in bulk.
 const LARGE_BATCH: usize = 96;
 
 /// One term of leadership.

@@ -16,23 +16,24 @@ use tokio::time::Instant;
 use super::queue::{Queue, QueuedRecord};
 use crate::shared::ledger::Ledger;
 
-/// A stale total that still arrives this long after it was first dropped comes from an outbox: an earlier version has
-/// promised it. It is sequenced then, because dropping it for good would convict that node and depose this leader.
+/// If an outdated total of remote ballots is still being resent this long after the leader first dropped it, a node
+/// with older software has promised it. The leader then sequences it, because dropping it for good would make that node
+/// break its promise and would depose this leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
-/// The maximum number of dropped totals that a leader remembers.
+/// The maximum number of dropped records with outdated remote-ballot totals that a leader remembers.
 const DROPPED_MAX: usize = 4_096;
 
-/// The leader's check of nationwide totals, for one term.
+/// Filters out totals of remote ballots that a correction has made outdated, during one term of leadership.
 #[derive(Debug, Default)]
 pub(crate) struct TotalScreen {
-    /// When each stale total was first dropped.
+    /// When each record with an outdated total of remote ballots was first dropped.
     dropped: HashMap<RecordId, Instant>,
 }
 
 impl TotalScreen {
-    /// Takes stale totals out of the next batch. A total can only be checked as the first record of a batch, where the
-    /// applied state is the one that will judge it. So the batch is cut before any later total, and the remaining
-    /// records return to the queue.
+    /// Removes outdated totals of remote ballots from the next batch. A total can only be checked as the first record
+    /// of a batch, where the applied state is the one that will judge it. So the batch is cut before any later total,
+    /// and the remaining records return to the queue.
     pub(crate) fn screen(&mut self, records: &mut Vec<QueuedRecord>, queue: &Queue, ledger: &Ledger, time_ms: u64) {
         while let Some((id, bytes)) = records.first()
             && is_stale_total(bytes, ledger, time_ms)

@@ -13,7 +13,7 @@ use tamga_ledger::store::{Options, Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
 
-/// Entries read at a time.
+/// The number of ledger entries read at a time.
 const STEP: u64 = 4_096;
 
 /// The reason erasure failed.

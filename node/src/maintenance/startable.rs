@@ -13,10 +13,10 @@ use crate::core::CoreError;
 use crate::publish::check_last_signed;
 use crate::roster::incarnation::{Incarnations, rollback};
 
-/// The state of a folder whose own files are readable.
+/// The state of a data folder in which the files that no peer could replace are readable.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnFiles {
-    /// The other nodes have confirmed this folder, so it must have a Raft log.
+    /// Whether the other nodes have confirmed this data folder's identity, in which case it must have a Raft log.
     confirmed: bool,
     /// Whether a catch-up was interrupted. Until the next start finishes it, the ledger and the log may not match.
     catching_up: bool,
@@ -32,7 +32,7 @@ pub(crate) fn check_own_files(disk: &dyn Disk, data_dir: &Path, node: u32) -> Re
 }
 
 impl OwnFiles {
-    /// Fails if the node has taken part and its Raft log, expected in `folder`, is gone.
+    /// Fails if the node has already taken part in consensus but its Raft log, expected in `folder`, is gone.
     pub(crate) fn check_log_exists(self, node: u32, log: &LogReport, folder: &Path) -> Result<(), CoreError> {
         if self.confirmed && log.is_missing() { Err(log_gone_error(node, folder)) } else { Ok(()) }
     }

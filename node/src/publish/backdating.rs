@@ -17,7 +17,8 @@ use tamga_platform::blocking::BlockingExt as _;
 
 use super::{CheckpointSigner, SigningState};
 
-/// The largest size that this process has cosigned, and the time that its cosignatures confirm.
+/// The largest checkpoint size that this process has cosigned, and the latest ledger time that its cosignatures
+/// confirm.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct SignedTime {
     size: u64,
@@ -54,7 +55,7 @@ impl CheckpointSigner {
         Ok(steps.into_iter().find(|step| times.iter().any(|time| time.refutes(step, now_ms))))
     }
 
-    /// The time that the latest published checkpoint confirms. Blocks.
+    /// Returns the latest ledger time that the cosigners of the latest published checkpoint have confirmed. Blocks.
     fn read_published_time(&self) -> Result<ConfirmedTime, StoreError> {
         let mut time = ConfirmedTime::default();
         let Some(archived) = self.ledger.store.checkpoint_latest()? else { return Ok(time) };

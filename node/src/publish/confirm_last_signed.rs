@@ -32,13 +32,13 @@ use super::Checkpoints;
 use super::last_signed::PeerNoteCheck;
 use crate::roster::incarnation::rollback::{self, FolderProgress, has_signed};
 
-/// The maximum size of a note accepted from a peer.
+/// The maximum size of a signed checkpoint accepted from a peer.
 const NOTE_BYTES_MAX: usize = 32 * 1024;
 /// The maximum number of archived checkpoints that one request may make this node read.
 const ARCHIVE_READS_MAX: usize = 2_048;
 
 impl Checkpoints {
-    /// Asks every other node, retrying until each has answered once.
+    /// Asks every other node what this node's keys last signed, retrying until each has answered once.
     pub(crate) async fn confirm_last_signed(self: Arc<Self>) {
         if self.cosigning.keys.is_empty() {
             return;
@@ -75,14 +75,15 @@ impl Checkpoints {
         }
     }
 
-    /// Whether the organisations of these nodes, with this node's own, satisfy the trust policy.
+    /// Returns whether the organisations of the nodes in `heard`, together with this node's own, satisfy the trust
+    /// policy.
     fn are_enough(&self, heard: &BTreeSet<u32>) -> bool {
         let trust = self.members.trust_now();
         let names = heard.iter().chain([&self.context.node]).filter_map(|node| trust.registry().get(*node));
         trust.policy().satisfied_by_organisations(names.map(|node| node.organisation.as_str()))
     }
 
-    /// Asks one peer about each of this node's keys, and returns whether it answered for all of them.
+    /// Asks one peer what each of this node's keys last signed, and returns whether it answered for all of them.
     async fn ask_last_signed(self: &Arc<Self>, peer: u32, size_at_start: u64) -> bool {
         for place in 0..self.cosigning.keys.len() {
             let Some(key) = self.cosigning.keys.get(place).map(|(_, key)| *key) else { continue };
@@ -99,7 +100,7 @@ impl Checkpoints {
         true
     }
 
-    /// Compares a note that a key of this node has signed, as a peer shows it, with the key's last-signed state.
+    /// Compares a key's last-signed state with a checkpoint from a peer that carries that key's signature.
     async fn check_peer_note(
         self: &Arc<Self>,
         peer: u32,
@@ -145,7 +146,8 @@ impl Checkpoints {
         }
     }
 
-    /// Stops this node permanently, because its folder is older than what it has acknowledged.
+    /// Stops this node permanently, because its data folder was rolled back and lacks entries that the node has
+    /// acknowledged.
     async fn stop_as_rolled_back(&self) {
         let context = Arc::clone(&self.context);
         let mark = move || rollback::mark(context.deps.disk.as_ref(), &context.data_dir);
@@ -156,7 +158,7 @@ impl Checkpoints {
         self.context.fail(&rollback::rollback_error(self.context.node).to_string());
     }
 
-    /// Answers a peer with the highest known note that `key` has signed, or an empty string if there is none.
+    /// Answers a peer with the largest known checkpoint that `key` has signed, or an empty string if there is none.
     pub(crate) async fn highest_cosigned(self: &Arc<Self>, key: &PublicKey) -> String {
         let in_hand = {
             let inner = self.cosigning.inner.lock().await;

@@ -29,7 +29,7 @@ pub(crate) struct ContactTracker {
 #[derive(Debug, Clone, Copy)]
 struct Contact {
     since: Instant,
-    /// The time of the last check. A long gap means that the process was suspended.
+    /// When contact with the cluster was last checked. A long gap means that the process was suspended.
     checked: Instant,
 }
 
@@ -82,17 +82,18 @@ impl PeerContact {
         Self { context, members, disk_space, tracker: ContactTracker::new() }
     }
 
-    /// Returns the skew at which this node withholds its cosignature.
+    /// Returns the clock difference from the leader at which this node withholds its cosignature.
     fn skew_limit(&self) -> Duration {
         Duration::from_millis(self.context.tuning.skew_withhold_ms)
     }
 
-    /// Returns whether the age of an entry arriving now reflects the leader's clock.
+    /// Returns whether entries are arriving promptly, so that an old timestamp points to a wrong clock instead of a
+    /// delay.
     pub(crate) fn hears_in_time(&self) -> bool {
         self.tracker.is_steady(self.skew_limit())
     }
 
-    /// Checks whether entries can arrive: a majority is reachable and there is disk space.
+    /// Checks whether new entries can reach this node: a majority of nodes is reachable and there is free disk space.
     pub(super) fn check_contact(&self) {
         let peers = self.members.peers.ids();
         let heard = peers.iter().filter(|peer| self.members.peer_status.fresh(**peer).is_some()).count();

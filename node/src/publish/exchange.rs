@@ -12,11 +12,12 @@ use super::pending::Permission;
 use super::sign::join;
 use super::{Checkpoints, SigningState};
 
-/// Maximum size of a peer's note. It is ample for 64 signature lines.
+/// The maximum size of a signed checkpoint from a peer. It is ample for 64 signature lines.
 const OFFER_BYTES_MAX: usize = 32 * 1024;
 
 impl Checkpoints {
-    /// Handles a note offered by node `from`. Returns our note for that size, or an empty string if we have none.
+    /// Handles a signed checkpoint from node `from`. Returns this node's checkpoint of the same size with its
+    /// signatures, or an empty string if there is none.
     pub(crate) async fn handle_offer(self: &Arc<Self>, from: u32, note: &str) -> String {
         if note.len() > OFFER_BYTES_MAX || self.context.is_stopping() {
             return String::new();
@@ -40,7 +41,8 @@ impl Checkpoints {
         }
     }
 
-    /// Returns our note for `size`, or an empty string if we have none. Size 0 means the latest published checkpoint.
+    /// Returns this node's checkpoint of size `size` with its signatures, or an empty string if there is none. Size 0
+    /// means the latest published checkpoint.
     pub(crate) async fn signatures(&self, size: TreeSize) -> String {
         let published = self.ledger.published.borrow().clone();
         if let Some(published) = published.filter(|published| size.is_empty() || published.checkpoint.size == size) {
@@ -53,7 +55,7 @@ impl Checkpoints {
         }
     }
 
-    /// Merges the signatures of a peer's note into ours.
+    /// Merges the signatures on a peer's checkpoint into this node's copy.
     pub(super) async fn merge(self: &Arc<Self>, from: Option<u32>, theirs: &UnverifiedCheckpoint) {
         let claimed = theirs.claimed();
         let size = claimed.size.get();
@@ -97,8 +99,8 @@ impl Checkpoints {
         }
     }
 
-    /// Returns a copy of the note with only the signatures that verify under a policy key and are not already in
-    /// `known`. Returns `None` if none remain.
+    /// Returns a copy of a checkpoint with only the signatures that verify under a key of the trust policy and are not
+    /// already in `known`. Returns `None` if none remain.
     fn verified_signatures(
         &self,
         theirs: &UnverifiedCheckpoint,
@@ -122,7 +124,8 @@ impl Checkpoints {
         (!cleaned.note().signatures().is_empty()).then_some(cleaned)
     }
 
-    /// Checks a note's roots against our ledger, for a size that we have reached but have no pending checkpoint for.
+    /// Checks the roots of a peer's checkpoint against this node's ledger, for a size that the ledger has reached but
+    /// that has no pending checkpoint.
     async fn compare_with_ledger(self: &Arc<Self>, from: Option<u32>, theirs: &UnverifiedCheckpoint) {
         let size = theirs.claimed().size;
         if size > self.ledger.store.size() || size.is_empty() {
@@ -141,8 +144,8 @@ impl Checkpoints {
         }
     }
 
-    /// Handles a note whose roots differ from ours. If a quorum signed it, this node is the one that diverged, and it
-    /// halts.
+    /// Handles a peer's checkpoint whose roots differ from this node's. If a quorum signed it, this node is the one
+    /// that diverged, and it halts.
     async fn handle_different_roots(
         self: &Arc<Self>,
         inner: &mut SigningState,
@@ -174,7 +177,7 @@ impl Checkpoints {
         }
     }
 
-    /// Sends our note for `size` to all peers and merges their replies.
+    /// Sends this node's signed checkpoint of size `size` to all peers and merges the signatures in their replies.
     pub(super) async fn offer(self: &Arc<Self>, size: u64) {
         self.offer_to(self.members.peers.ids(), size).await;
     }
@@ -198,7 +201,7 @@ impl Checkpoints {
         }
     }
 
-    /// Offers the newest signed but unpublished checkpoint again.
+    /// Resends to the peers the newest checkpoint that this node has signed, if it is still unpublished.
     pub(super) async fn offer_again(self: &Arc<Self>) {
         let (due, newest) = {
             let inner = self.cosigning.inner.lock().await;
@@ -233,7 +236,8 @@ impl Checkpoints {
         }
     }
 
-    /// Merges a peer's reply. The future is boxed because it is recursive: merging may offer, and offering merges.
+    /// Merges the signatures in a peer's reply. The future is boxed because it is recursive: merging may send the
+    /// checkpoint to peers, whose replies are merged in turn.
     fn take_over(self: Arc<Self>, peer: u32, note: String) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             if note.is_empty() || note.len() > OFFER_BYTES_MAX {

@@ -24,7 +24,7 @@ use tamga_platform::planted;
 use crate::shared::answer::CoreError;
 
 const MAGIC: &[u8; 8] = b"TAMGACM1";
-/// The size of a slot, chosen so that the two slots never share a sector.
+/// The size of each of the state file's two slots, chosen so that they never share a disk sector.
 const SLOT_BYTES: u64 = 4_096;
 const RECORD_BYTES: usize = 8 + 8 + 16 + 8 + 32 + 4;
 
@@ -32,7 +32,7 @@ const RECORD_BYTES: usize = 8 + 8 + 16 + 8 + 32 + 4;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct CheckpointSummary {
     pub(crate) size: u64,
-    /// BLAKE3 of the note's text: origin, size and both roots.
+    /// The BLAKE3 hash of the checkpoint's text: its origin, size and both roots.
     text: [u8; 32],
 }
 
@@ -61,11 +61,12 @@ pub(crate) struct LastSignedState {
 /// How a checkpoint that the key has signed relates to its last-signed state.
 #[derive(Debug)]
 pub(crate) enum PeerNoteCheck {
-    /// It is the recorded checkpoint or a smaller one.
+    /// The checkpoint is the one recorded as last signed, or a smaller one.
     Known,
-    /// It is larger. The write must be performed before anything else is signed.
+    /// The checkpoint is larger than the one recorded as last signed. The enclosed write must be performed before
+    /// anything else is signed.
     Higher(SlotWrite),
-    /// It has the recorded size but a different text.
+    /// The checkpoint has the same size as the one recorded as last signed, but a different text.
     Contradicts,
 }
 
@@ -132,7 +133,7 @@ impl LastSignedState {
         Ok(Self { file, key, counter: newest.counter, signed, floor, unchecked: signed, silent: None })
     }
 
-    /// The highest size signed.
+    /// Returns the largest checkpoint size that the key has signed.
     pub(crate) fn size(&self) -> u64 {
         self.signed.map_or(0, |signed| signed.size)
     }
@@ -156,7 +157,8 @@ impl LastSignedState {
         }
     }
 
-    /// Compares a checkpoint that a peer shows this key to have signed, and adopts it if it is larger.
+    /// Compares the last-signed state with a checkpoint from a peer that carries this key's signature, and adopts that
+    /// checkpoint if it is larger.
     pub(crate) fn compare_and_adopt(&mut self, checkpoint: &Checkpoint) -> PeerNoteCheck {
         let shown = CheckpointSummary::new(checkpoint);
         if shown.size < self.size() || self.signed == Some(shown) || shown.size == 0 {
@@ -254,7 +256,7 @@ fn both_slots_unreadable(path: &Path) -> CoreError {
     CoreError::Irreparable { path: path.to_owned(), what: what.to_owned() }
 }
 
-/// A slot to be written.
+/// A pending write to one of the two slots in a last-signed state file.
 #[derive(Debug)]
 pub(crate) struct SlotWrite {
     file: Arc<dyn DiskFile>,
@@ -306,7 +308,7 @@ impl StateSlot {
     }
 }
 
-/// Returns whether the state does not exist yet. An empty file was left by version 0.1 for a key that never signed.
+/// Returns whether the state file is missing or empty. Version 0.1 left an empty file for a key that never signed.
 fn is_absent(disk: &dyn Disk, path: &Path) -> io::Result<bool> {
     match disk.open(path, Open::Read) {
         Ok(file) => Ok(file.len()? == 0),
@@ -333,7 +335,7 @@ fn first_bytes(key: KeyId) -> Vec<u8> {
     bytes
 }
 
-/// Reads a slot. Returns `None` if it is empty, torn or damaged.
+/// Reads one of the state file's two slots. Returns `None` if it is empty, torn or damaged.
 fn read_slot(file: &dyn DiskFile, slot: u64) -> io::Result<Option<StateSlot>> {
     let mut bytes = [0; RECORD_BYTES];
     file.read_exact_at(&mut bytes, slot * SLOT_BYTES)?;

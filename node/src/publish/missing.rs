@@ -10,7 +10,8 @@ use super::{CheckpointSigner, SigningState};
 use crate::shared::answer::MissingCosigner;
 
 impl CheckpointSigner {
-    /// Updates the list of missing organisations after the newest pending checkpoint or its signatures changed.
+    /// Updates the list of organisations that have not cosigned, after the newest pending checkpoint or its signatures
+    /// changed.
     pub(super) fn update_missing_cosigners(&self, inner: &SigningState) {
         let Some(pending) = inner.pending_checkpoints.newest().and_then(|size| inner.pending_checkpoints.get(size))
         else {
@@ -34,7 +35,7 @@ impl CheckpointSigner {
     }
 }
 
-/// Returns the organisations that signed the note. Its signatures must already be verified.
+/// Returns the organisations that signed the checkpoint `note`. Its signatures must already be verified.
 fn organisations_under(note: &SignedNote, policy: &Policy) -> BTreeSet<String> {
     let keys = policy.witnesses().iter().map(|witness| &witness.key);
     let signed = keys.filter(|key| note.signatures().iter().any(|line| line.claims(key)));

@@ -62,15 +62,16 @@ use crate::shared::lock::Lock;
 use crate::shared::settings::NodeSigner;
 use crate::view::View;
 
-/// A pending checkpoint, as produced by apply.
+/// A pending checkpoint, as produced when a batch is applied.
 #[derive(Debug, Clone)]
 pub(crate) struct PendingCheckpoint {
     pub(crate) head: TreeHead,
-    /// The time of its last entry, ms UTC.
+    /// The time of the checkpoint's last entry, in Unix milliseconds.
     pub(crate) time_ms: u64,
-    /// The public figures at that size. `None` if it is far behind the end of the log, in which case it is not signed.
+    /// The public figures at the checkpoint's size. `None` if the checkpoint is far behind the end of the Raft log, in
+    /// which case it is not signed.
     pub(crate) view: Option<Arc<View>>,
-    /// This node's clock minus the batch's time.
+    /// This node's clock minus the timestamp of the batch that produced the checkpoint.
     pub(crate) skew_ms: i64,
     /// Whether `skew_ms` reflects the leader's clock ([`contact`]).
     pub(crate) comparable: bool,
@@ -81,7 +82,7 @@ pub(crate) struct PendingCheckpoint {
 pub(crate) struct CosignerState {
     /// This node's cosigner keys, with their public keys. The policies in force determine which of them sign.
     keys: Vec<(NodeSigner, PublicKey)>,
-    /// This node's log keys.
+    /// The keys with which this node signs published checkpoints on behalf of the log.
     logs: Vec<NodeSigner>,
     /// Serialises signing and publishing, whose file writes must happen in order.
     inner: Mutex<SigningState>,
@@ -121,7 +122,7 @@ pub(crate) struct CosigningStatus {
 }
 
 impl SigningState {
-    /// The highest size that one of the keys has signed.
+    /// Returns the largest checkpoint size that any of this node's cosigner keys has signed.
     fn highest(&self) -> u64 {
         self.last_signed_states.iter().map(LastSignedState::size).max().unwrap_or(0)
     }
@@ -151,7 +152,7 @@ impl CosignerState {
         Self { keys, logs, inner, standing, time_first_needed: OnceLock::new() }
     }
 
-    /// After a start, waits briefly until this node's clock can be compared with another one.
+    /// After startup, waits briefly until this node's clock can be compared with a peer's.
     async fn wait_for_clocks(&self, time: &TimeKeeper) {
         time.wait_for_peer_clock(*self.time_first_needed.get_or_init(Instant::now)).await;
     }
@@ -165,7 +166,8 @@ impl CosignerState {
         self.keys.iter().any(|(_, key)| policy.witnesses().iter().any(|one| *one.key.key_bytes() == key.0))
     }
 
-    /// Returns this node's log keys that `policy` names. There may be none, if the node lacks its registered key.
+    /// Returns this node's keys for signing on behalf of the log that `policy` names. There may be none, if the node
+    /// lacks its registered key.
     fn logs_under<'a>(&'a self, policy: &'a Policy) -> impl Iterator<Item = &'a NodeSigner> {
         self.logs.iter().filter(|key| policy.logs().iter().any(|log| *log.key.key_bytes() == key.public_key().0))
     }

@@ -10,34 +10,35 @@ use crate::view::View;
 
 /// The maximum number of pending checkpoints kept. Older ones are abandoned.
 const PENDING_MAX: usize = 64;
-/// The maximum number of future sizes for which peers' notes are kept. `EARLY_NOTES_MAX` limits the notes per size.
+/// The maximum number of ledger sizes ahead of this node for which peers' signed checkpoints are kept.
+/// `EARLY_NOTES_MAX` limits how many are kept per size.
 const EARLY_SIZES_MAX: usize = 16;
 const EARLY_NOTES_MAX: usize = 16;
 
 /// Whether this node may sign a pending checkpoint. Later variants take precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Permission {
-    /// No, because the clocks disagree too much.
+    /// The node must not sign, because its clock and the leader's disagree too much.
     Withheld,
-    /// Only once a peer shows its signature. This is the end of the ledger as found at startup, which may not be a
-    /// checkpoint size.
+    /// The node may sign only after seeing a peer's signature. This applies to the end of the ledger as found at
+    /// startup, which may not be a checkpoint size.
     WhenShown,
-    /// Yes, because apply produced it.
+    /// The node may sign, because it produced the pending checkpoint itself by applying a batch.
     Granted,
 }
 
-/// A pending checkpoint and the note that collects its signatures.
+/// A pending checkpoint with the signatures collected for it so far.
 #[derive(Debug)]
 pub(super) struct PendingNote {
     pub(super) note: UnverifiedCheckpoint,
-    /// The time of its last entry, ms UTC.
+    /// The time of the checkpoint's last entry, in Unix milliseconds.
     pub(super) time_ms: u64,
-    /// The public view at this size, kept until the checkpoint is published.
+    /// The public figures at the checkpoint's size, kept until it is published.
     pub(super) view: Option<Arc<View>>,
     pub(super) permission: Permission,
     pub(super) signed: bool,
     pub(super) published: bool,
-    /// The number of signature lines in the archived note.
+    /// The number of signature lines in the archived copy of the checkpoint.
     archived_lines: usize,
     /// How many times peers have been asked for missing signatures since publication.
     pub(super) asked: u8,
@@ -58,7 +59,7 @@ impl PendingNote {
     }
 }
 
-/// The pending checkpoints by size, and the notes from peers that are ahead of this node.
+/// The pending checkpoints by size, and the signed checkpoints from peers that are ahead of this node.
 #[derive(Debug, Default)]
 pub(super) struct PendingNotes {
     by_size: BTreeMap<u64, PendingNote>,
@@ -79,7 +80,8 @@ impl PendingNotes {
         self.by_size.last_key_value().map(|(size, _)| *size)
     }
 
-    /// Returns the largest note for which `fits` is true, including notes for sizes that this node has not reached.
+    /// Returns the largest signed checkpoint for which `fits` is true, including those at sizes that this node has not
+    /// reached.
     pub(super) fn newest_of(&self, fits: impl Fn(&UnverifiedCheckpoint) -> bool) -> Option<&UnverifiedCheckpoint> {
         let early = self.early.values().rev().flatten().find(|note| fits(note));
         early.or_else(|| self.by_size.values().rev().map(|pending| &pending.note).find(|note| fits(note)))
@@ -91,10 +93,10 @@ impl PendingNotes {
         newest.map(|(size, pending)| (*size, pending)).filter(|(_, pending)| !pending.published)
     }
 
-    /// Adds a pending checkpoint and returns the peers' notes that arrived early for it.
+    /// Adds a pending checkpoint and returns any signed copies that peers sent before this node reached its size.
     ///
-    /// If the size is already known, only its permission and a missing view are updated. So a withheld checkpoint is
-    /// signed once the leader repeats it with an acceptable time.
+    /// If the size is already known, only its permission and any missing figures are updated. A checkpoint that this
+    /// node declined to sign is therefore signed once the leader repeats it with an acceptable time.
     pub(super) fn add(&mut self, size: u64, pending: PendingNote) -> Vec<UnverifiedCheckpoint> {
         if let Some(known) = self.by_size.get_mut(&size) {
             if known.permission != Permission::Withheld || pending.permission == Permission::Granted {
@@ -113,7 +115,7 @@ impl PendingNotes {
         notes
     }
 
-    /// Keeps a note for a size that this node has not reached.
+    /// Keeps a peer's signed checkpoint for a size that this node has not reached.
     pub(super) fn add_early(&mut self, note: UnverifiedCheckpoint) {
         let size = note.claimed().size.get();
         if self.early.len() >= EARLY_SIZES_MAX && !self.early.contains_key(&size) {
@@ -129,7 +131,8 @@ impl PendingNotes {
         }
     }
 
-    /// Marks a size as published, and drops the views up to that size, which are no longer needed.
+    /// Marks the checkpoint of this size as published, and drops the figures held for sizes up to it, which are no
+    /// longer needed.
     pub(super) fn mark_published(&mut self, size: u64, note: &SignedNote) {
         for (_, pending) in self.by_size.range_mut(..=size) {
             pending.view = None;

@@ -34,8 +34,8 @@ pub(crate) struct Publisher {
 }
 
 impl Publisher {
-    /// Publishes the note of this size if it satisfies the policy, and returns whether it did. Later signatures are
-    /// archived periodically by [`complete`](Self::complete).
+    /// Publishes the checkpoint of this size if its signatures satisfy the trust policy, and returns whether it did.
+    /// Later signatures are archived periodically by [`complete`](Self::complete).
     pub(super) async fn publish_if_satisfied(self: &Arc<Self>, inner: &mut SigningState, size: u64) -> bool {
         let Some(pending) = inner.pending_checkpoints.get(size).filter(|pending| !pending.published) else {
             return false;
@@ -61,7 +61,7 @@ impl Publisher {
         inner.pending_checkpoints.get(size).is_some_and(|pending| pending.published)
     }
 
-    /// Archives and serves the note of this size. If it is already published, archives it again with any new
+    /// Archives and serves the checkpoint of this size. If it is already published, archives it again with any new
     /// signatures.
     pub(super) async fn publish(self: &Arc<Self>, inner: &mut SigningState, size: u64) {
         let Some(pending) = inner.pending_checkpoints.get(size).filter(|_| inner.stopped.is_none()) else { return };
@@ -156,7 +156,7 @@ impl Publisher {
         inner.pending_checkpoints.mark_published(size, &note);
     }
 
-    /// Adds this node's log signature to the note, and verifies the result as a reader would.
+    /// Signs the checkpoint on behalf of the log, and verifies the result as a reader would.
     async fn add_log_signature(&self, mut note: UnverifiedCheckpoint) -> Option<VerifiedCheckpoint> {
         let trust = self.members.trust_now();
         let size = note.claimed().size;
@@ -214,8 +214,8 @@ impl Publisher {
     }
 }
 
-/// Merges the note with its archived version, which may have outside witnesses' signatures that the nodes' own notes
-/// lack.
+/// Merges a checkpoint's signatures with its archived version, which may have outside witnesses' signatures that the
+/// nodes' own copies lack.
 fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
     let mut whole = note.clone();
     // The archived note was verified when it was stored. A different text is a different checkpoint, which the caller
@@ -232,12 +232,12 @@ fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
 // ---- Late signatures, from organisations that the quorum did not wait for and from the log's other keys. They are
 // merged in memory as they arrive, and archived once per round.
 
-/// The number of rounds after publication in which nodes are asked for their signature. A node that is offline for
-/// longer offers it when it returns.
+/// How many times after publishing a checkpoint this node asks peers for their missing signatures. A peer that is
+/// offline for longer sends its signature when it returns.
 const ASKED_MAX: u8 = 8;
 
 impl Publisher {
-    /// Runs one round, archiving the signatures that have arrived. Returns the nodes to ask for missing ones, and the
+    /// Archives the signatures that have arrived since publication. Returns the nodes to ask for missing ones, and the
     /// checkpoint's size.
     pub(super) async fn complete(self: &Arc<Self>) -> Option<(Vec<u32>, u64)> {
         let mut inner = self.cosigning.inner.lock().await;
@@ -251,7 +251,8 @@ impl Publisher {
         (!missing.is_empty()).then_some((missing, size.get()))
     }
 
-    /// Returns the peers that have not signed the note as the log, although readers at that size know their log key.
+    /// Returns the peers that have not signed the checkpoint on behalf of the log, although their key for that was
+    /// registered before this size.
     fn silent_logs(&self, note: &SignedNote, size: TreeSize) -> Vec<u32> {
         let trust = self.members.trust_now();
         let lacks = |key: &PublicKey| {
@@ -267,11 +268,11 @@ impl Publisher {
 // ---- Cosignatures of outside witnesses, added to a published note. They do not count for the quorum.
 
 impl Publisher {
-    /// Adds signature lines, which the caller must have verified, to the archived note of this size. Returns the
-    /// updated note, or `None` if that size is not archived.
+    /// Adds signature lines, which the caller must have verified, to the archived checkpoint of this size. Returns the
+    /// updated signed checkpoint, or `None` if that size is not archived.
     ///
-    /// The lines are also added to the note being assembled, so that archiving the organisations' late cosignatures
-    /// does not remove them again.
+    /// The lines are also added to the copy in memory, so that archiving the organisations' late cosignatures does not
+    /// remove them again.
     pub(crate) async fn add_outside(self: &Arc<Self>, size: TreeSize, lines: Vec<NoteSignature>) -> Option<SignedNote> {
         let mut inner = self.cosigning.inner.lock().await;
         if let Some(pending) = inner.pending_checkpoints.get_mut(size.get()) {

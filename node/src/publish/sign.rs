@@ -33,7 +33,7 @@ pub(crate) struct CheckpointSigner {
 }
 
 impl CheckpointSigner {
-    /// Adds this node's cosignature to the note of this size. Returns false if it declines to sign or has already
+    /// Adds this node's cosignature to the checkpoint of this size. Returns false if it declines to sign or has already
     /// signed.
     pub(super) async fn sign(self: &Arc<Self>, inner: &mut SigningState, size: u64) -> bool {
         let Some(checkpoint) = inner
@@ -105,8 +105,8 @@ impl CheckpointSigner {
         false
     }
 
-    /// Signs with one key, under each name that the policies give it. Returns false if they do not list it or it must
-    /// not sign.
+    /// Cosigns a checkpoint with one key, under each name that the trust policies give that key. Returns false if they
+    /// do not list it or it must not sign.
     async fn sign_with(
         self: &Arc<Self>,
         inner: &mut SigningState,
@@ -222,12 +222,13 @@ impl CheckpointSigner {
 // can have other roots. Unlike a cosigner key, a log key has no last-signed state to stop it from signing both, which
 // would convict an honest node.
 
-/// The maximum number of log signatures in a note, which leaves space for the cosignatures.
+/// The maximum number of signatures made on behalf of the log in one checkpoint, which leaves space for the
+/// cosignatures.
 const LOG_LINES_MAX: usize = 24;
 
 impl CheckpointSigner {
-    /// Returns this node's log keys that readers can use to verify a checkpoint of this size. A node that joined later
-    /// has none, because its key is not in the ledger at that size.
+    /// Returns the keys with which this node can sign a checkpoint of this size on behalf of the log. A node that
+    /// joined later has none, because its key is not in the ledger at that size.
     pub(super) fn log_signers(&self, size: TreeSize) -> Vec<NodeSigner> {
         let trust = self.members.trust_now();
         let is_log =
@@ -235,8 +236,8 @@ impl CheckpointSigner {
         self.cosigning.logs_under(trust.policy_at(size)).filter(is_log).map(Arc::clone).collect()
     }
 
-    /// Adds the missing log signatures of these keys. Returns false if one could not be added. That may be temporary,
-    /// if a device is not signing.
+    /// Signs the checkpoint on behalf of the log with each of `signers` that has not signed yet. Returns false if a
+    /// signature could not be added, which may be temporary if a hardware key is unavailable.
     pub(super) async fn sign_as_log(&self, note: &mut UnverifiedCheckpoint, signers: Vec<NodeSigner>) -> bool {
         for signer in signers {
             let Ok(key) = LogKey::new(self.context.trust.origin().clone(), Arc::clone(&signer)) else { return false };
@@ -254,7 +255,7 @@ impl CheckpointSigner {
     }
 }
 
-/// Merges verified signature lines into a note, and returns whether any was new.
+/// Merges verified signature lines into a checkpoint, and returns whether any was new.
 pub(super) fn join(note: &mut UnverifiedCheckpoint, lines: &SignedNote, origin: &KeyName) -> bool {
     let before = note.note().signatures().len();
     for line in lines.signatures() {

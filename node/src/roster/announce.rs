@@ -24,7 +24,7 @@ use crate::shared::context::Context;
 use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::Ledger;
 
-/// How often this node announces itself.
+/// How often this node sends its status to the other nodes.
 const EVERY: Duration = Duration::from_secs(2);
 /// The maximum number of addresses in one reply.
 const ADDRESSES_MAX: usize = 128;

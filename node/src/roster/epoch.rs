@@ -26,23 +26,24 @@ use tamga_platform::disk::Disk;
 use super::SignedDecision;
 use crate::shared::answer::CoreError;
 
-/// The file in the data folder that holds the decision for this node's epoch.
+/// The file in the data folder that holds the organisations' decision to start this node's cluster epoch.
 pub(crate) const EPOCH_FILE: &str = "cluster-epoch";
 /// The key derivation context for the cluster ids of later epochs.
 const CLUSTER_CONTEXT: &str = "tamga 2025 cluster id of an epoch v1";
 
-/// An unverified decision to start a new epoch. [`NewEpoch::check`] verifies its signatures.
+/// An unverified decision to start a new cluster epoch, which restarts the cluster from a published checkpoint.
+/// [`NewEpoch::check`] verifies its signatures.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NewEpoch {
     /// The number of the epoch.
     pub(crate) number: u32,
-    /// The published size from which the epoch continues.
+    /// The size of the published checkpoint from which the new epoch continues.
     pub(crate) size: u64,
-    /// The roots of both trees at that size.
+    /// The SHA-256 and BLAKE3 roots of the checkpoint from which the new epoch continues.
     pub(crate) roots: Roots,
-    /// The nodes that continue as voters.
+    /// The nodes that continue as Raft voters.
     pub(crate) voters: Vec<u32>,
-    /// The nodes that continue as learners.
+    /// The nodes that continue as Raft learners.
     pub(crate) learners: Vec<u32>,
     /// The record's id.
     pub(crate) id: RecordId,
@@ -98,7 +99,8 @@ impl NewEpoch {
         SignedDecision::verify(&self.bytes, trust).map(drop).ok_or(NotAnEpoch::NotSigned)
     }
 
-    /// Reads the decision from a node's data folder. Returns `None` if the cluster was never recovered.
+    /// Reads the decision to start a new epoch from a node's data folder. Returns `None` if the cluster was never
+    /// recovered.
     pub(crate) fn read(disk: &dyn Disk, data_dir: &Path, trust: &Trust) -> Result<Option<Self>, CoreError> {
         let path = data_dir.join(EPOCH_FILE);
         let bytes = match disk.read(&path, SUBMISSION_BYTES_MAX as u64) {
@@ -133,7 +135,7 @@ pub(crate) fn cluster_id(trust: &Trust, number: u32) -> ClusterId {
     ClusterId(*hasher.finalize().as_bytes())
 }
 
-/// The epoch that this node takes part in.
+/// The cluster epoch that this node takes part in. Each recovery starts a new one.
 #[derive(Debug)]
 pub(crate) struct Epoch {
     number: u32,
@@ -155,7 +157,8 @@ impl Epoch {
         self.number
     }
 
-    /// The decision that has to be sequenced before anything else.
+    /// Returns the decision that starts this epoch if it is not in the ledger yet. It must be sequenced before anything
+    /// else.
     pub(crate) fn due(&self, ledger: &Nodes) -> Option<(RecordId, Bytes)> {
         self.decision.clone().filter(|_| ledger.cluster_epoch() < self.number)
     }

@@ -26,7 +26,8 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::settings::NodeSigner;
 
-/// Limits on the number and total size of the decisions in one reply. A caller that needs more asks again.
+/// The maximum number of governance decisions in one reply. `DECISIONS_BYTES_MAX` limits their total size. A caller
+/// that needs more asks again.
 const DECISIONS_MAX: usize = 256;
 const DECISIONS_BYTES_MAX: usize = super::peers::ANNOUNCE_BYTES_MAX / 2;
 
@@ -117,8 +118,8 @@ impl Members {
     }
 
     /// Like [`adopt_decisions`](Self::adopt_decisions), for all decisions since the genesis record, on a node that
-    /// knows nothing later. Each is verified with the keys that the organisations had at that point. Returns the valid
-    /// ones.
+    /// knows only that record. Each is verified with the keys that the organisations had when they signed it. Returns
+    /// the valid ones.
     pub(crate) async fn adopt_all_decisions(&self, mut decisions: Vec<Bytes>) -> Vec<SignedDecision> {
         decisions.truncate(DECISIONS_MAX);
         let genesis = Arc::clone(&self.context.trust);
@@ -193,8 +194,8 @@ impl Members {
         }
     }
 
-    /// Returns whether a majority of the voters, counting this node, have recently announced a status that `counts`
-    /// accepts.
+    /// Returns whether a majority of the Raft voters, including this node, have recently announced a status for which
+    /// `counts` returns true.
     pub(crate) fn is_majority_reporting(
         &self,
         status: &Status,
@@ -203,7 +204,7 @@ impl Members {
         Self::is_majority_with_self(status, |node| self.peer_status.fresh(node).is_some_and(|one| counts(&one)))
     }
 
-    /// Whether this node and the nodes that `includes` accepts make up a majority of the voters.
+    /// Returns whether this node and the nodes for which `includes` returns true make up a majority of the Raft voters.
     pub(crate) fn is_majority_with_self(status: &Status, includes: impl Fn(u32) -> bool) -> bool {
         let voters = || status.members.iter().filter(|member| member.voter).map(|voter| voter.member.id);
         let included = voters().filter(|id| *id == status.id || u32::try_from(id.0).is_ok_and(&includes));
@@ -222,7 +223,8 @@ impl PeerClocks for Members {
     }
 }
 
-/// Compares only ids and voter flags, ignoring the replication progress, which changes with every entry.
+/// Returns whether two Raft memberships have the same ids and voter flags. Replication progress is ignored, because it
+/// changes with every entry.
 fn same_voters(one: &[MemberStatus], other: &[MemberStatus]) -> bool {
     one.iter()
         .map(|member| (member.member.id, member.voter))

@@ -118,14 +118,14 @@ impl Roster {
             .flat_map(|(id, node)| node.pins().map(move |pin| (pin, NodeId(u64::from(id)))))
     }
 
-    /// Adopts the ledger's registry, dropping peer-supplied nodes whose id or certificate it now contains.
+    /// Adopts the ledger's list of nodes, dropping peer-supplied nodes whose id or certificate it now contains.
     pub(crate) fn follow(&mut self, ledger: Arc<Nodes>) {
         self.shown.retain(|id, node| !(ledger.get(*id).is_some() || ledger.holds_spki(&node.keys.tls_spki_sha256)));
         self.ledger = ledger;
     }
 
-    /// Applies a signed decision ahead of the ledger. Nodes already in the ledger are left unchanged: the judge is
-    /// authoritative for them, and it may refuse a signed record.
+    /// Applies a signed decision that is not in this node's ledger yet. Nodes already in the ledger are left unchanged:
+    /// the ledger is authoritative for them, and the rules may still reject a signed record.
     pub(crate) fn adopt_decisions(&mut self, decision: &SignedDecision) {
         match &decision.0 {
             Governance::NodeAdd { organisation, role, keys } => {
@@ -200,7 +200,7 @@ impl SignedDecision {
     }
 }
 
-/// Returns the voters after applying `decisions` in ledger order.
+/// Returns the Raft voters after applying `decisions` in ledger order.
 pub(crate) fn voters_after(genesis: &Nodes, decisions: &[SignedDecision]) -> BTreeSet<u32> {
     let mut voters: BTreeSet<u32> = genesis.voters().map(|(id, _)| id).collect();
     for SignedDecision(decision) in decisions {
@@ -229,7 +229,7 @@ pub(crate) fn voters_after(genesis: &Nodes, decisions: &[SignedDecision]) -> BTr
     voters
 }
 
-/// The organisations' record keys, which sign decisions.
+/// The keys with which the organisations sign governance decisions.
 struct RecordKeys<'a>(&'a Trust);
 
 impl KeySource for RecordKeys<'_> {

@@ -8,13 +8,13 @@ use tokio::time::Instant;
 
 use crate::proto::Standing;
 
-/// A status older than this is stale.
+/// A peer's status is stale once it is older than this.
 const FRESH: Duration = Duration::from_secs(7);
 
 /// The last known status of each peer.
 #[derive(Debug, Default)]
 pub(crate) struct PeerStatuses {
-    /// From announcements, and from replies to this node's own.
+    /// Each peer's last status and when it arrived, whether in the peer's announcement or in its reply to this node's.
     heard: Mutex<BTreeMap<u32, (Instant, Standing)>>,
     /// When each node last called this one to announce itself.
     called: Mutex<BTreeMap<u32, Instant>>,
@@ -31,7 +31,7 @@ impl PeerStatuses {
         self.latest(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
     }
 
-    /// Estimates the current clock of each node that `counts` accepts, from its recent status.
+    /// Estimates the current clock of each node for which `counts` returns true, from that node's recent status.
     pub(crate) fn clocks(&self, counts: impl Fn(u32) -> bool) -> Vec<u64> {
         let heard = self.heard.lock();
         let is_fresh = |at: &Instant, status: &Standing| at.elapsed() < FRESH && status.clock_ms > 0;

@@ -28,13 +28,14 @@ use crate::proto::{
     TakeEntriesRequest,
 };
 
-/// The default size limit for a reply, which is enough for a note.
+/// The default size limit for a reply, which is enough for a signed checkpoint.
 const REPLY_BYTES_MAX: usize = 128 * 1024;
 /// The size limit for a reply to an announcement, which carries signed decisions about nodes.
 pub(crate) const ANNOUNCE_BYTES_MAX: usize = 2 << 20;
 /// The size limit for a reply that contains a batch.
 const BATCH_REPLY_BYTES_MAX: usize = tamga_ledger::batch::BATCH_BYTES_MAX + 4_096;
-/// The size limit for a reply with entries. It is enough for a part that reaches all limits in `apply/catchup/part.rs`.
+/// The size limit for a reply with entries. It is enough for a catch-up message that reaches all limits in
+/// `apply/catchup/part.rs`.
 const PART_MESSAGE_BYTES: usize = 8 << 20;
 /// The maximum number of records in one `Forward` call.
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
@@ -99,29 +100,30 @@ impl Peers {
         self.unanswered_since.lock().get(&node).map_or(Duration::ZERO, Instant::elapsed)
     }
 
-    /// Sends our note to `to`. Returns its note with all the signatures that it knows, or an empty string if it has no
-    /// pending checkpoint of that size.
+    /// Sends a signed checkpoint to node `to`. Returns that node's copy with all the signatures that it knows, or an
+    /// empty string if it has no pending checkpoint of that size.
     pub(crate) async fn offer(&self, to: u32, note: String) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.offer_cosignature(OfferCosignatureRequest { note });
         Ok(self.limited(to, call).await?.note)
     }
 
-    /// Asks `to` for its note at `size` (0: its latest published one).
+    /// Asks node `to` for its signed checkpoint of size `size`. Size 0 means its latest published one.
     pub(crate) async fn cosignatures(&self, to: u32, size: TreeSize) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.get_cosignatures(GetCosignaturesRequest { size: size.get() });
         Ok(self.limited(to, call).await?.note)
     }
 
-    /// Asks `to` for the highest note that it knows this cosigner key has signed. The reply is empty if there is none.
+    /// Asks node `to` for the largest checkpoint that it knows this cosigner key has signed. The reply is empty if
+    /// there is none.
     pub(crate) async fn highest_cosigned(&self, to: u32, key: &PublicKey) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.get_highest_cosigned(GetHighestCosignedRequest { key: key.0.to_vec().into() });
         Ok(self.limited(to, call).await?.note)
     }
 
-    /// Asks `to` for its history, encoded.
+    /// Asks node `to` for its encoded history of governance decisions.
     pub(crate) async fn history(&self, to: u32) -> Result<Bytes, String> {
         let mut client = self.client(to)?.max_decoding_message_size(HISTORY_BYTES_MAX + 1_024);
         Ok(self.limited(to, client.get_history(GetHistoryRequest {})).await?.history)
@@ -159,7 +161,7 @@ impl Peers {
         self.limited(to, client.claim(request)).await
     }
 
-    /// Asks `to` to confirm this node's incarnation.
+    /// Asks node `to` to confirm this node's incarnation (the random id of its data folder).
     pub(crate) async fn birth(&self, to: u32, request: BirthRequest) -> Result<BirthReply, String> {
         let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
         self.limited(to, client.birth(request)).await

@@ -29,16 +29,16 @@ use crate::shared::context::Context;
 use crate::shared::disk_space::DiskSpaceMonitor;
 use crate::shared::ledger::Ledger;
 
-/// How often the leader compares the membership with the decisions.
+/// How often the leader compares the Raft membership with the organisations' decisions.
 const TICK: Duration = Duration::from_millis(250);
 /// How long a leader that is low on disk space waits before looking for a successor again.
 const RESIGN_AGAIN: Duration = Duration::from_secs(10);
-/// The delay between attempts to find a successor and (below) the number of attempts. If there is no other voter,
-/// waiting longer does not help.
+/// The delay between attempts to find a node to take over as leader. `SUCCESSOR_ATTEMPTS` limits the attempts, because
+/// waiting longer does not help if there is no other voter.
 const SUCCESSOR_RETRY: Duration = Duration::from_millis(200);
 const SUCCESSOR_ATTEMPTS: u32 = 3;
 
-/// One change of the membership.
+/// One change to the Raft membership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum MembershipStep {
     /// Add a node as a learner.
@@ -91,7 +91,7 @@ pub(crate) struct Reconciler {
 }
 
 impl Reconciler {
-    /// Reconciles whenever this node leads, until it stops.
+    /// Keeps the Raft membership in line with governance decisions whenever this node leads, until it stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut statuses = consensus.watch_status();
         while let Some(term) = self.ledger.wait_for_leadership(&mut statuses).await {
@@ -169,7 +169,7 @@ impl Reconciler {
         }
     }
 
-    /// Logs the result of a step, and returns whether it succeeded or another change is in progress.
+    /// Logs the result of a membership change, and returns whether it succeeded or another change is in progress.
     fn log_step_result(
         &self,
         taken: Result<LogPosition, MembershipError>,

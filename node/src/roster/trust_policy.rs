@@ -22,20 +22,20 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::members::Members;
 use crate::shared::lock::Lock;
 
-/// Maximum number of archived checkpoints searched per decision. The first one matches unless this node got its archive
-/// from peers.
+/// The maximum number of archived checkpoints searched for one that proves a governance decision. The first one matches
+/// unless this node got its archive from peers.
 const SEARCHED_MAX: usize = 256;
 
 /// The trust policy in force, and the history that proves it.
 #[derive(Debug)]
 pub(crate) struct TrustTracker {
     now: Lock<Arc<Trust>>,
-    /// The leaf of the last decision in the cached history (0 if none), and the encoded history.
+    /// The cached history of governance decisions: the leaf index of the last one (0 if none), and the encoded history.
     history: Mutex<(u64, Arc<Vec<u8>>)>,
 }
 
 impl TrustTracker {
-    /// Starts from the genesis record, updated with the ledger's registry.
+    /// Creates the tracker from the genesis record and the nodes and policies that the ledger has recorded since.
     pub(crate) fn new(genesis: &Trust, ledger: &Nodes) -> Self {
         let trusted = Self {
             now: Lock::new(Arc::new(genesis.clone())),
@@ -49,7 +49,7 @@ impl TrustTracker {
         Arc::clone(&self.now.read())
     }
 
-    /// Adopts the ledger's registry, unless peers have already proven a newer one.
+    /// Adopts the nodes and policies in the ledger, unless peers have already proven newer ones.
     fn follow(&self, genesis: &Trust, ledger: &Nodes) {
         let now = self.now();
         if *now.registry() == *ledger || now.registry().last_leaf() > ledger.last_leaf() {
@@ -69,7 +69,7 @@ impl Members {
         self.trusted.now()
     }
 
-    /// Updates the trust policy after the ledger's registry may have changed.
+    /// Updates the trust policy after the nodes or policies in the ledger may have changed.
     pub(crate) fn follow_trust(&self, ledger: &Nodes) {
         self.trusted.follow(&self.context.trust, ledger);
     }

@@ -127,9 +127,9 @@ pub enum RunError {
     /// A socket cannot be bound.
     #[error("cannot listen on {address} ({field}): {source}")]
     Listen {
-        /// The configuration field that has the address.
+        /// The configuration field that specifies the address.
         field: &'static str,
-        /// The address.
+        /// The address that could not be bound.
         address: SocketAddr,
         /// The underlying error.
         source: std::io::Error,
@@ -150,7 +150,8 @@ pub enum RunError {
     /// The core did not start.
     #[error(transparent)]
     Core(#[from] CoreError),
-    /// The node must never take part under its id again.
+    /// The node must never use its id again, because its data folder was lost or rolled back, or another process has
+    /// that id.
     #[error("the node had to stop: {0}")]
     LivedBefore(String),
     /// The node had to stop, because its storage failed or it diverged from a quorum.

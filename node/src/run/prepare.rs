@@ -82,7 +82,8 @@ fn members(config: &Config, own: SocketAddr) -> Vec<Member> {
     known.into_iter().map(|(id, address)| Member { id: NodeId(u64::from(id)), address }).collect()
 }
 
-/// Checks the setup of a node that is not in the genesis record. Its keys can only be checked once it has the ledger.
+/// Checks the configuration of a node that is not in the genesis record. Its keys can only be checked once it has the
+/// ledger.
 fn check_joining(config: &Config, trust: &Trust, identity: &LoadedIdentity) -> Result<(), RunError> {
     let node = config.node;
     if let Some(other) = owner(trust, identity) {

@@ -15,14 +15,13 @@ use crate::server::tls::{peer_server, public_server_by_name};
 use crate::server::{Gate, Handler, HttpServer, Listener, PeerListener, PublicListener, Stop, accept_connections};
 use crate::shared::supervisor::Supervisor;
 
-/// How long connections of peers may linger once the core has stopped.
+/// How long peer connections may stay open after the node's core has stopped.
 const PEER_DRAIN: Duration = Duration::from_millis(500);
 /// The maximum number of concurrent requests on one peer connection.
 const PEER_STREAMS_MAX: u32 = 1_024;
 /// The HTTP/2 flow-control window for peers. It is large because appends of several megabytes are in flight at once.
 const PEER_WINDOW_BYTES: u32 = 16 << 20;
-/// The memory that public connections may hold for what their clients have sent. docs/reference/api.md lists the same
-/// number.
+/// The memory limit for data received on all public connections together. docs/reference/api.md lists the same number.
 const INBOUND_BYTES_MAX: usize = 48 << 20;
 /// The maximum number of connections to the admin listener.
 const ADMIN_CONNECTIONS_MAX: u32 = 64;

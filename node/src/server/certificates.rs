@@ -30,30 +30,30 @@ use crate::core::Roster;
 use crate::keys::{KeyError, Passphrases, load_tls};
 use crate::run::{NodeDeps, RunError};
 
-/// How often the files are checked.
+/// How often the certificate files are checked for changes.
 const CHECK: Duration = Duration::from_secs(60);
-/// How long before expiry daily warnings start.
+/// How long before a certificate expires to start logging daily warnings.
 const WARN_S: i64 = 30 * DAY_S;
-/// How long before expiry the warnings become errors.
+/// How long before a certificate expires to start logging errors instead of warnings.
 const URGENT_S: i64 = 7 * DAY_S;
 const DAY_S: i64 = 86_400;
 
 /// The response of the admin listener's `/certificates`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct CertificatesStatus {
-    /// SHA-256 of the SubjectPublicKeyInfo that readers see.
+    /// The SHA-256 of the public listener's certificate key (its SubjectPublicKeyInfo).
     pub public_spki_sha256: Digest,
-    /// The file that holds that certificate.
+    /// The file that holds the public listener's certificate.
     pub public_file: PathBuf,
-    /// Its expiry time, in Unix seconds.
+    /// When the public listener's certificate expires, in Unix seconds.
     pub public_not_after_s: i64,
-    /// Whole days until it expires; negative if it has expired.
+    /// The number of whole days until the public listener's certificate expires. Negative if it has expired.
     pub public_days_left: i64,
     /// The reason a changed certificate file is not being used, if any.
     pub public_fault: Option<String>,
-    /// SHA-256 of the SubjectPublicKeyInfo that nodes see.
+    /// The SHA-256 of the certificate key (SubjectPublicKeyInfo) that this node presents to other nodes.
     pub peer_spki_sha256: Digest,
-    /// The same digest for a successor key that is installed but not yet registered.
+    /// The SHA-256 of the SubjectPublicKeyInfo of a replacement peer key that is installed but not yet registered.
     pub peer_next_spki_sha256: Option<Digest>,
 }
 
@@ -72,7 +72,7 @@ struct CertificateStore {
     deps: CertificateDeps,
     public: ReloadableCertificate,
     peer: ReloadableCertificate,
-    /// The node's own identity, as loaded at startup.
+    /// The node's own TLS certificate and key, as loaded at startup.
     own: TlsIdentity,
     now: Mutex<CurrentCertificates>,
 }
@@ -208,7 +208,7 @@ impl CertificateStore {
         i64::try_from(self.deps.clock.now_ms() / 1_000).unwrap_or(i64::MAX)
     }
 
-    /// Updates both certificates and warns of expiry. Blocks.
+    /// Updates the public and peer certificates, and warns of expiry. Blocks.
     fn refresh(&self, registered: Option<Digest>) {
         let mut now = self.now.lock();
         self.refresh_peer(&mut now, registered);
@@ -216,7 +216,7 @@ impl CertificateStore {
         self.warn(&mut now);
     }
 
-    /// Switches the peer certificate to whichever of the node's own and its successor is registered.
+    /// Switches the peer certificate to the one whose key the ledger registers: the node's original or its replacement.
     fn refresh_peer(&self, now: &mut CurrentCertificates, registered: Option<Digest>) {
         let folder = self.keys_dir.join("next");
         let next = match load_tls(&*self.deps.disk, &folder, &self.deps.passphrases) {

@@ -41,7 +41,8 @@ pub(crate) fn caller_network(address: IpAddr) -> IpAddr {
 }
 
 impl Gate {
-    /// At most `max` connections, at most `per_address_max` of them from one IPv4 address or IPv6 /64.
+    /// Creates a limiter that allows `max` connections in total, and `per_address_max` from one IPv4 address or IPv6
+    /// /64.
     #[must_use]
     pub fn new(max: u32, per_address_max: u32) -> Self {
         Self { max, per_address_max, inside: Arc::default() }

@@ -13,7 +13,7 @@ use tokio::sync::oneshot;
 
 use super::gate::caller_network;
 
-/// How many networks of authenticated nodes are remembered.
+/// The maximum number of IP networks remembered as ones from which a node has authenticated.
 const PROVEN_NETWORKS_MAX: usize = 256;
 
 /// The handshakes in progress on one listener.
@@ -25,7 +25,7 @@ pub(super) struct Handshakes {
 
 #[derive(Debug, Default)]
 struct HandshakeQueue {
-    /// Oldest first. Dropping a sender ends its handshake.
+    /// The handshakes in progress, oldest first. Dropping a sender aborts its handshake.
     pending: Vec<(IpAddr, oneshot::Sender<()>)>,
     proven: VecDeque<IpAddr>,
 }
@@ -35,7 +35,8 @@ impl Handshakes {
         Self { max: max.max(1), state: Mutex::default() }
     }
 
-    /// Registers a handshake. The receiver resolves if it is displaced; drop the receiver when the handshake ends.
+    /// Registers a handshake. The receiver resolves if the handshake is evicted to make room for a newer one. Drop the
+    /// receiver when the handshake ends.
     pub(super) fn begin(&self, from: IpAddr) -> oneshot::Receiver<()> {
         let mut state = self.state.lock();
         state.pending.retain(|(_, sender)| !sender.is_closed());

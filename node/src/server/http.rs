@@ -106,14 +106,14 @@ impl HttpServer {
         Self { window_bytes, ..self }
     }
 
-    /// Limits the memory that all connections of a [`PublicListener`](super::PublicListener) hold for what their
-    /// clients have sent. Beyond `bytes_max`, the connections that hold the most are closed. Set the window first.
+    /// Limits the memory that all connections of a [`PublicListener`](super::PublicListener) use for received data.
+    /// Beyond `bytes_max`, the connections that use the most are closed. Set the flow-control window first.
     #[must_use]
     pub fn with_inbound_limit(self, bytes_max: usize) -> Self {
         Self { inbound: Some(InboundBudget::new(bytes_max, self.window_bytes as usize)), ..self }
     }
 
-    /// Starts counting a connection against the inbound limit, if there is one.
+    /// Starts counting a connection's received data against the memory limit, if there is one.
     pub(super) fn register(&self, address: IpAddr) -> Option<Registration> {
         self.inbound.as_ref().map(|budget| budget.register(address))
     }

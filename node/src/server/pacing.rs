@@ -18,9 +18,10 @@ use hyper::body::{Body as HttpBody, Frame, SizeHint};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
-/// Largest slice. A reader must take this much of each response within the stall limit.
+/// The maximum size of the slices in which a response is sent. A client must read this much of each response within the
+/// stall timeout.
 const SLICE_BYTES_MAX: usize = 32 * 1024;
-/// Slices of one response that may wait in the connection's buffers.
+/// The maximum number of slices of one response that may wait in the connection's buffers.
 const UNSENT_SLICES_MAX: usize = 2;
 
 /// Tracks the unsent slices of all responses on one connection.
@@ -30,7 +31,7 @@ pub(super) struct Pacer(Arc<Mutex<Unsent>>);
 #[derive(Debug, Default)]
 struct Unsent {
     next_id: u64,
-    /// When each slice was handed to the connection. Ids ascend with time.
+    /// When each unsent slice of a response was handed to the connection, by slice id. Later slices have higher ids.
     since: BTreeMap<u64, Instant>,
 }
 
@@ -40,7 +41,7 @@ impl Pacer {
         PacedBody { inner, rest: Bytes::new(), window: Arc::default(), pacer: self.clone() }
     }
 
-    /// Resolves once a slice has been unsent for `limit`.
+    /// Resolves once any slice of a response has been waiting to be sent for `limit`.
     pub(super) async fn stalled(&self, limit: Duration) {
         loop {
             let oldest = self.0.lock().since.values().next().copied();

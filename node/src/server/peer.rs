@@ -17,11 +17,11 @@ use super::http::{HttpServer, Version};
 use super::tls::LivePins;
 use crate::shared::stop::Stop;
 
-/// Warnings about refused connections that are logged in each [`WARNING_PERIOD`].
+/// The maximum number of warnings about refused connections logged in each [`WARNING_PERIOD`].
 const WARNINGS_MAX: u32 = 10;
 const WARNING_PERIOD: Duration = Duration::from_secs(60);
 
-/// Serves connections of other nodes.
+/// Serves connections from other nodes.
 pub struct PeerListener {
     /// The HTTP/2 server with the peer services.
     pub server: HttpServer,
@@ -55,7 +55,7 @@ impl PeerListener {
         GuardedPeerListener { listener: self, handshakes: Handshakes::new(handshakes_max), warnings: Mutex::default() }
     }
 
-    /// Runs the TLS handshake. The error is the reason for the log.
+    /// Runs the TLS handshake. On failure, returns the reason to be logged.
     async fn authenticate(&self, stream: Box<dyn Stream>) -> Result<NodeConnection, String> {
         let stream = GuardedStream::new(stream, self.write_stall_max);
         let stream = match tokio::time::timeout(self.handshake_timeout, self.tls.accept(stream)).await {

@@ -22,7 +22,7 @@ const TLS_NEEDED: &[u8] =
     b"HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\
     Content-Length: 63\r\n\r\nThis port speaks TLS only. Use https:// with the same address.\n";
 
-/// Encrypted bytes that may wait for a slow reader: one TLS record.
+/// The maximum number of encrypted bytes buffered for a slow reader, which is one TLS record.
 const TLS_BUFFER_BYTES: usize = 16 * 1024;
 
 /// The client's IP address. Every public request has it in its extensions.
@@ -53,7 +53,7 @@ pub struct PublicListener {
     pub server: HttpServer,
     /// The TLS acceptor, created by [`super::tls::public_server`].
     pub tls: TlsAcceptor,
-    /// Whether to answer without TLS too.
+    /// Whether to serve plaintext HTTP as well as TLS.
     pub plaintext: bool,
     /// How long the first bytes and the handshake may take together.
     pub handshake_timeout: Duration,

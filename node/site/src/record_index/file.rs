@@ -14,14 +14,14 @@ use tamga_platform::disk::Disk;
 
 use super::{Lists, RecordIndex};
 
-/// Identifies the writer, because another release may index differently. Increment the first number whenever the lists'
-/// contents change.
+/// Identifies the release that wrote the index file, because another release may index differently. Increment the first
+/// number whenever the index's contents change.
 const WRITER: &str = concat!("2 ", env!("CARGO_PKG_VERSION"));
-/// An upper bound on the size of the largest possible lists.
+/// An upper bound on the size of the index file.
 const BYTES_MAX: u64 = 512 << 20;
 
 impl RecordIndex {
-    /// Saves the lists, which must have been built from `store`. Blocks.
+    /// Saves the record index, which must have been built from `store`. Blocks.
     ///
     /// # Errors
     /// Returns an error if the ledger cannot be read or the file cannot be written. The old file is then unchanged.
@@ -36,8 +36,8 @@ impl RecordIndex {
         disk.replace(path, &bytes)
     }
 
-    /// Loads the saved lists if they match `store`, cover only published entries and are ahead of the current ones.
-    /// Blocks.
+    /// Loads the saved record index if it matches `store`, covers only published entries and is ahead of the one in
+    /// memory. Blocks.
     pub fn load(&self, disk: &dyn Disk, path: &Path, store: &Store, published: TreeSize) {
         let read = || {
             let bytes = disk.read(path, BYTES_MAX).ok()?;

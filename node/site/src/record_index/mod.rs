@@ -22,14 +22,14 @@ use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
-/// The maximum number of entries per read. The next constant limits their size.
+/// The maximum number of ledger entries read at once. `STEP_BYTES` limits their total size.
 const STEP_ENTRIES: u64 = 1_024;
 const STEP_BYTES: usize = 4 << 20;
-/// Maximum number of lines across all lists, at about 40 bytes each. Further lines are only counted. A national
-/// election has about 150,000.
+/// The maximum number of record summaries in the index, at about 40 bytes each. Further records are only counted. A
+/// national election has about 150,000.
 const LINES_MAX: usize = 2_000_000;
-/// The normal lag, in entries, of the lists behind the checkpoint or of one node behind another. It exceeds a few
-/// seconds' worth of entries at peak.
+/// The lag, in entries, that is considered normal for the record index behind the checkpoint, or for one node behind
+/// another. It exceeds a few seconds' worth of entries at peak.
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// The summary of one record in a list.
@@ -38,7 +38,7 @@ pub struct Line {
     /// The record's leaf index.
     #[n(0)]
     pub leaf: u64,
-    /// The sequenced time, in Unix milliseconds.
+    /// The record's ledger time, in Unix milliseconds.
     #[n(1)]
     pub time_ms: u64,
     /// The number of the record's kind.
@@ -47,33 +47,33 @@ pub struct Line {
     /// The verdict: 0 for accepted, 1 for accepted with flags, 2 for refused.
     #[n(3)]
     pub verdict: u8,
-    /// The number of the phase, basis, stage or custody event, or 0 if the kind has none. Bases are numbered from 1
-    /// here.
+    /// The record's subtype, as a number: its unit phase, protocol basis, sealed stage or custody event, or 0 if its
+    /// kind has none. Protocol bases are numbered from 1 here.
     #[n(4)]
     pub detail: u8,
-    /// The station's number, or 0 if there is none.
+    /// The number of the station that the record concerns, or 0 if there is none.
     #[n(5)]
     pub station: u32,
-    /// The unit's number, or 0 if there is none.
+    /// The number of the unit that the record concerns, or 0 if there is none.
     #[n(6)]
     pub unit: u32,
     /// The refusal code, or 0 if the record was accepted.
     #[n(7)]
     pub refusal: u16,
-    /// A bit for each flag below 64, by its number. [`Lists::remarks_of`] also has the others.
+    /// The record's flags as a bit set, for flag codes below 64. [`Lists::remarks_of`] also returns the higher codes.
     #[n(8)]
     pub flags: u64,
 }
 
 impl Line {
-    /// Returns the refusal and flag codes. The two never share a number.
+    /// Returns the record's refusal and flag codes. A refusal and a flag never have the same code.
     pub fn remarks(self) -> impl Iterator<Item = u16> {
         let flags = (0..64_u16).filter(move |code| self.flags & (1 << code) != 0);
         (self.refusal > 0).then_some(self.refusal).into_iter().chain(flags)
     }
 }
 
-/// The record lists at one ledger size.
+/// The contents of the record index at one ledger size: lists of records by station, kind and other keys.
 #[derive(Debug, Default, Encode, Decode)]
 pub struct Lists {
     #[n(0)]
@@ -92,7 +92,7 @@ pub struct Lists {
     /// Maps each protocol's printed short code to its leaf.
     #[n(6)]
     by_code: BTreeMap<String, u64>,
-    /// How many records of a kind have a flag, or were refused for a reason.
+    /// The number of records for each pair of record kind and flag or refusal code.
     #[n(7)]
     remarks: BTreeMap<(u16, u16), u64>,
     #[n(8)]
@@ -117,14 +117,14 @@ impl Lists {
         self.size
     }
 
-    /// Returns whether the lists have caught up with `published` after startup. Check this before a lookup: only then
+    /// Returns whether the index has caught up with `published` after startup. Check this before a lookup: only then
     /// does a miss mean that the item is not in the ledger.
     pub const fn has_read(&self, published: TreeSize) -> bool {
         // The lists always lag slightly. Only after startup do they lag by more than a few seconds' worth of entries.
         self.size.saturating_add(MOMENT_ENTRIES) >= published.get()
     }
 
-    /// Returns the number of lines dropped because the lists were full.
+    /// Returns the number of record summaries dropped because the index was full.
     pub const fn dropped(&self) -> u64 {
         self.dropped
     }
@@ -164,7 +164,7 @@ impl Lists {
         &self.remarks
     }
 
-    /// Returns a line's refusal and all its flags, including those that [`Line::remarks`] cannot hold.
+    /// Returns a record's refusal code and all its flag codes, including those that [`Line::remarks`] cannot return.
     pub fn remarks_of(&self, line: &Line) -> impl Iterator<Item = u16> + use<'_> {
         line.remarks().chain(self.high_flags.get(&line.leaf).into_iter().flatten().copied())
     }
@@ -244,7 +244,7 @@ impl Lists {
     }
 }
 
-/// Returns the serial numbers that a record mentions.
+/// Returns the equipment serial numbers that a record mentions.
 fn serials_of(record: &Record) -> Vec<String> {
     let mut serials = match Kind::from_number(record.kind) {
         Some(Kind::Custody) => Custody::from_bytes(&record.body).map_or_else(|_| Vec::new(), |body| vec![body.serial]),
@@ -284,8 +284,8 @@ impl RecordIndex {
         self.0.read_recursive().remarks_of(line).collect()
     }
 
-    /// Indexes entries starting at leaf `from`, which must be where the lists end. Calls `seen` for each decodable
-    /// entry.
+    /// Indexes entries starting at leaf `from`, which must be the first leaf not yet indexed. Calls `seen` for each
+    /// decodable entry.
     pub fn take(&self, from: u64, entries: &[Vec<u8>], mut seen: impl FnMut(Line, &[u8])) {
         let mut lists = self.0.write();
         for (leaf, bytes) in (from..).zip(entries) {
@@ -322,7 +322,8 @@ pub fn check_leaf(leaf: u64, size: TreeSize) -> Option<LeafIndex> {
     LeafIndex::new(leaf).ok()?.within(size).ok()
 }
 
-/// Returns up to `limit` lines of a sorted list, starting at leaf `from`, and the leaf at which the next page starts.
+/// Returns up to `limit` record summaries of a sorted list, starting at leaf `from`, and the leaf at which the next
+/// page starts.
 pub fn page(lines: &[Line], from: u64, limit: usize) -> (&[Line], Option<u64>) {
     let start = lines.partition_point(|line| line.leaf < from);
     let rest = lines.get(start..).unwrap_or_default();

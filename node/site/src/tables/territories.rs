@@ -14,7 +14,8 @@ fn rows(scene: &Scene) -> impl Iterator<Item = (&Territory, &TerritoryResult)> {
     results.filter_map(|result| Some((scene.definition.territory(result.territory)?, result)))
 }
 
-/// Returns the first columns of both tables. The region lets readers avoid adding a region to its own districts.
+/// Returns the leading columns of the turnout and votes tables. The region column helps readers to avoid counting both
+/// a region and its districts.
 const fn territory_columns(scene: &Scene) -> [(&'static str, &'static str); 3] {
     [("territory", "№"), ("territory_title", scene.say("Territory")), ("region", scene.say("Part of region"))]
 }

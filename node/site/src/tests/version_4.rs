@@ -27,7 +27,7 @@ use crate::{OPENAPI, PublishedState, Site, json};
 
 const NO_BALLOTS: [(u32, [u64; 5]); 1] = [(2, [0; 5])];
 
-/// An election whose views are computed one after another, as on a node, so that stale caches show.
+/// A test election whose figures are computed incrementally, as on a node, so that stale caches are detected.
 struct Election {
     plan: Plan4,
     world: World,
@@ -78,7 +78,7 @@ impl Election {
         }
     }
 
-    /// Closes the four stations, each with its ballots for constituency 1, and seals the voting.
+    /// Closes the four stations, each with its ballots for constituency 1, and records the Voting seal.
     fn close(&mut self, ballots: [u64; 4]) {
         for (station, ballots) in (1..).zip(ballots) {
             self.world.close_4(station, [ballots, 0]);

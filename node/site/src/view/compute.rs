@@ -20,10 +20,10 @@ use super::{
     ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Supplements, Turnout, UnitView, View,
 };
 
-/// How long to wait, in sequenced time, before computing figures again after a failure.
+/// How long to wait, in ledger time, before computing figures again after a failure.
 const TRY_AGAIN_MS: u64 = 60_000;
 
-/// Computes successive views, reusing unchanged parts.
+/// Computes the public figures (a `View`) at successive ledger sizes, reusing unchanged parts.
 #[derive(Debug, Default)]
 pub struct Views {
     last: Mutex<ViewCache>,
@@ -34,39 +34,39 @@ pub struct Views {
 struct ViewCache {
     units: BTreeMap<UnitId, Arc<UnitView>>,
     pieces: Pieces,
-    /// Cached results and decisions, keyed by the entry counts of the kinds they depend on and by the acts in force.
-    /// The acts are part of the key because they can take effect through time alone.
+    /// The cached results and decisions. The cache key is the number of entries of each relevant kind, plus the legal
+    /// acts in force, because an act can take effect later without any new entry.
     results: Option<([u64; 15], Vec<u64>, Results)>,
-    /// The last view whose figures were computed.
+    /// The last view whose figures were computed successfully.
     whole: Option<Arc<View>>,
-    /// The supplement of the last fully computed view.
+    /// The additional figures, such as certain results, of the last view that was computed successfully.
     supplement: Arc<Supplement>,
-    /// No figures are computed before this sequenced time.
+    /// The ledger time before which no figures are computed, set after a failure.
     rests_until_ms: u64,
 }
 
 type Results = (Arc<Tally>, Arc<Decisions>);
 
 impl Views {
-    /// Creates an instance that registers each view's supplement in `supplements`.
+    /// Creates an instance that registers each view's additional figures in `supplements`.
     #[must_use]
     pub fn with_supplements(supplements: Arc<Supplements>) -> Self {
         Self { last: Mutex::default(), supplements }
     }
 
-    /// Returns the supplements of the views computed here.
+    /// Returns the registry that holds the additional figures of each view computed by this instance.
     #[must_use]
     pub const fn supplements(&self) -> &Arc<Supplements> {
         &self.supplements
     }
 
-    /// Computes the view at the state's size, and registers its supplement.
+    /// Computes the public figures for `state`, and registers the additional figures (`Supplement`) that go with them.
     pub fn compute(&self, state: &State) -> Arc<View> {
         self.compute_with(state, ViewCache::figures)
     }
 
-    /// Computes a view, falling back to the previous figures on a panic. This runs in the judge, so a bad entry would
-    /// panic on every node at once. That must only freeze the figures, not stop the election.
+    /// Computes a view, falling back to the previous figures on a panic. This runs while records are applied, so a bad
+    /// entry would panic on every node at once. That must only freeze the figures, not stop the election.
     fn compute_with(&self, state: &State, figures: impl FnOnce(&mut ViewCache, &State) -> View) -> Arc<View> {
         let mut last = self.last.lock();
         let view = Self::compute_or_reuse(&mut last, state, figures);

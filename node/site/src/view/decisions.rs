@@ -7,30 +7,30 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, RecordedAct, RecordedCase, State};
 use tamga_ledger::summary::{TableCheck, TableInForce, check_table};
 
-/// Acts, cases and tables at one size, each list in the order of recording.
+/// The legal acts, cases (such as complaints) and summary tables at one ledger size, each in ledger order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Decisions {
-    /// Every act that was accepted, in force or not.
+    /// Every legal act that was accepted, whether or not it is in force.
     pub acts: Vec<ActView>,
-    /// Every case, with its newest step.
+    /// Every complaint, incident or disputed identification, with its latest status.
     pub cases: Vec<CaseView>,
     /// Every summary table in force.
     pub tables: Vec<TableView>,
 }
 
-/// The subject of a decision. If all fields are `None`, it is the whole election.
+/// The place that a decision concerns. If all fields are `None`, it is the whole election.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DecisionSubject {
-    /// The constituency's number, if the subject is one.
+    /// The constituency's number, if the decision concerns a constituency.
     pub constituency: Option<u32>,
-    /// The station's number, if the subject is a station or one of its units.
+    /// The station's number, if the decision concerns a station or one of its units.
     pub station: Option<u32>,
-    /// The unit's number, if the subject is one unit of a station.
+    /// The unit's number, if the decision concerns one unit of a station.
     pub unit: Option<u32>,
 }
 
 impl DecisionSubject {
-    /// Returns the unit's id if the subject is a unit.
+    /// Returns the unit's id if the decision concerns a single unit.
     #[must_use]
     pub fn whole_unit(&self) -> Option<UnitId> {
         Some(UnitId { station: self.station?, unit: self.unit? })
@@ -55,9 +55,9 @@ impl From<Scope> for DecisionSubject {
 pub struct ActView {
     /// The record's leaf index.
     pub leaf: u64,
-    /// Its record's id, hexadecimal.
+    /// The id of the act's record, in hexadecimal.
     pub id: String,
-    /// The record's sequenced time, in Unix milliseconds.
+    /// The record's ledger time, in Unix milliseconds.
     pub recorded_ms: u64,
     /// The place that the act concerns.
     pub about: DecisionSubject,
@@ -69,8 +69,8 @@ pub struct ActView {
     pub issuer: Option<Issuer>,
     /// The number of the issuing constituency, station or court, or 0 if there is only one such issuer.
     pub issuer_number: u32,
-    /// The name of its effect: `annul`, `cancel`, `suspend`, `strike`, `withdraw`, `recount`, `lot`, `extend`, `elect`
-    /// or `succeed`.
+    /// The name of the act's effect: `annul`, `cancel`, `suspend`, `strike`, `withdraw`, `recount`, `lot`, `extend`,
+    /// `elect` or `succeed`.
     pub effect: String,
     /// The record id of the act that this one cancels or suspends.
     pub act: Option<String>,
@@ -79,20 +79,20 @@ pub struct ActView {
     pub positions: Vec<u32>,
     /// The time until which voting is extended, in Unix milliseconds.
     pub until_ms: Option<u64>,
-    /// The sequenced time at which it takes effect, in Unix milliseconds. 0 means as soon as it is recorded.
+    /// The ledger time at which the act takes effect, in Unix milliseconds. 0 means as soon as it is recorded.
     pub effective_ms: u64,
     /// Whether the act can no longer be appealed.
     pub final_act: bool,
-    /// BLAKE3 of the document, hexadecimal.
+    /// The BLAKE3 hash of the act's official document, in hexadecimal.
     pub document: String,
-    /// Whether the act has taken effect at this size and is not cancelled or suspended by another act in force.
+    /// Whether the act has taken effect and is not cancelled or suspended by another act in force.
     pub in_force: bool,
 }
 
-/// A case with its newest step.
+/// A complaint, incident or disputed identification, with its latest status.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaseView {
-    /// Leaf of the record that opened it.
+    /// The leaf index of the record that opened the case.
     pub leaf: u64,
     /// The place that the case concerns.
     pub about: DecisionSubject,
@@ -102,50 +102,51 @@ pub struct CaseView {
     pub state: Option<CaseState>,
     /// Whether the case still awaits a decision.
     pub open: bool,
-    /// The deadline in Unix milliseconds, or 0 if there is none.
+    /// The deadline for deciding the case, in Unix milliseconds, or 0 if there is none.
     pub deadline_ms: u64,
-    /// Leaf of the newest step.
+    /// The leaf index of the latest record about the case.
     pub last_leaf: u64,
     /// The record id of the act that decides the case.
     pub act: Option<String>,
 }
 
-/// A summary table, checked against the *current* state of its sources, since protocols may be corrected after it was
-/// signed.
+/// A commission's summary table, checked against the *current* state of the protocols and tables that it adds up, since
+/// protocols may be corrected after it was signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableView {
     /// The record's leaf index.
     pub leaf: u64,
-    /// Its record's id, hexadecimal.
+    /// The id of the summary table's record, in hexadecimal.
     pub id: String,
-    /// The constituency, or `None` for the national table.
+    /// The constituency that the summary table covers, or `None` for the national table.
     pub constituency: Option<u32>,
-    /// The number of protocols and tables that it lists as sources.
+    /// The number of protocols and other tables that the summary table lists as its sources.
     pub sources: u32,
-    /// Whether every figure matches its sum, every source is in force and every unit is covered.
+    /// Whether the summary table is correct: every figure is the sum of its sources, every source is in force and every
+    /// unit is covered.
     pub holds: bool,
-    /// The form lines that differ from the sum of the sources.
+    /// The form lines whose value in the summary table differs from the sum of the protocols and tables that it lists.
     pub lines: Vec<Unequal>,
-    /// The vote counts that differ from the sum of the sources.
+    /// The vote counts in the summary table that differ from the sum of the protocols and tables that it lists.
     pub counts: Vec<Unequal>,
-    /// The record ids of sources that are not in force or are listed twice.
+    /// The record ids of the summary table's sources that are not in force or are listed twice.
     pub void_sources: Vec<String>,
-    /// Units that it should cover and does not.
+    /// The units that the summary table should cover but does not.
     pub uncovered: Vec<UnitId>,
 }
 
-/// A figure that is not the sum of its sources.
+/// A figure in a summary table that differs from the sum of the table's sources.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unequal {
-    /// The line's code, or the count's ballot position.
+    /// Identifies the figure: a form line's code, or a vote count's ballot position.
     pub what: String,
-    /// The value stated in the table.
+    /// The value stated in the summary table.
     pub stated: u64,
-    /// The sum of its sources.
+    /// The correct value: the sum over the summary table's sources.
     pub due: u64,
 }
 
-/// Collects the acts, cases and summary tables at the state's size.
+/// Collects the legal acts, cases (such as complaints) and summary tables from `state`.
 pub(super) fn decisions(state: &State, legal: &Legal) -> Decisions {
     let mut cases: Vec<CaseView> = state.cases().values().map(case).collect();
     cases.sort_by_key(|case| case.leaf);

@@ -13,7 +13,7 @@ use super::DecisionSubject;
 /// An inventory item at a given ledger size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PieceView {
-    /// The leaf that added it to the inventory.
+    /// The leaf index of the record that added the item to the inventory.
     pub entered: u64,
     /// The leaf index of the item's last custody event.
     pub leaf: u64,
@@ -21,26 +21,26 @@ pub struct PieceView {
     pub serial: String,
     /// The type of equipment.
     pub item: EquipmentKind,
-    /// Its lifecycle state.
+    /// The item's lifecycle state.
     pub stand: CustodyStatus,
-    /// Its location.
+    /// The item's location.
     pub about: DecisionSubject,
-    /// The name of its storage site, which may be empty.
+    /// The name of the item's storage site, which may be empty.
     pub place: String,
-    /// The id of its custodian's key, in hexadecimal.
+    /// The key id of the item's custodian, in hexadecimal.
     pub holder: String,
-    /// Whether it carries physical seals.
+    /// Whether the item carries physical seals.
     pub sealed: bool,
-    /// The id of the key installed in it, in hexadecimal.
+    /// The id of the key installed in the item, in hexadecimal.
     pub key: Option<String>,
-    /// Whether that key can still sign.
+    /// Whether the key installed in the item can still sign.
     pub key_valid: Option<bool>,
-    /// The readiness checks that failed or have not been run since its last deployment.
+    /// The readiness checks that the item failed or that have not been run since its last deployment.
     ///
     /// Empty while the item is deployed and has not been rechecked: deployment requires all checks, and a record that
     /// deploys without them is flagged.
     pub missing: Vec<String>,
-    /// Whether it is neither lost nor retired, passes every check, and has a valid key or none.
+    /// Whether the item is neither lost nor retired, passes every check, and has a valid key or none.
     pub ready: bool,
 }
 
@@ -49,7 +49,7 @@ pub struct PieceView {
 pub struct UnitEquipment {
     /// The number of items deployed in the unit.
     pub deployed: u32,
-    /// How many of those are ready.
+    /// The number of the unit's deployed items that are ready for use.
     pub ready: u32,
     /// The serial numbers of deployed items that are not ready.
     pub unready: Vec<String>,
@@ -61,7 +61,8 @@ pub struct UnitEquipment {
     pub unknown: u32,
 }
 
-/// All items in inventory order. Recomputed only when a custody or key record has been added.
+/// All equipment items, in the order in which they entered the inventory. Recomputed only when a custody or key record
+/// has been added.
 #[derive(Debug, Default)]
 pub(super) struct Pieces {
     counted: [u64; 3],

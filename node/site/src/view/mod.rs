@@ -39,18 +39,18 @@ use tamga_ledger::state::{Collision, Counts, HourCount, UnitStatus};
 use tamga_ledger::tally::Tally;
 use tamga_ledger::tree::{TreeHead, TreeSize};
 
-/// Figures at one tree size, a pure function of the entries below it.
+/// The public figures at one ledger size. They are a pure function of the entries up to that size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
     /// The tree size and roots that this view describes.
     pub head: TreeHead,
-    /// The sequenced time of the last entry, in Unix milliseconds.
+    /// The ledger time of the last entry, in Unix milliseconds.
     pub time_ms: u64,
     /// The turnout at each official reporting hour.
     pub turnout: Turnout,
     /// The vote counts and seats.
     pub results: Arc<Tally>,
-    /// The legal acts, cases and summary tables.
+    /// The legal acts, cases (such as complaints) and summary tables.
     #[serde(default)]
     pub decisions: Arc<Decisions>,
     /// Equipment in custody, in the order of entering the inventory.
@@ -58,23 +58,24 @@ pub struct View {
     pub equipment: Arc<Vec<Arc<PieceView>>>,
     /// The figures of each unit, in ascending order of id.
     pub units: Vec<Arc<UnitView>>,
-    /// Counters over the whole ledger.
+    /// Counters that summarise the whole ledger, such as the number of entries of each kind.
     pub counts: Counts,
     /// The number of registered keys.
     pub keys: u64,
-    /// Whether the Voting seal is included, which makes confidential (class V) bodies public.
+    /// Whether the ledger includes the Voting seal, which makes the confidential bodies with voters' tags (class V)
+    /// public.
     pub voting_sealed: bool,
     /// When the first polling station opens, in Unix milliseconds. Only set while the roll must be sealed by then and
     /// is not (docs/reference/RULES.md §16).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
-    /// Set if the figures could not be computed at this size. Turnout, results, decisions, equipment and units then
-    /// come from this smaller size. Everything else is current as of [`View::head`].
+    /// Set if computing the figures failed. It is the earlier ledger size that turnout, results, decisions, equipment
+    /// and units then come from. Everything else is current as of [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
 }
 
-/// How long before the first station opens operators and readers are warned of an unsealed roll.
+/// How long before the first station opens to start warning operators and readers that the Roll seal is missing.
 const ROLL_DUE_SHOWN_MS: u64 = 48 * 3_600_000;
 
 impl View {
@@ -126,10 +127,10 @@ impl View {
 pub struct Turnout {
     /// Voters on the roll.
     pub roll: u64,
-    /// The official hours, in ascending order. Each list of counts has one extra element for the time after the last
-    /// hour.
+    /// The official turnout reporting hours, in ascending order. `nation` and each constituency have one count per
+    /// hour, plus one for the time after the last hour.
     pub hours: Vec<Hour>,
-    /// The nationwide number of identifications in the interval that ends at each hour.
+    /// The nationwide number of identifications in the interval that ends at each reporting hour.
     pub nation: Vec<HourCount>,
     /// The turnout grouped by the *station's* constituency, in ascending order. Number 0 groups stations without one.
     pub constituencies: Vec<ConstituencyTurnout>,
@@ -140,7 +141,7 @@ pub struct Turnout {
 pub struct Hour {
     /// The hour's display label.
     pub label: String,
-    /// The time, in Unix milliseconds.
+    /// The time of the reporting hour, in Unix milliseconds.
     pub at_ms: u64,
 }
 
@@ -155,7 +156,7 @@ impl From<&OfficialHour> for Hour {
 pub struct ConstituencyTurnout {
     /// The constituency's number, or 0 for stations without one.
     pub constituency: u32,
-    /// Voters on the rolls of its stations.
+    /// The number of voters on the rolls of the constituency's stations.
     pub roll: u64,
     /// The number of identifications in each reporting interval.
     pub hours: Vec<HourCount>,
@@ -182,22 +183,22 @@ pub struct UnitView {
     pub refused: u32,
     /// The number of offline identifications of voters who had already been admitted.
     pub conflicts: u32,
-    /// The number of ballot batches.
+    /// The number of ballot batches that the unit has recorded.
     pub batches: u32,
-    /// Whether the final batch has been recorded.
+    /// Whether the unit's final ballot batch has been recorded.
     pub batches_complete: bool,
-    /// The number of ballots in those batches.
+    /// The total number of ballots in the unit's ballot batches.
     pub papers: u64,
-    /// Identifications whose voter got no ballot.
+    /// The number of identified voters who received no ballot.
     #[serde(default)]
     pub without_ballot: u32,
     /// Whether the mobile ballot box is away from the station.
     #[serde(default)]
     pub box_out: bool,
-    /// Counters of the last balance or final report.
+    /// The counters from the unit's latest interim or final report.
     #[serde(default)]
     pub reported: Option<Counters>,
-    /// The discrepancies between those counters and the ledger at this size.
+    /// The discrepancies between the unit's last reported counters and the ledger.
     #[serde(default)]
     pub discrepancies: Vec<Discrepancy>,
     /// The discrepancies explained by voters already identified at another unit, with the leaves of the second
@@ -207,15 +208,15 @@ pub struct UnitView {
     /// Voters who were identified both at this unit and at another.
     #[serde(default)]
     pub collisions: Vec<Collision>,
-    /// Counters of the final report.
+    /// The counters from the unit's final report.
     pub closing: Option<Counters>,
     /// The machine protocol in force.
     pub machine: Option<ProtocolView>,
     /// The hand protocol in force.
     pub hand: Option<ProtocolView>,
-    /// Whether the machine total for the unit's own constituency has been opened.
+    /// Whether the scanner's total for the unit's own constituency has been revealed.
     pub own_opened: bool,
-    /// The statements that others made about its protocols.
+    /// The statements that observers and others made about the unit's protocols.
     #[serde(default)]
     pub countersigned: CountersignedView,
     /// The unit's equipment in the inventory, compared with what it reports using.
@@ -236,45 +237,46 @@ impl UnitView {
 pub struct ProtocolView {
     /// The record's leaf index.
     pub leaf: u64,
-    /// Its record id, hexadecimal.
+    /// The protocol's record id, in hexadecimal.
     pub id: String,
-    /// Whether it is excluded from all totals, because it breaks a hard relation or exceeds the unit's capacity.
+    /// Whether the protocol is excluded from all totals, because it breaks a hard control relation or exceeds the
+    /// unit's capacity.
     pub blocked: bool,
     /// The values of the form's lines.
     pub lines: Vec<LineValue>,
     /// The counts for the unit's own constituency, by ballot position. Empty if they are withheld.
     pub counts: Vec<u64>,
-    /// The kind of count that it is based on.
+    /// How the protocol's figures were obtained: by machine, by hand, by a recount or by transcription.
     pub basis: ProtocolBasis,
-    /// The short code printed on the paper copy.
+    /// The short code printed on the protocol's paper copy.
     pub code: String,
-    /// The text of the QR code on the paper copy.
+    /// The text of the QR code on the protocol's paper copy.
     pub qr: String,
     /// The code of the reason for a correction (FORMAT.md §5), or 0 if none was given.
     pub explanation: u32,
-    /// The number of keys that signed it.
+    /// The number of keys that signed the protocol.
     pub signers: u32,
-    /// The number of members that it lists as dissenting.
+    /// The number of station members whom the protocol lists as dissenting.
     pub dissenting: u32,
-    /// The number of registered members who neither signed nor are listed as present.
+    /// The number of registered station members who neither signed the protocol nor are listed as present.
     pub absent: u32,
-    /// The number of registered members.
+    /// The number of registered station members.
     pub members: u32,
 }
 
 /// Counts of the statements that observers, organisations and members made about a unit's protocols.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CountersignedView {
-    /// Confirmations that the paper shows the same figures.
+    /// The number of confirmations that the paper protocol shows the same figures as the ledger.
     pub assents: u32,
-    /// Copies with the same figures.
+    /// The number of reported paper copies whose figures match the protocol in the ledger.
     pub copies_same: u32,
-    /// Copies with different figures.
+    /// The number of reported paper copies whose figures differ from the protocol in the ledger.
     pub copies_differing: u32,
-    /// Copies that had no protocol to be compared with.
+    /// The number of reported paper copies for which the ledger had no protocol to compare.
     pub copies_uncompared: u32,
-    /// Reports that a copy was refused.
+    /// The number of reports that someone was refused a copy of the protocol.
     pub copies_refused: u32,
-    /// Reports that the protocol was not posted.
+    /// The number of reports that the protocol was not put on public display.
     pub not_posted: u32,
 }

@@ -14,12 +14,12 @@ use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certai
 use super::unit_details::describe_units;
 use super::{TableView, UnitDetailsView, View};
 
-/// The most units that a view names for one cause of uncertainty. Right after the Voting seal, every unit is a cause in
-/// every constituency, so the full lists would dwarf the rest of the view.
+/// The maximum number of units listed for each reason why a result is uncertain. Right after the Voting seal, every
+/// unit is such a reason in every constituency, so the full lists would dwarf the other figures.
 const CAUSE_UNITS_MAX: usize = 20;
 
-/// The figures that accompany a [`View`], at the same size. Like the view, they are a pure function of the
-/// entries. Views that older programs saved have an empty supplement.
+/// Additional figures for a [`View`], at the same ledger size. Like the view, they are a pure function of the entries.
+/// They are empty for views that older programs saved.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -27,13 +27,13 @@ pub struct Supplement {
     /// Each constituency's certain result, in ascending order. Under rules versions 1 to 3 these are advisory, and the
     /// list is empty until the first hand protocol or the Voting seal.
     pub certain: Vec<CertainResult>,
-    /// The shown counts and the turnout of each territory, in ascending order.
+    /// The published counts and the turnout of each territory, in ascending order.
     pub territories: Vec<TerritoryResult>,
     /// The territorial summary tables in force, each with the number of its territory.
     pub territorial_tables: Vec<(u32, TableView)>,
     /// The holders of shares, once they are appointed.
     pub holders: Option<HoldersView>,
-    /// The releases of each constituency's total of hidden cells. Empty before rules version 4.
+    /// The releases of each constituency's hidden cells. Empty before rules version 4.
     pub totals: Vec<TotalView>,
     /// When the last embargo ends, including extensions, in Unix milliseconds. `None` before rules version 4.
     pub last_embargo_ms: Option<u64>,
@@ -59,13 +59,13 @@ pub struct HoldersView {
 pub struct HolderView {
     /// The holder's number, from 1.
     pub number: u8,
-    /// The name of its organisation in the genesis record.
+    /// The name of the holder's organisation in the genesis record.
     pub organisation: String,
-    /// Whether it has passed the key test.
+    /// Whether the holder has passed the key test.
     pub key_tested: bool,
 }
 
-/// The progress of one constituency's total of hidden cells.
+/// The progress towards opening the total of one constituency's hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct TotalView {
@@ -80,11 +80,11 @@ pub struct TotalView {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum ReleaseStage {
-    /// A holder has proposed the set of cells, and too few have approved it.
+    /// A holder has proposed a set of cells to release, but too few holders have approved it so far.
     Proposed,
-    /// The set is fixed, and too few holders have submitted their sums.
+    /// The set of cells is fixed, but too few holders have submitted their sums so far.
     Approved,
-    /// The total is public.
+    /// The total of the release's cells is public.
     Opened,
 }
 
@@ -92,23 +92,23 @@ pub enum ReleaseStage {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ReleaseView {
-    /// Its stage.
+    /// How far the release has progressed.
     pub stage: ReleaseStage,
     /// The leaf of the record that moved the release to its current stage.
     pub leaf: u64,
-    /// The number of units whose cells it covers.
+    /// The number of units whose cells the release covers.
     pub units: u64,
-    /// The number of ballots in the cells that it covers.
+    /// The number of ballots in the cells that the release covers.
     pub ballots: u64,
-    /// The numbers of the holders who have approved it.
+    /// The holders who have approved the release, by holder number.
     pub approvals: BTreeSet<u8>,
-    /// The numbers of the holders who have submitted their sums.
+    /// The holders who have submitted their sums, by holder number.
     pub sums: BTreeSet<u8>,
 }
 
 impl Supplement {
-    /// Computes the supplement. `tally` must be the tally of the same state. Unchanged units are shared with
-    /// `previous`.
+    /// Computes the additional figures for `state`. `tally` must come from the same state. The details of unchanged
+    /// units are shared with `previous`.
     pub(super) fn compute(state: &State, tally: &Tally, previous: &Self) -> Self {
         let legal = &state.legal();
         if state.election().is_none_or(|election| election.rules_version < 4) {

@@ -9,19 +9,20 @@ use parking_lot::Mutex;
 
 use super::{Supplement, View};
 
-/// The supplements of all views that are still in use. A node or mirror has one of these.
+/// Maps each `View` that is still in use to its additional figures (`Supplement`). A node or mirror has one such map.
 #[derive(Debug, Default)]
 pub struct Supplements(Mutex<Vec<(Weak<View>, Arc<Supplement>)>>);
 
 impl Supplements {
-    /// Registers a view's supplement, and drops those whose views are gone.
+    /// Registers the additional figures for `view`, and drops those of views that no longer exist.
     pub fn attach(&self, view: &Arc<View>, supplement: Arc<Supplement>) {
         let mut entries = self.0.lock();
         entries.retain(|(known, _)| known.strong_count() > 0);
         entries.push((Arc::downgrade(view), supplement));
     }
 
-    /// Returns a view's supplement, or an empty one if it has none. A copy of a view does not inherit it.
+    /// Returns the additional figures for `view`, which are empty if none were registered. A clone of a view does not
+    /// inherit them.
     #[must_use]
     pub fn get(&self, view: &Arc<View>) -> Arc<Supplement> {
         // A `Weak` keeps its allocation alive, so no other view can have the same address.

@@ -19,19 +19,19 @@ use super::Supplement;
 pub struct UnitDetailsView {
     /// The unit's id.
     pub unit: UnitId,
-    /// Whether it has a working ballot scanner.
+    /// Whether the unit has a working ballot scanner.
     pub scanner: Scanner,
-    /// Whether it is a mobile box that was declared unused.
+    /// Whether the unit is a mobile box that was declared unused.
     pub unused: bool,
-    /// When its counts may be published, in Unix milliseconds.
+    /// When the unit's counts may be published, in Unix milliseconds.
     pub embargo_ms: u64,
     /// Whether the unit's embargo is still in force.
     pub embargoed: bool,
-    /// The protocols that its members have announced, oldest first. They may have been published since.
+    /// The protocols that the unit's members have announced, oldest first. They may have been published since.
     pub notices: Vec<NoticeView>,
-    /// Why its hand protocol is blocked, if it is.
+    /// Why the unit's hand protocol is blocked, if it is.
     pub blocked: Option<BlockReason>,
-    /// The non-empty hidden cells of its hand protocol, if it has that protocol.
+    /// The non-empty hidden cells of the unit's hand protocol, if it has filed one.
     pub hidden: Option<HiddenCells>,
 }
 
@@ -44,7 +44,7 @@ pub enum Scanner {
     Present,
     /// The unit was set up without a scanner.
     Absent,
-    /// Its members reported that the scanner failed.
+    /// The unit's members reported that the scanner failed.
     Failed,
 }
 
@@ -52,7 +52,7 @@ pub enum Scanner {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NoticeView {
-    /// The leaf of the notice.
+    /// The leaf index of the protocol notice.
     pub leaf: u64,
     /// The short code printed on the protocol's paper copy.
     pub code: String,
@@ -62,15 +62,15 @@ pub struct NoticeView {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct HiddenCells {
-    /// The leaf of the protocol.
+    /// The leaf index of the hand protocol that contains the hidden cells.
     pub protocol_leaf: u64,
-    /// The leaf of the unit's newest proof or of the newest complaint about one, whichever is later.
+    /// The leaf index of the unit's newest cell proof or share complaint, whichever is later.
     pub latest_leaf: Option<u64>,
     /// The number of ballots in all the hidden cells.
     pub ballots: u64,
-    /// The ballots in cells that have no proof.
+    /// The number of ballots in hidden cells that have no cell proof.
     pub unproven: u64,
-    /// The ballots in cells whose newest proof gave a holder a bad share.
+    /// The number of ballots in hidden cells whose newest cell proof gave a holder an invalid share.
     pub complained: u64,
 }
 
@@ -85,7 +85,7 @@ pub(super) fn describe_units(state: &State, legal: &Legal, previous: &Supplement
     state.definition().units().map(describe).collect()
 }
 
-/// Holds the work that would otherwise be repeated for each unit.
+/// Builds the details of each unit, caching the values that would otherwise be recomputed for every one.
 struct DetailsBuilder<'a> {
     state: &'a State,
     last_embargo_ms: u64,
@@ -128,7 +128,8 @@ impl<'a> DetailsBuilder<'a> {
         }
     }
 
-    /// Equals [`State::embargo_end_ms`], which reads every act and station and is too slow to call for each unit.
+    /// Returns when a station's embargo ends. The result equals [`State::embargo_end_ms`], which reads every legal act
+    /// and station and is too slow to call for each unit.
     fn embargo_ms(&self, station: u32) -> u64 {
         let definition = self.state.definition();
         if definition.choices().embargo != EmbargoRule::OwnStation {
@@ -141,7 +142,8 @@ impl<'a> DetailsBuilder<'a> {
     }
 }
 
-/// Reuses `previous` unless the unit has a newer protocol, proof or complaint.
+/// Summarises a unit's hidden cells. Reuses `previous` unless the unit has a newer protocol, cell proof or share
+/// complaint.
 fn summarise_hidden_cells(state: &State, unit: UnitId, previous: Option<HiddenCells>) -> Option<HiddenCells> {
     let protocol = state.unit(unit)?.protocol(Basis::Hand)?;
     let latest_leaf = state.cell_proofs(unit).map(|proof| proof.complaint.unwrap_or(proof.leaf)).max();

@@ -21,7 +21,8 @@ use crate::apply::rejudge::{ParsedEntry, VerifiedEntry};
 /// The number of entries between syncs, which bounds how many must be fetched again after a power cut.
 const SYNC_ENTRIES: u64 = 65_536;
 
-/// A part that is proven to belong to the target, with the results of verifying its signatures.
+/// A chunk of entries from a peer, proven to belong to the published ledger, with the results of verifying its
+/// signatures.
 pub(super) struct CheckedPart {
     pub(super) round: Vec<VerifiedEntry>,
     pub(super) checkpoints: Vec<VerifiedCheckpoint>,
@@ -29,7 +30,7 @@ pub(super) struct CheckedPart {
 }
 
 impl CheckedPart {
-    /// Returns whether every record in the part was authenticated with no key missing.
+    /// Returns whether every record in this chunk of entries was authenticated, with no signer's key missing.
     pub(super) fn is_authenticated(&self) -> bool {
         self.round.iter().all(|(_, result)| match result {
             Some(Ok(authentic)) => !authentic.wants_key(),
@@ -43,7 +44,7 @@ impl CheckedPart {
 type JudgedEntry = (ParsedEntry, Option<NewLeaf>);
 
 impl CatchUp {
-    /// Judges a part and stores it in a frame with `position`.
+    /// Judges a chunk of entries from a peer and appends it to the store, tagged with the Raft log position `position`.
     pub(super) async fn integrate(
         self: &Arc<Self>,
         checked: CheckedPart,
@@ -53,13 +54,13 @@ impl CatchUp {
         self.write_part(move || this.integrate_blocking(checked, position)).await
     }
 
-    /// Appends an empty frame that sets the position after which the log will be applied.
+    /// Appends a store frame with no entries, to record the Raft log position after which applying resumes.
     pub(super) async fn move_to(self: &Arc<Self>, position: LogPosition) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         self.write_part(move || Ok(this.ledger.store.append(position, &[]).map(drop)?)).await
     }
 
-    /// Finishes a transfer that has reached its target: publishes the target checkpoint and removes the marker.
+    /// Finishes a catch-up that has reached its target: publishes the target checkpoint and removes the marker file.
     pub(super) async fn finish_transfer(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         let checkpoint = target.clone();
@@ -175,8 +176,8 @@ impl CatchUp {
         Ok(())
     }
 
-    /// Archives a checkpoint unless it is already archived. It is dated by its median cosignature, which one wrong
-    /// clock cannot move.
+    /// Archives a checkpoint unless it is already archived. It is dated by the median time of its cosignatures, which
+    /// one wrong clock cannot skew.
     fn archive_published(&self, verified: &VerifiedCheckpoint) -> Result<(), CatchUpError> {
         let size = verified.checkpoint().size;
         if self.ledger.store.checkpoint_at(size)?.is_none() {

@@ -19,12 +19,12 @@ use crate::shared::answer::CoreError;
 const MAGIC: &[u8; 8] = b"TAMGACU1";
 const HEADER_BYTES: usize = 8 + 3 * 8 + 4;
 
-/// The target of a transfer.
+/// The published checkpoint that a catch-up is fetching entries up to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct CatchUpTarget {
-    /// The target's position in the Raft log.
+    /// The Raft log position of the checkpoint that the node is catching up to.
     pub(super) position: LogPosition,
-    /// The target's published checkpoint. It is verified again whenever it is read.
+    /// The signed text of the checkpoint that the node is catching up to. It is verified again whenever it is read.
     pub(super) note: String,
 }
 
@@ -58,7 +58,7 @@ fn path(data_dir: &Path) -> PathBuf {
     data_dir.join("catchup")
 }
 
-/// Reads the marker, which only exists while a transfer is unfinished.
+/// Reads the marker file, which only exists while a catch-up is unfinished.
 pub(super) fn read(disk: &dyn Disk, data_dir: &Path) -> Result<Option<CatchUpTarget>, CoreError> {
     let path = path(data_dir);
     let bytes = match disk.read(&path, (HEADER_BYTES + NOTE_BYTES_MAX + 4) as u64) {
@@ -75,17 +75,17 @@ pub(super) fn read(disk: &dyn Disk, data_dir: &Path) -> Result<Option<CatchUpTar
     Ok(Some(marked))
 }
 
-/// Whether a stopped node has an unfinished transfer.
+/// Returns whether a stopped node has an unfinished catch-up.
 pub(crate) fn is_unfinished(disk: &dyn Disk, data_dir: &Path) -> Result<bool, CoreError> {
     Ok(read(disk, data_dir)?.is_some())
 }
 
-/// Durably writes the marker.
+/// Durably writes the marker file that records an unfinished catch-up.
 pub(super) fn write(disk: &dyn Disk, data_dir: &Path, marked: &CatchUpTarget) -> io::Result<()> {
     disk.replace(&path(data_dir), &marked.to_bytes())
 }
 
-/// Durably removes the marker.
+/// Durably removes the marker file that records an unfinished catch-up.
 pub(super) fn remove(disk: &dyn Disk, data_dir: &Path) -> io::Result<()> {
     match disk.remove(&path(data_dir)) {
         Ok(()) => disk.sync_dir(data_dir),

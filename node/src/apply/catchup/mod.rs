@@ -70,15 +70,15 @@ use crate::shared::waiters::Waiters;
 /// How often a long transfer logs its progress.
 const PROGRESS: Duration = Duration::from_secs(5);
 
-/// The state of incoming and outgoing transfers.
+/// The state of catch-up transfers, in which this node fetches ledger entries from peers or serves them.
 #[derive(Debug)]
 pub(crate) struct Transfers {
-    /// Limits the number of transfers that are served at once. `serving_each` sets the same kind of limit per peer.
+    /// Limits the total number of catch-up transfers that are served at once. `serving_each` limits them per peer.
     serving: Arc<Semaphore>,
     serving_each: Mutex<BTreeMap<u32, Arc<Semaphore>>>,
-    /// Held while a part is written. The core takes it when it stops, and so waits for the write.
+    /// Held while a chunk of fetched entries is written. Shutdown takes this lock to wait for the write.
     writing: Mutex<()>,
-    /// Notified when a transfer ends, so that this node checks again how far ahead the others are.
+    /// Notified when a catch-up ends, so that this node checks again how far ahead the other nodes are.
     pub(crate) ended: Notify,
 }
 
@@ -93,7 +93,7 @@ impl Default for Transfers {
     }
 }
 
-/// Why a transfer did not finish. The entries received so far are proven and are kept.
+/// Why a catch-up did not finish. The entries received so far are proven and are kept.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CatchUpError {
     #[error("this node was stopped while it caught up; it goes on at its next start")]
@@ -127,7 +127,7 @@ impl CatchUpError {
     }
 }
 
-/// Why a part was rejected.
+/// Why a chunk of entries from a peer was rejected.
 enum PartError {
     Poison(InvalidPart),
     Error(CatchUpError),
@@ -168,7 +168,7 @@ impl CatchUp {
         self.transfer(position, target).await
     }
 
-    /// Finishes a transfer that a crash or shutdown interrupted. Call this before starting consensus.
+    /// Finishes a catch-up that a crash or shutdown interrupted. Call this before starting consensus.
     pub(crate) async fn finish_catch_up(self: &Arc<Self>) -> Result<(), CoreError> {
         let this = Arc::clone(self);
         let failed = |error: CatchUpError| CoreError::CatchUp(error.to_string());
@@ -190,7 +190,8 @@ impl CatchUp {
         self.transfer(position, target).await.map_err(failed)
     }
 
-    /// Waits for any write in progress. If the core is already stopping, no further parts are written afterwards.
+    /// Waits for any write of fetched entries to finish. If the node is already stopping, nothing more is written
+    /// afterwards.
     pub(crate) async fn catch_up_has_stopped(self: &Arc<Self>) {
         let this = Arc::clone(self);
         self.context.deps.blocking.run(move || drop(this.transfers.writing.lock())).await;
@@ -258,7 +259,8 @@ impl CatchUp {
         self.finish_transfer(target).await
     }
 
-    /// Fetches and checks the part that continues from `frontier`. Returns `None` once the target is reached.
+    /// Fetches and checks the chunk of entries that continues from `frontier`. Returns `None` once the target
+    /// checkpoint is reached.
     async fn next_part(
         self: &Arc<Self>,
         sources: &mut Sources,
@@ -276,7 +278,7 @@ impl CatchUp {
         Ok(Some((arrived, result)))
     }
 
-    /// Proves a part and verifies the signatures in it. Changes nothing.
+    /// Checks that a chunk of entries belongs to the published ledger, and verifies its signatures. Changes nothing.
     async fn check_part(
         self: &Arc<Self>,
         arrived: &ReceivedPart,
@@ -308,7 +310,7 @@ impl CatchUp {
         Ok(CheckedPart { round, checkpoints: proven.checkpoints, frontier: proven.frontier })
     }
 
-    /// Proves a part using the trust policies known so far.
+    /// Checks that a chunk of entries belongs to the published ledger, using the trust policies known so far.
     async fn prove_part(
         &self,
         arrived: &ReceivedPart,

@@ -17,16 +17,16 @@ use tamga_ledger::trust::Trust;
 use crate::apply::rejudge::ParsedEntry;
 use crate::proto::EntriesPart;
 
-/// Maximum number of entries in a part.
+/// The maximum number of entries in one catch-up message.
 pub(super) const PART_ENTRIES_MAX: usize = 2_048;
-/// A part ends once its entries and bodies reach this many bytes.
+/// A catch-up message ends once its entries and confidential bodies reach this many bytes.
 pub(super) const PART_BYTES: usize = 1 << 20;
-/// Maximum number of published checkpoints in a part.
+/// The maximum number of published checkpoints in one catch-up message.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
 /// A 16-bit length prefix with this value means that the real length follows as a u32.
 const LONG_BODY: u16 = u16::MAX;
 
-/// A defect in a part that an honest peer would never send.
+/// A defect in a catch-up message that an honest peer would never send.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum InvalidPart {
     #[error("a part begins at leaf {found} where leaf {expected} was due")]
@@ -57,16 +57,16 @@ pub(super) enum InvalidPart {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contradiction {
     pub(super) size: u64,
-    /// The roots of the published ledger at that size.
+    /// The root hashes that the published ledger really has at the size of the contradicting checkpoint.
     pub(super) roots: Roots,
-    /// The roots that the note claims.
+    /// The root hashes that the contradicting checkpoint claims.
     pub(super) claimed: Roots,
     pub(super) note: String,
 }
 
 impl Contradiction {
-    /// Builds the claim against the note's signers, with a consistency proof from the ledger's root at that size to the
-    /// target.
+    /// Builds an accusation against the signers of the contradicting checkpoint, with a consistency proof from the
+    /// ledger's real root at its size to the `target` checkpoint.
     pub(super) fn claim(self, target: String, proof: &EntriesPart) -> Option<Claim> {
         let sha256 = self.roots.sha256 != self.claimed.sha256;
         let (tree, root, hashes) = if sha256 {
@@ -79,17 +79,17 @@ impl Contradiction {
     }
 }
 
-/// A part whose entries are proven to belong to the published ledger. Only [`prove`] creates one.
+/// A chunk of entries that is proven to belong to the published ledger. Only [`prove`] creates one.
 #[derive(Debug)]
 pub(super) struct ProvenPart {
     pub(super) round: Vec<ParsedEntry>,
     pub(super) checkpoints: Vec<VerifiedCheckpoint>,
-    /// The ledger's frontier after this part is appended.
+    /// The frontier of the ledger's Merkle trees after these entries are appended.
     pub(super) frontier: TwinFrontier,
     pub(super) contradiction: Option<Contradiction>,
 }
 
-/// Verifies that a part continues `frontier`, ends no later than `upto` and is consistent with `target`.
+/// Verifies that a chunk of entries continues `frontier`, ends no later than `upto` and is consistent with `target`.
 pub(super) fn prove(
     part: EntriesPart,
     frontier: TwinFrontier,
@@ -120,7 +120,8 @@ pub(super) fn prove(
     Ok(ProvenPart { round, checkpoints, frontier, contradiction })
 }
 
-/// Verifies the notes against the trust policy. Their sizes must ascend, and be greater than `first` and at most `end`.
+/// Verifies the signed checkpoints in `notes` against the trust policy. Their sizes must ascend, and be greater than
+/// `first` and at most `end`.
 fn verify_checkpoints(
     notes: &[String],
     first: u64,
@@ -142,8 +143,8 @@ fn verify_checkpoints(
     Ok(checkpoints)
 }
 
-/// Appends the entries to both trees and compares the roots at each checkpoint. A mismatch is only meaningful if the
-/// whole part is then proven.
+/// Appends received entries to both Merkle trees and compares the roots at each checkpoint. A mismatch is only
+/// meaningful if all the entries then prove to belong to the published ledger.
 fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],
@@ -189,7 +190,8 @@ pub(super) fn put(into: &mut Vec<u8>, bytes: &[u8]) {
     into.extend_from_slice(bytes);
 }
 
-/// Appends a body with a length prefix. A long one, which only shares can be, has [`LONG_BODY`] and then a u32.
+/// Appends a confidential body with a length prefix. For a long body, which can only be one with shares, the prefix is
+/// [`LONG_BODY`] followed by a u32.
 pub(super) fn put_body(into: &mut Vec<u8>, bytes: &[u8]) {
     if bytes.len() < usize::from(LONG_BODY) {
         return put(into, bytes);
@@ -212,7 +214,8 @@ fn take_body_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
     Some((u32::from_be_bytes(*length) as usize, rest))
 }
 
-/// Splits length-prefixed items. Returns `None` if the input is truncated or has too many items for one part.
+/// Splits length-prefixed items. Returns `None` if the input is truncated or has too many items for one catch-up
+/// message.
 fn split(mut bytes: &[u8], take_length: impl Fn(&[u8]) -> Option<(usize, &[u8])>) -> Option<Vec<&[u8]>> {
     let mut all = Vec::new();
     while !bytes.is_empty() {

@@ -18,7 +18,7 @@ use super::part::{PART_BYTES, PART_CHECKPOINTS_MAX, PART_ENTRIES_MAX, put, put_b
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::shared::ledger::Ledger;
 
-/// Maximum number of concurrent transfers that a node serves. Each holds one part in memory.
+/// The maximum number of catch-up transfers that a node serves at once. Each holds one message in memory.
 pub(crate) const SERVED_MAX: usize = 16;
 
 /// Maximum number of concurrent transfers to a single peer. This is more than a peer normally requests, but too few to
@@ -33,17 +33,17 @@ pub enum ServeError {
     NotYet {
         /// The size of this node's ledger.
         size: u64,
-        /// The requested target size.
+        /// The size of the checkpoint that the caller is catching up to.
         target: u64,
     },
     /// The requested range is invalid.
     #[error("entries {from} to {upto} of a ledger of size {target} make no range")]
     Range {
-        /// First leaf.
+        /// The first requested leaf index.
         from: u64,
-        /// One past the last leaf.
+        /// One past the last requested leaf index.
         upto: u64,
-        /// The requested target size.
+        /// The size of the checkpoint that the caller is catching up to.
         target: u64,
     },
     /// Too many transfers are in progress.
@@ -54,7 +54,7 @@ pub enum ServeError {
     Unavailable,
 }
 
-/// A transfer being served.
+/// A stream of ledger entries being sent to a peer that is catching up.
 struct OutgoingTransfer {
     ledger: Arc<Ledger>,
     next: u64,
@@ -64,7 +64,7 @@ struct OutgoingTransfer {
 }
 
 impl CatchUp {
-    /// Handles node `to`'s request for a range of entries, returning a stream of parts.
+    /// Handles node `to`'s request for a range of entries, returning them as a stream of chunks.
     pub(crate) fn serve_entries(
         self: &Arc<Self>,
         to: u32,
@@ -125,7 +125,7 @@ impl OutgoingTransfer {
     }
 }
 
-/// Reads one part and returns it with the index at which it ends.
+/// Reads one chunk of entries and returns it with the leaf index at which it ends.
 pub(super) fn read_part(
     store: &Store,
     from: u64,

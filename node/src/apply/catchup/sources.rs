@@ -15,20 +15,20 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::roster::members::Members;
 
-/// Number of leaves per range.
+/// The number of entries that one catch-up request asks a peer for.
 const RANGE_LEAVES: u64 = 8_192;
-/// Maximum number of ranges in flight: in total, and (below) per peer.
+/// The maximum number of catch-up requests in flight to all peers together.
 const RANGES_MAX: usize = 6;
 const RANGES_OF_ONE_PEER_MAX: usize = 3;
-/// How long to skip a peer that failed or has not reached the target yet.
+/// How long to skip a peer that failed or does not have the requested entries yet.
 const REST: Duration = Duration::from_secs(1);
 
-/// An unverified part and the peer that sent it.
+/// An unverified chunk of entries and the peer that sent it.
 #[derive(Debug, Clone)]
 pub(super) struct ReceivedPart {
     pub(super) peer: u32,
     pub(super) part: EntriesPart,
-    /// The end of the range that the part belongs to.
+    /// The leaf index at which the request that produced this chunk ends.
     pub(super) upto: u64,
 }
 
@@ -37,7 +37,7 @@ pub(super) struct ReceivedPart {
 #[error("no node that could be asked is left; put aside: {0:?}")]
 pub(crate) struct NoPeersLeft(Vec<u32>);
 
-/// A range in flight. Dropping it aborts its task, which closes the stream.
+/// A request in flight for a range of entries. Dropping it aborts its task, which closes the stream.
 #[derive(Debug)]
 struct Range {
     upto: u64,
@@ -52,7 +52,7 @@ impl Drop for Range {
     }
 }
 
-/// Tracks which ranges have been requested from which peers.
+/// Tracks which ranges of entries have been requested from which peers.
 #[derive(Debug)]
 pub(super) struct Sources {
     members: Arc<Members>,
@@ -62,7 +62,7 @@ pub(super) struct Sources {
     ranges: VecDeque<Range>,
     resting: BTreeMap<u32, Instant>,
     aside: BTreeSet<u32>,
-    /// Round-robin counter that spreads ranges over peers.
+    /// A round-robin counter that spreads requests over peers.
     turn: usize,
 }
 
@@ -80,7 +80,8 @@ impl Sources {
         }
     }
 
-    /// Returns the next part, which should start at leaf `at`. Keeps trying as long as any peer is left to ask.
+    /// Returns the next chunk of entries, which should start at leaf `at`. Keeps trying as long as any peer is left to
+    /// ask.
     pub(super) async fn next(&mut self, at: u64) -> Result<ReceivedPart, NoPeersLeft> {
         loop {
             self.ask_ahead(at).await?;
@@ -96,14 +97,14 @@ impl Sources {
         }
     }
 
-    /// Records that the last part was valid and the ledger now ends at `at`.
+    /// Records that the last chunk of entries was valid and the ledger now ends at `at`.
     pub(super) fn advance_to(&mut self, at: u64) {
         if self.ranges.front().is_some_and(|range| range.upto <= at) {
             self.ranges.pop_front();
         }
     }
 
-    /// Excludes a peer that sent an invalid part. Its ranges will be requested from other peers.
+    /// Excludes a peer that sent invalid entries. Its outstanding requests will be sent to other peers.
     pub(super) fn exclude(&mut self, peer: u32) {
         self.aside.insert(peer);
         if let Some(first) = self.ranges.iter().position(|range| range.peer == peer) {
@@ -118,14 +119,14 @@ impl Sources {
         self.give_back(0);
     }
 
-    /// Drops the range at index `place` and all later ones, so that they are requested again. Parts already received
-    /// for them are discarded, which is the cost of a failed peer.
+    /// Cancels the request at index `place` and all later ones, so that their entries are requested again. Entries
+    /// already received for them are discarded, which is the cost of a failed peer.
     fn give_back(&mut self, place: usize) {
         self.ranges.truncate(place);
         self.next = self.ranges.back().map_or(0, |range| range.upto);
     }
 
-    /// Requests ranges until the in-flight limit is reached.
+    /// Requests further ranges of entries until the limit on requests in flight is reached.
     async fn ask_ahead(&mut self, at: u64) -> Result<(), NoPeersLeft> {
         self.next = self.next.max(at);
         while self.ranges.len() < RANGES_MAX && self.next < self.target {
@@ -142,7 +143,7 @@ impl Sources {
         self.members.peers.ids().into_iter().filter(|peer| !self.aside.contains(peer)).collect()
     }
 
-    /// Picks the available peer with the fewest ranges in flight, breaking ties round-robin.
+    /// Picks the available peer with the fewest requests in flight, breaking ties round-robin.
     fn choose(&mut self) -> Option<u32> {
         let now = Instant::now();
         self.resting.retain(|_, until| *until > now);

@@ -29,7 +29,7 @@ struct TestSource {
     nodes: Arc<Nodes>,
     store: Store,
     target: TreeHead,
-    /// The frontier before each leaf.
+    /// The frontier of the Merkle trees before each leaf is appended.
     frontiers: Vec<TwinFrontier>,
 }
 

@@ -114,7 +114,7 @@ fn write_stderr(text: &str) {
     let _ = std::io::stderr().write_all(text.as_bytes());
 }
 
-/// Fails if output was lost.
+/// Fails if an earlier write to standard output failed, other than with a closed pipe.
 fn check_stdout() -> Result<(), Failure> {
     STDOUT_ERROR.get().map_or(Ok(()), |error| Err(failure(FAILED)(error)))
 }
@@ -447,7 +447,8 @@ fn keygen(
     Ok(())
 }
 
-/// Returns the name that the ceremony gives to a node's cosigner, or to an organisation's standby key.
+/// Returns the cosigner name for a node, or for an organisation's standby key, in the form used when an election is
+/// founded.
 fn cosigner_name_of(organisation: &str, node: u32, standby: bool) -> String {
     if standby { format!("{organisation}-standby") } else { format!("{organisation}/node-{node}") }
 }

@@ -40,26 +40,26 @@ use crate::shared::stall::Stall;
 
 /// How often the outbox is checked.
 const TICK: Duration = Duration::from_millis(250);
-/// The maximum number of leaders that one record may accuse.
+/// The maximum number of leaders that may be blamed for delaying the same record.
 const LEADERS_MAX: usize = 2;
-/// The maximum number of accusing records that are remembered.
+/// The maximum number of delayed records for which the blamed leaders are remembered.
 const ACCUSERS_MAX: usize = 1_024;
-/// How many full leader queues may be sequenced ahead of a record. One that does not fit into the first queue fits into
-/// the second.
+/// How many full leader queues' worth of records may be sequenced ahead of a waiting record. A record that does not fit
+/// into the first queue fits into the second.
 const QUEUES: u64 = 2;
-/// Divides the timeout for a leader that is still in place after being shunned, so that the periods in which different
-/// nodes shun it overlap.
+/// The timeout is divided by this for a leader that is still in place after this node blocked it, so that the periods
+/// in which different nodes block it overlap.
 const SOONER: u32 = 4;
 /// Multiplies the timeout when this node cannot see the cause of a delay: the leader does not report its commit
 /// position, or its last batch is not applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
-/// Starvation figures for `/status`, and how much the log has grown.
+/// Tracks how long the leader has kept this node's records waiting, for `/status`, and how much the Raft log has grown.
 #[derive(Debug, Default)]
 pub(crate) struct Starvation {
-    /// How long the oldest record has waited, in ms, or 0 if the wait is still normal.
+    /// How long this node's oldest unsequenced record has waited, in ms, or 0 if the wait is still normal.
     pub(crate) starved_ms: AtomicU64,
-    /// The id of the leader that this node is shunning, or 0 for none.
+    /// The id of the leader that this node is blocking for delaying its records, or 0 for none.
     pub(crate) shunned: AtomicU32,
     log: Mutex<LogGrowth>,
 }
@@ -76,16 +76,17 @@ impl Starvation {
     }
 }
 
-/// Leaders that were shunned, and for which records.
+/// The leaders that this node has blocked, and the delayed records for which it blocked them.
 #[derive(Debug, Default)]
 struct Accusations {
     by_record: BTreeMap<RecordId, Vec<u64>>,
-    /// The most recently shunned leader, its term, and when the shunning ends.
+    /// The leader that this node blocked most recently, its term, and when the block ends.
     last: Option<(u64, u64, Instant)>,
 }
 
 impl Accusations {
-    /// Records that this record accuses this leader. Returns false if it has already accused too many others.
+    /// Blames the current leader for delaying the record `one`. Returns false if too many other leaders have already
+    /// been blamed for it.
     fn add(&mut self, one: &WaitingRecord) -> bool {
         if self.by_record.len() >= ACCUSERS_MAX {
             self.by_record.pop_first();

@@ -12,12 +12,13 @@ use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tokio::time::Instant;
 
-/// The number of non-full batches that must omit a record. One may already have been in flight, and one may only create
-/// a pending checkpoint.
+/// The number of non-full batches that must omit a record before the leader is suspected. One may already have been in
+/// flight, and one may only create a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
 /// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
-/// Records rarely wait longer than the timeout divided by this, so closer monitoring starts at that point.
+/// Closer monitoring of the leader starts once a record has waited for the timeout divided by this. Records rarely wait
+/// that long.
 const CLOSER_AFTER: u32 = 2;
 
 /// How far this node's ledger and log have grown.
@@ -43,12 +44,13 @@ impl LogGrowth {
     }
 }
 
-/// The limits within which a leader is not suspected.
+/// How long a leader may delay a record before it is suspected of withholding it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
     /// How long a record may wait although the leader could have sequenced it.
     pub(super) wait: Duration,
-    /// How long it may wait if there may be a cause that this node cannot see, such as a slow disk or a silent leader.
+    /// How long a record may wait if there may be a cause that this node cannot see, such as a slow disk or a silent
+    /// leader.
     pub(super) wait_max: Duration,
     /// The number of bytes that may be sequenced ahead of a waiting record.
     pub(super) queue_bytes: u64,
@@ -63,7 +65,8 @@ pub(super) struct WaitingRecord {
     pub(super) since: Instant,
     /// The size of the ledger, and since when it has had that size.
     leaves: (u64, Instant),
-    /// The growth at the start of closer monitoring, when this node had applied everything committed.
+    /// How far the ledger and log had grown when closer monitoring of the leader began. This node had applied
+    /// everything committed by then.
     closer: Option<Growth>,
 }
 
@@ -94,8 +97,8 @@ impl WaitingRecord {
         if waited < limits.wait / CLOSER_AFTER { Duration::ZERO } else { waited }
     }
 
-    /// Decides the next action. `unsettled` means that the end of this node's log is not applied yet, because it is
-    /// waiting for disks or a quorum.
+    /// Decides what to do next about a waiting record. `has_unapplied` means that the end of this node's log is not
+    /// applied yet, because it is waiting for disks or a quorum.
     pub(super) fn step(&mut self, now: Growth, has_unapplied: bool, limits: Limits) -> WatchAction {
         if now.leaves != self.leaves.0 {
             self.leaves = (now.leaves, Instant::now());
@@ -203,14 +206,14 @@ mod tests {
         assert!(matches!(waiting.step(growth, false, LIMITS), WatchAction::Suspect(_)));
     }
 
-    /// A leader of an earlier version does this while its disk hangs.
+    /// A leader running an earlier version keeps repeating one full batch while its disk hangs.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_repeats_one_full_batch_is_suspected() {
         let (after_s, why) = suspected_with_leaves(10 * SECOND, Duration::ZERO, FULL, 0).await.unwrap();
         assert!(after_s == 20 && why.contains("nothing"), "{after_s} {why}");
     }
 
-    /// The record waits because others were there before it, or because all wait for the disks.
+    /// The leader is not suspected if a record waits behind earlier ones, or if slow disks delay all records.
     #[tokio::test(start_paused = true)]
     async fn a_burst_and_slow_disks_are_no_reason() {
         const RECORDS: usize = 60_000;

@@ -13,7 +13,7 @@ use super::swap::RecoveryFolders;
 use super::{ROUND_BYTES, ROUND_ENTRIES, RecoverError, Recovery, beginning, io};
 use crate::roster::epoch::cluster_id;
 
-/// The copy is synced after this many entries.
+/// The new copy of the ledger is synced to disk after this many entries.
 const SYNC_ENTRIES: u64 = 1 << 18;
 /// The placeholder log position for copied entries, which are not in the new log.
 const NOWHERE: LogPosition = LogPosition { term: 0, leader: 0, index: 0 };

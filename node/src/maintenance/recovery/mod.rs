@@ -51,7 +51,7 @@ pub use standing::StoppedNode as Standing;
 pub use standing::{CosignedSize, StoppedNode, standing};
 pub(crate) use swap::is_unfinished;
 
-/// Maximum number of entries and (below) bytes per read.
+/// The maximum number of ledger entries read at once. `ROUND_BYTES` limits their total size.
 const ROUND_ENTRIES: u64 = 4_096;
 const ROUND_BYTES: usize = 8 << 20;
 
@@ -88,7 +88,7 @@ pub enum RecoverError {
     /// The Raft log could not be read or created.
     #[error("the log: {0}")]
     Log(String),
-    /// The decision is invalid or does not apply to this node.
+    /// The organisations' recovery decision is invalid or does not apply to this node.
     #[error("{0}")]
     Refused(String),
 }
@@ -108,13 +108,14 @@ pub struct RecoveryReport {
     pub cluster_epoch: u32,
     /// The ledger size from which the new epoch continues.
     pub size: u64,
-    /// The number of entries beyond that size that were dropped from this node's ledger.
+    /// The number of entries dropped from this node's ledger because they lie beyond the recovery point.
     pub entries_given_up: u64,
     /// The number of records to be resubmitted, from dropped entries and from batches that were only in the log.
     pub resubmitted: u64,
     /// The number of dropped entries with no record to resubmit, such as stubs of records submitted too early.
     pub not_resubmitted: u64,
-    /// This node's cosigner keys that have cosigned beyond the size. They will not sign again and must be replaced.
+    /// This node's cosigner keys that have signed a checkpoint beyond the recovery point. They will not sign again and
+    /// must be replaced.
     pub silenced: Vec<CosignedSize>,
     /// The folder that holds the old ledger and log.
     pub kept_in: PathBuf,
@@ -206,7 +207,7 @@ impl Recovery {
         TreeSize::new(self.epoch.size).map_err(|error| RecoverError::Refused(error.to_string()))
     }
 
-    /// Checks that the decision matches this node's ledger and is signed by a quorum of organisations.
+    /// Checks that the recovery decision matches this node's ledger and is signed by a quorum of organisations.
     fn check(&self, old: &Store) -> Result<(), RecoverError> {
         let refuse = |what: String| Err(RecoverError::Refused(what));
         let epoch = &self.epoch;

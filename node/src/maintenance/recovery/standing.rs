@@ -16,12 +16,12 @@ use crate::publish::cosigned_sizes;
 use crate::run::{NodeDeps, RunError};
 use crate::shared::outbox;
 
-/// The highest size that one of this node's keys has cosigned.
+/// The largest checkpoint size that one of this node's keys has cosigned.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct CosignedSize {
     /// The cosigner key.
     pub key: PublicKey,
-    /// The cosigned size, or 0 if the key has signed nothing.
+    /// The largest checkpoint size that the key has cosigned, or 0 if it has signed nothing.
     pub size: u64,
 }
 
@@ -30,23 +30,23 @@ pub struct CosignedSize {
 pub struct StoppedNode {
     /// The node's id.
     pub node: u32,
-    /// The cluster epoch in force at the end of its ledger.
+    /// The cluster epoch in force at the end of the node's ledger.
     pub cluster_epoch: u32,
-    /// The number of entries in its ledger.
+    /// The number of entries in the node's ledger.
     pub size: u64,
-    /// The last published size that it knows of, or 0 if there is none.
+    /// The size of the last published checkpoint that the node knows of, or 0 if there is none.
     pub published_size: u64,
-    /// The SHA-256 and BLAKE3 roots at that size, in hexadecimal.
+    /// The SHA-256 and BLAKE3 roots of the node's last published checkpoint, in hexadecimal.
     pub published_roots: [String; 2],
-    /// The highest size cosigned by each of its keys.
+    /// The largest checkpoint size cosigned by each of the node's keys.
     pub cosigned: Vec<CosignedSize>,
-    /// The number of records that it has promised but not applied.
+    /// The number of records that the node has promised but not applied.
     pub outbox_records: u64,
-    /// The ids of the active nodes as of the end of its ledger.
+    /// The ids of the active nodes, according to the stopped node's ledger.
     pub members: Vec<u32>,
     /// Whether an interrupted recovery must be completed first.
     pub unfinished: bool,
-    /// Its data folder.
+    /// The node's data folder.
     pub data_dir: PathBuf,
 }
 

@@ -18,7 +18,7 @@ const BUILDING: &str = "recovering";
 /// The folders that a recovery replaces. Everything else in the data folder stays.
 const RENEWED: [&str; 2] = ["ledger", "raft"];
 
-/// The folders of one recovery.
+/// The paths of the folders that one recovery uses for the old and new ledger and Raft log.
 #[derive(Debug)]
 pub(super) struct RecoveryFolders {
     data: PathBuf,

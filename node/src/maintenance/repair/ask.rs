@@ -24,7 +24,8 @@ use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 pub struct PeerAnswer {
     /// The peer's software version.
     pub software: String,
-    /// How far its clock is ahead of ours, in milliseconds. `None` if an older version does not report its clock.
+    /// How far the peer's clock is ahead of this node's, in milliseconds. `None` if the peer's software is too old to
+    /// report its clock.
     pub ahead_ms: Option<i64>,
 }
 

@@ -37,7 +37,7 @@ pub(super) struct KnownNodes {
 }
 
 impl KnownNodes {
-    /// Loads what this node's own files contain. Blocks.
+    /// Loads the nodes and addresses that this node's own files list. Blocks.
     pub(super) fn load_local(config: &Config, trust: &Trust, disk: &dyn Disk) -> Self {
         let mut roster = Roster::of_genesis(trust);
         let (folder, election): (&Path, &ElectionId) = (&config.data_dir.join("state"), trust.election_id());
@@ -49,8 +49,8 @@ impl KnownNodes {
         Self { roster, addresses, own: config.node }
     }
 
-    /// Returns whether it is worth asking peers: this node or an addressed one is not in the roster, or an address is
-    /// missing.
+    /// Returns whether peers should be asked for more: the roster lacks this node or a node whose address is known, or
+    /// an active node has no address.
     pub(super) fn is_incomplete(&self) -> bool {
         let missing = |id: u32| id != self.own && !self.addresses.contains_key(&id);
         self.roster.get(self.own).is_none()

@@ -182,7 +182,7 @@ impl Repair {
         Ok((own, log))
     }
 
-    /// Fails if a peer's newest checkpoint proves that this folder is an older copy.
+    /// Fails if a peer's newest checkpoint proves that the data folder is an older copy, such as a restored backup.
     fn refuse_backup(&self, ledger_size: TreeSize) -> Result<(), RepairFailure> {
         let Some(key) = self.trust.registry().get(self.node).map(|own| own.keys.cosigner_key) else { return Ok(()) };
         let last_signed = cosigned_sizes(self.disk.as_ref(), &self.data, &[key])?.first().map_or(0, |(_, size)| *size);
@@ -322,8 +322,8 @@ fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), S
     Ok(())
 }
 
-/// Predicts the log's remedy for a dry run. A damaged ledger may show less than was applied, so whether this node needs
-/// a new id is only certain after the ledger is repaired.
+/// Predicts how the Raft log would be repaired, for a dry run. A damaged ledger may show less than was applied, so
+/// whether this node needs a new id is only certain after the ledger is repaired.
 fn predict_remedy(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
     match remedy {
         Err(_) if !ledger_is_clean => Ok(LogRemedy::Nothing),
@@ -376,7 +376,7 @@ mod tests {
     use tamga_ledger::tree::TreeHead;
     use tamga_platform::disk::MemDisk;
 
-    /// Accepts any note as the published checkpoint with this head and cosigning time.
+    /// A test verifier that accepts any input as a published checkpoint with the given tree head and cosigning time.
     struct FakeProofs(TreeHead, u64);
 
     impl Proofs for FakeProofs {

@@ -28,7 +28,7 @@ pub enum Outcome {
     NewIdNeeded,
 }
 
-/// Everything that was found and done.
+/// Everything that a repair found and did.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Report {
     /// The id of the node whose files were checked.
@@ -37,13 +37,13 @@ pub struct Report {
     pub dry_run: bool,
     /// The overall outcome.
     pub outcome: Outcome,
-    /// Why it failed, if it did.
+    /// Why the repair failed, if it did.
     pub error: Option<String>,
     /// The peers that were available to ask.
     pub peers: Vec<String>,
-    /// The ledger.
+    /// The damage found and repaired in the ledger.
     pub ledger: LedgerView,
-    /// The Raft log.
+    /// The damage found and repaired in the Raft log.
     pub log: LogView,
     /// Records that this node has promised and that are not in its ledger yet.
     pub outbox: OutboxView,
@@ -80,9 +80,9 @@ pub struct LedgerView {
     pub faults: Vec<FaultView>,
     /// The total number of faults, including unlisted ones.
     pub faults_total: u64,
-    /// Size of the published checkpoint that everything is proven against.
+    /// The size of the published checkpoint against which the repaired ledger was verified.
     pub proven_by_size: Option<u64>,
-    /// Its SHA-256 root, base64.
+    /// The SHA-256 root of the checkpoint against which the repaired ledger was verified, in base64.
     pub proven_by_sha256: Option<String>,
     /// The files that were rebuilt.
     pub files: Vec<FileView>,
@@ -90,7 +90,7 @@ pub struct LedgerView {
     pub leaves_fetched: u64,
     /// The number of confidential bodies fetched from peers and verified.
     pub bodies_fetched: u64,
-    /// The number of tiles recomputed.
+    /// The number of Merkle tree tiles that were recomputed.
     pub tiles: u64,
     /// The size to which the ledger was truncated, if it was. The rest is reapplied from the log.
     pub cut_to: Option<u64>,
@@ -112,7 +112,7 @@ pub struct LogView {
 /// The outbox section of the report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct OutboxView {
-    /// Unreadable regions that held promised records.
+    /// The unreadable regions of the outbox files, which held promised records.
     pub faults: Vec<FaultView>,
     /// The files rebuilt from the records that were still readable.
     pub files: Vec<FileView>,

@@ -17,14 +17,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// The confirmations received so far.
+/// The peers' confirmations of this node's incarnation (the random id of its data folder) received so far.
 #[derive(Debug, Clone)]
 pub(super) struct Answers {
     own: u32,
     voters: BTreeSet<u32>,
     /// The number of governance decisions that `voters` reflects.
     decisions: usize,
-    /// The nodes that confirmed, and whether each is participating itself.
+    /// The nodes that confirmed this node's data folder, and whether each already takes part in consensus itself.
     yes: BTreeMap<u32, bool>,
 }
 
@@ -47,7 +47,8 @@ impl Answers {
         }
     }
 
-    /// Returns whether either condition in the module documentation holds.
+    /// Returns whether enough voters have confirmed this node's data folder. The module documentation gives the two
+    /// conditions.
     pub(super) fn is_enough(&self) -> bool {
         let others = self.others().count();
         let voter = self.voters.contains(&self.own);
@@ -64,7 +65,8 @@ impl Answers {
     }
 }
 
-/// Returns how many of the other voters must confirm under the second condition, participating or not.
+/// Returns how many of the other voters must confirm this node when those not yet taking part in consensus count too,
+/// as in a new cluster.
 const fn at_the_beginning(others: usize) -> usize {
     let minority_max = others / 2;
     (others + minority_max).div_ceil(2)

@@ -66,21 +66,21 @@ use crate::shared::settings::CoreDeps;
 /// The delay before asking again the peers that have not answered.
 const ASK_AGAIN: Duration = Duration::from_millis(250);
 
-/// This folder's incarnation, and those that this node knows of others.
+/// The incarnation (random id) of this node's data folder, and the known incarnations of other nodes.
 #[derive(Debug)]
 pub(crate) struct Incarnations {
     own: IncarnationId,
-    /// The table as it is on disk. The lock is held while it is written.
+    /// The table of incarnations, as stored on disk. The lock is held while it is written.
     table: Mutex<IncarnationTable>,
-    /// A description of what this node is waiting for, until it is confirmed.
+    /// A description of what this node is waiting for, until peers have confirmed its data folder.
     waits: Mutex<Option<String>>,
-    /// Notified when another node asks this one, which shows that the other is reachable.
+    /// Notified when a peer asks this node for a confirmation, which shows that the peer is reachable.
     asked: Notify,
     stale: AtomicBool,
 }
 
 impl Incarnations {
-    /// Opens the table, or begins one with a new random number.
+    /// Opens the table of incarnations, or creates it with a new random id for this data folder.
     pub(crate) fn open(deps: &CoreDeps, data_dir: &Path, node: u32) -> Result<Self, CoreError> {
         let disk = deps.disk.as_ref();
         let table = match IncarnationTable::read(disk, data_dir, node)? {
@@ -111,18 +111,18 @@ impl Incarnations {
         Ok(IncarnationTable::read(disk, data_dir, node)?.is_some_and(|table| table.is_confirmed()))
     }
 
-    /// Returns whether this node may participate. Blocks while the table is being written.
+    /// Returns whether this node may take part in consensus. Blocks while the table of incarnations is being written.
     pub(crate) fn is_confirmed(&self) -> bool {
         self.table.lock().is_confirmed()
     }
 
-    /// Returns this folder's incarnation for announcements, or `None` until it is confirmed.
+    /// Returns this data folder's random id for status announcements, or `None` until peers have confirmed it.
     pub(crate) fn announced(&self) -> Option<IncarnationId> {
         let confirmed = self.table.try_lock().is_some_and(|table| table.is_confirmed());
         confirmed.then_some(self.own)
     }
 
-    /// Describes what this node is waiting for, until it is confirmed.
+    /// Describes what this node is waiting for, until peers have confirmed its data folder.
     pub(crate) fn waits_for(&self) -> Option<String> {
         self.waits.lock().clone()
     }
@@ -137,13 +137,14 @@ impl Incarnations {
         }
     }
 
-    /// Whether this node must stop because its id is stale: another folder had it before.
+    /// Returns whether this node must stop because its node id was previously used with another data folder.
     pub(crate) fn is_stale(&self) -> bool {
         self.stale.load(Ordering::SeqCst)
     }
 }
 
-/// Gets this folder's incarnation confirmed before the node participates, and confirms those of other nodes.
+/// Has peers confirm this data folder's incarnation (its random id) before the node takes part in consensus, and
+/// confirms those of other nodes.
 #[derive(Debug)]
 pub(crate) struct Incarnation {
     pub(crate) context: Arc<Context>,
@@ -153,8 +154,8 @@ pub(crate) struct Incarnation {
 }
 
 impl Incarnation {
-    /// Changes the table and waits until the change is durable. Returns `None` if this node is stopping or its disk has
-    /// failed.
+    /// Changes the table of incarnations and waits until the change is durable. Returns `None` if this node is stopping
+    /// or its disk has failed.
     async fn update_table<T: Send + 'static>(
         self: &Arc<Self>,
         change: impl FnOnce(&mut IncarnationTable) -> T + Send + 'static,
@@ -183,7 +184,8 @@ impl Incarnation {
         kept.await
     }
 
-    /// Confirms this node without asking peers, because a used log proves that its folder was not wiped.
+    /// Confirms this node's data folder without asking peers, because a Raft log that has been used proves that the
+    /// folder was not wiped.
     pub(crate) async fn confirm_used_log(self: &Arc<Self>) -> Result<(), CoreError> {
         if self.known.is_confirmed() || self.update_table(IncarnationTable::confirm).await.is_some() {
             return Ok(());
@@ -193,7 +195,8 @@ impl Incarnation {
         Err(CoreError::Io { action: "write", path, source })
     }
 
-    /// Peer service: node `from` asks this one to confirm its incarnation. None if that is not possible now.
+    /// Peer service: handles node `from`'s request to confirm its incarnation (the random id of its data folder).
+    /// Returns `None` if that is not possible now.
     pub(crate) async fn witness(self: &Arc<Self>, from: u32, incarnation: IncarnationId) -> Option<BirthReply> {
         // After a crash here, the incarnation may or may not be recorded, but no answer was sent.
         let (known, born, births) = self
@@ -211,7 +214,7 @@ impl Incarnation {
         Some(BirthReply { known: known.to_bytes().to_vec().into(), born, births, decisions })
     }
 
-    /// Records the incarnation that node `from` announced.
+    /// Records the incarnation (data folder id) that node `from` announced.
     pub(crate) async fn heard_of(self: &Arc<Self>, from: u32, incarnation: &[u8]) {
         let Some(incarnation) = IncarnationId::from_slice(incarnation) else { return };
         if self.known.table.try_lock().is_some_and(|table| table.get(from) == Some(incarnation)) {
@@ -223,8 +226,8 @@ impl Incarnation {
         }
     }
 
-    /// Asks the peers until enough have confirmed, then joins consensus. `first` holds the members to initialise the
-    /// log with.
+    /// Asks the peers until enough have confirmed this node's data folder, then joins consensus. `first` holds the
+    /// members to initialise the Raft log with.
     pub(crate) async fn confirm(self: Arc<Self>, consensus: Consensus, first: Option<Vec<Member>>) {
         let mut heard = Answers::nothing(self.context.node, voters_after(&self.ledger.genesis_nodes, &[]));
         while !heard.is_enough() {

@@ -29,7 +29,7 @@ const MARKER: &str = "rolled-back";
 pub(crate) struct FolderProgress {
     /// Entries in the ledger.
     pub(crate) ledger_size: u64,
-    /// The highest size that the key in question had cosigned, according to the folder.
+    /// The largest checkpoint size that the key being checked had cosigned, according to the data folder.
     pub(crate) last_signed: u64,
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn refuse_if_marked(disk: &dyn Disk, data_dir: &Path, node: u32) -> R
     if names.iter().any(|name| name == MARKER) { Err(rollback_error(node)) } else { Ok(()) }
 }
 
-/// Whether a cosigner key has signed a note, under whichever name.
+/// Returns whether a cosigner key has signed the checkpoint `note`, under any name.
 pub(crate) fn has_signed(note: &UnverifiedCheckpoint, key: &PublicKey) -> bool {
     note.note().signatures().iter().any(|line| {
         let name = KeyName::new(line.name().as_str()).ok();

@@ -55,7 +55,7 @@ impl fmt::Debug for IncarnationId {
     }
 }
 
-/// The known incarnations by node id. The node's own is always present.
+/// The known incarnations (data folder ids), by node id. This node's own is always present.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct IncarnationTable {
     own: u32,
@@ -68,8 +68,8 @@ impl IncarnationTable {
         Self { own, confirmed: false, incarnations: BTreeMap::from([(own, incarnation)]) }
     }
 
-    /// Returns whether enough peers have confirmed this node's incarnation, or it participated before incarnations
-    /// existed.
+    /// Returns whether enough peers have confirmed this node's data folder, or the node took part in consensus before
+    /// that check was introduced.
     pub(super) const fn is_confirmed(&self) -> bool {
         self.confirmed
     }
@@ -133,7 +133,7 @@ impl IncarnationTable {
             .then_some(table)
     }
 
-    /// The table in this folder, if there is one.
+    /// Reads the table of incarnations from a data folder, if it has one.
     pub(super) fn read(disk: &dyn Disk, data_dir: &Path, own: u32) -> Result<Option<Self>, CoreError> {
         let path = path(data_dir);
         let irreparable = || CoreError::Irreparable {
@@ -220,7 +220,8 @@ mod tests {
         assert!(matches!(IncarnationTable::read(&disk, folder, 3), Err(CoreError::Irreparable { .. })));
     }
 
-    /// Uses valid checksums too, which only rule out corruption and do not prove that the node wrote the content.
+    /// The test also tries content with a valid checksum, because a checksum does not prove that the node wrote the
+    /// file.
     #[test]
     fn no_content_panics_and_what_is_read_is_written_the_same() {
         let whole = table().to_bytes();

@@ -27,10 +27,10 @@ pub(super) use request::meter_request;
 
 /// The size to which a client can grow the TLS and HTTP read buffers of one connection. They do not shrink again.
 const BUFFER_BYTES_MAX: usize = 64 * 1024;
-/// An idle connection whose buffers have grown to this size is closed first.
+/// When memory is short, idle connections whose buffers have grown to this size are closed first.
 const ENLARGED_BUFFER_BYTES: usize = 16 * 1024;
 
-/// The inbound memory of one listener.
+/// Tracks and limits the memory that one listener's connections use for received data.
 #[derive(Debug)]
 pub(super) struct InboundBudget {
     bytes_max: usize,
@@ -60,14 +60,15 @@ struct ConnectionUsage {
     unanswered: usize,
     /// The largest value of `unanswered` so far. The read buffers may have grown to hold that much.
     buffers: usize,
-    /// Bytes received that no handler has read. It includes framing, so it is reset when the last open body ends.
+    /// The bytes received that no handler has read yet. The count includes framing, so it is reset when the last open
+    /// request body ends.
     unread: usize,
     open_bodies: usize,
     /// The sum of all [`request::Reservation`]s.
     reserved: usize,
     /// When `reserved` last rose from zero.
     busy_since: Option<Instant>,
-    /// A closed connection no longer counts, although its tasks may take a moment to end.
+    /// Whether the connection is closed. Its memory then no longer counts, although its tasks may take a moment to end.
     is_closed: bool,
 }
 
@@ -86,7 +87,7 @@ impl InboundBudget {
         Arc::new(Self { bytes_max, window_bytes, bytes: AtomicUsize::new(0), connections: Mutex::default() })
     }
 
-    /// Starts counting a connection from `address`.
+    /// Starts tracking the memory of a connection from `address`.
     pub(super) fn register(self: &Arc<Self>, address: IpAddr) -> Registration {
         let network = caller_network(address);
         let account = Arc::new(Account { network, usage: Mutex::default(), evicted: Notify::new() });
@@ -109,7 +110,8 @@ impl InboundBudget {
         after > before && self.bytes.fetch_add(after - before, Ordering::Relaxed) + (after - before) > self.bytes_max
     }
 
-    /// Closes connections until an eighth of the budget is free, so that the next request does not have to sort again.
+    /// Closes connections until an eighth of the memory budget is free, so that the next request does not trigger
+    /// another eviction.
     fn evict(&self) {
         let connections = self.connections.lock();
         if self.bytes.load(Ordering::Relaxed) <= self.bytes_max {
@@ -126,7 +128,8 @@ impl InboundBudget {
     }
 }
 
-/// Sorts the connections that hold memory into the order that the module documentation describes.
+/// Sorts the connections that hold memory into the order in which to close them: idle ones with enlarged buffers first,
+/// then those of the address that holds the most.
 fn eviction_order<'a>(accounts: impl Iterator<Item = &'a Arc<Account>>) -> Vec<&'a Account> {
     let mut weighted = Vec::new();
     for account in accounts {
@@ -172,7 +175,7 @@ impl Drop for Registration {
     }
 }
 
-/// Reports what one connection receives. Every public request has it in its extensions.
+/// Reports the bytes that one connection receives to the memory budget. Every public request has it in its extensions.
 #[derive(Debug, Clone)]
 pub(crate) struct Meter {
     budget: Arc<InboundBudget>,

@@ -13,9 +13,9 @@ use tokio::time::Instant;
 
 use super::Meter;
 
-/// Estimated memory of a request without its head and body: its task and its stream state.
+/// The estimated memory for a request's task and stream state, excluding its headers and body.
 const REQUEST_BYTES: usize = 4 * 1024;
-/// Estimated memory of one header or body chunk without its content.
+/// The estimated memory overhead of one header or body chunk, excluding its content.
 const ITEM_BYTES: usize = 64;
 /// A gRPC message starts with a compression flag and a big-endian u32 length.
 const GRPC_PREFIX_BYTES: usize = 5;

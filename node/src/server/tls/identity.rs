@@ -16,7 +16,7 @@ use crate::keys::spki_pin;
 #[derive(Clone)]
 pub struct TlsIdentity {
     certificate: CertificateDer<'static>,
-    /// The intermediate certificates that chain it to an authority, if any.
+    /// The intermediate certificates that chain this certificate to an authority, if any.
     intermediates: Vec<CertificateDer<'static>>,
     /// The start and end of the validity period, in Unix seconds.
     valid_s: (i64, i64),
@@ -70,7 +70,7 @@ impl TlsIdentity {
         Ok(identity)
     }
 
-    /// The certificate, DER.
+    /// Returns the certificate in DER format.
     #[must_use]
     pub const fn certificate(&self) -> &CertificateDer<'static> {
         &self.certificate
@@ -88,7 +88,7 @@ impl TlsIdentity {
         Ok(CertifiedKey::from_der(chain, self.key()?, &provider())?)
     }
 
-    /// The certificate, PEM.
+    /// Returns the certificate in PEM format.
     #[must_use]
     pub fn certificate_pem(&self) -> &str {
         &self.certificate_pem
@@ -98,7 +98,7 @@ impl TlsIdentity {
         &self.key_pem
     }
 
-    /// SHA-256 of its SubjectPublicKeyInfo.
+    /// Returns the SHA-256 of the certificate's SubjectPublicKeyInfo.
     #[must_use]
     pub const fn spki_sha256(&self) -> Digest {
         self.pin

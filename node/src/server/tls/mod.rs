@@ -65,7 +65,7 @@ pub enum TlsError {
 pub struct Pins(BTreeMap<Digest, NodeId>);
 
 impl Pins {
-    /// Returns the pins of the election's nodes.
+    /// Returns the pinned certificate keys of the election's nodes.
     #[must_use]
     pub fn from_trust(trust: &Trust) -> Self {
         Self(trust.nodes().iter().map(|node| (node.keys.tls_spki_sha256, NodeId(u64::from(node.keys.id)))).collect())
@@ -84,7 +84,7 @@ impl FromIterator<(Digest, NodeId)> for Pins {
     }
 }
 
-/// A shared, updatable set of pins. Each handshake uses the current set.
+/// A shared, updatable set of pinned certificate keys. Each handshake uses the current set.
 #[derive(Debug, Clone)]
 pub struct LivePins(Arc<watch::Sender<Pins>>);
 

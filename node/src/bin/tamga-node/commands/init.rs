@@ -314,7 +314,7 @@ address = {address}
     }
 }
 
-/// A card that was written.
+/// A card file that `init` has written.
 struct Card {
     path: PathBuf,
     fingerprint: Option<String>,

@@ -11,10 +11,10 @@ use tamga_platform::entropy::OsEntropy;
 use crate::arguments::ProtectionArguments;
 use crate::{FAILED, Failure, MISUSED, failure};
 
-/// The protection that [`ProtectionArguments`] ask for, with the device keys already created.
+/// The key protection that [`ProtectionArguments`] ask for, after any keys on PKCS #11 devices have been created.
 pub(crate) struct KeyProtection {
     passphrase: Option<Passphrase>,
-    /// The devices' PIN, if it differs from the passphrase.
+    /// The PIN of the PKCS #11 devices, if it differs from the passphrase.
     pin: Option<Passphrase>,
     devices: Vec<(Purpose, TokenUri, PublicKey)>,
 }
@@ -52,12 +52,12 @@ impl KeyProtection {
         Protection { passphrase, devices: &self.devices }
     }
 
-    /// Returns the public key for `purpose` if a device holds that key.
+    /// Returns the public key for `purpose` if a PKCS #11 device holds that key.
     pub(crate) fn device(&self, purpose: Purpose) -> Option<PublicKey> {
         self.devices.iter().find(|(held, ..)| *held == purpose).map(|(.., public)| *public)
     }
 
-    /// Adds the PIN to the device key files that have just been written to `folder`.
+    /// Adds the PIN to the newly written key files in `folder` that refer to a PKCS #11 device.
     pub(crate) fn store_pin(&self, folder: &Path) -> Result<(), Failure> {
         match (&self.pin, &self.passphrase) {
             (Some(pin), Some(passphrase)) => store_pin_in(folder, pin, passphrase),
@@ -66,7 +66,7 @@ impl KeyProtection {
     }
 }
 
-/// Whether a device creates the key now or already has it.
+/// Whether to create a key on a PKCS #11 device or to use one that is already there.
 #[derive(Debug, Clone, Copy)]
 enum DeviceKey {
     New,

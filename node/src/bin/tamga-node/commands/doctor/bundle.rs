@@ -20,7 +20,7 @@ use super::DoctorReport;
 use super::process::{RunningNode, log_of, process_of};
 use crate::{FAILED, Failure};
 
-/// How many bytes to include from the end of the log.
+/// How many bytes from the end of the node's log file go into a support bundle.
 const LOG_BYTES: u64 = 512 * 1024;
 /// Shorter secrets are not redacted: a four-digit PIN occurs inside many numbers, and the gaps would reveal it.
 const SECRET_CHARACTERS_MIN: usize = 8;

@@ -510,14 +510,14 @@ fn tasks(status: &Value) -> CheckResult {
     CheckResult::to_do(NAME, format!("failed since the start: {}", names.join(", ")), todo)
 }
 
-/// Checks whether the open-file limit would turn readers away under heavy load.
+/// Checks whether the open-file limit would cause readers' connections to be refused under heavy load.
 fn open_files(config: &Config, running: &RunningNode) -> Option<CheckResult> {
     let remark = config.short_of_files(running.metric("tamga_open_files_max")? as u64)?;
     Some(CheckResult::to_do("open-files", remark.found, remark.todo))
 }
 
-/// Reports evidence files that convict a key. The organisations must see them, and nobody would otherwise check this
-/// folder.
+/// Reports evidence files that prove misbehaviour by a key's owner. The organisations must see them, and nobody would
+/// otherwise check the evidence folder.
 fn evidence(config: &Config) -> Option<CheckResult> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();

@@ -32,7 +32,7 @@ enum CheckOutcome {
 /// The result of one check.
 #[derive(Debug, Serialize)]
 struct CheckResult {
-    /// A short name that stays the same between versions.
+    /// The check's short name, which stays the same between versions.
     check: &'static str,
     state: CheckOutcome,
     /// The finding, in one sentence.
@@ -95,7 +95,7 @@ impl DoctorReport {
     }
 }
 
-/// Whether the node of this configuration runs and is ready.
+/// Returns whether the node that `config` describes is running and ready.
 pub(crate) fn is_ready(config: &Config) -> bool {
     RunningNode::find(config).is_some_and(|running| running.readyz.starts_with("ready"))
 }

@@ -17,7 +17,7 @@ const ANSWER_BYTES_MAX: u64 = 16 << 20;
 /// The admin listener's responses from a running node.
 pub(super) struct RunningNode {
     admin: SocketAddr,
-    /// `/status`; `{"starting": true}` while the ledger is replayed.
+    /// The response of `/status`, which is `{"starting": true}` while the ledger is being replayed.
     pub(super) status: Value,
     pub(super) certificates: Value,
     pub(super) readyz: String,
