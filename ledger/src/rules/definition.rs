@@ -1,7 +1,7 @@
 //! The election definition: constituencies, stations, forms and the seat rule. It is recorded in parts, which are
 //! validated once and assembled into a [`Definition`] for judging.
 //!
-//! The submodules have the parts that rules version 4 adds (docs/reference/definition-v4.md).
+//! The submodules have the parts that rules version 4 adds (docs/reference/RULES.md §5).
 
 mod carried;
 mod choices;

@@ -1,7 +1,7 @@
 //! Records in the ledger which program this node runs, so that an audit can list the software that each node judged
 //! with.
 //!
-//! Such statements exist from rules version 2 (docs/reference/RULES.md §16). A node writes one whenever it starts with
+//! Such statements exist from rules version 2 (docs/reference/RULES.md §13b). A node writes one whenever it starts with
 //! a different executable.
 
 use std::sync::Arc;

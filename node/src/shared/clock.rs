@@ -26,7 +26,7 @@ use super::ledger::Ledger;
 /// How long a new leader waits for the other nodes' clocks before it dates its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
 const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
-/// How far a batch's time may lag behind the previous one without setting the ledger's time back (RULES.md §16,
+/// How far a batch's time may lag behind the previous one without setting the ledger's time back (RULES.md §1,
 /// "Time").
 const SET_BACK_MS: u64 = 600_000;
 /// A clock that was far off only counts as correct again once its offset is below this fraction of the allowed offset,

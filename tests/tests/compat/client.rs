@@ -1,4 +1,5 @@
-//! Files that the `tamga` program of commit 79e1e5b wrote: a station's folder, holders' files and a pinned election.
+//! Tests that `tamga` can use files written by commit 79e1e5b: a station's folder, holders' files and a pinned
+//! election.
 
 use std::fs;
 use std::net::SocketAddr;

@@ -33,7 +33,7 @@ const START_MS: u64 = 1_760_000_000_000;
 /// Enough for a full tile and a full bundle.
 const VOTERS: u32 = 270;
 const NODES: u32 = 3;
-/// Where the node of the simulated disk lives.
+/// The node's data folder on the simulated disk.
 const SIMULATED: &str = "/node";
 
 fn folders() -> PathBuf {
@@ -78,8 +78,8 @@ fn the_saved_state_and_index_of_79e1e5b_are_used_without_a_rebuild() {
     });
 }
 
-/// What commit 0c3142f reads, by the first bytes of each kind of file: magic, and the version where there is one. Where there
-/// are none the file holds hashes, a lock, or a cache that a version makes anew if another one wrote it.
+/// The kinds of file that commit 0c3142f can read, each with its header: the magic bytes and the version, if any. A
+/// file without a header holds hashes, a lock, or a cache that is rebuilt if another version wrote it.
 const FORMATS_OF_0C3142F: [(&str, &[u8]); 14] = [
     ("LOCK", b""),
     ("birth", b"TAMGABN1"),
@@ -98,8 +98,9 @@ const FORMATS_OF_0C3142F: [(&str, &[u8]); 14] = [
     ("state/", b"TAMGA/ST"),
 ];
 
-/// An upgrade that is taken back: today's program has run on the folder of commit 0c3142f and wrote no new kind of record; then
-/// that commit's program starts on it again. It is not at hand here, so every file is held against what it reads.
+/// Checks that an upgrade can be rolled back. The current node runs on a folder from commit 0c3142f without writing any
+/// new kind of record. The old program is not available here, so each file is checked against the formats that it can
+/// read.
 #[test]
 fn the_earlier_version_can_read_the_folder_after_todays_has_run_on_it() {
     let temporary = tempfile::tempdir().unwrap();
@@ -121,7 +122,7 @@ fn the_earlier_version_can_read_the_folder_after_todays_has_run_on_it() {
         let known = FORMATS_OF_0C3142F.iter().find(|(begin, _)| name.starts_with(begin));
         let (_, head) = known.unwrap_or_else(|| panic!("{name}: commit 0c3142f knows no such file"));
         let bytes = fs::read(&path).unwrap();
-        // Files of the log that are made in advance are empty or zeros. The state's journal has no head.
+        // Preallocated log files are empty or zero-filled. The state's journal has no header.
         let empty = bytes.iter().take(head.len()).all(|byte| *byte == 0) || name == "state/journal";
         assert!(empty || bytes.starts_with(head), "{name}: {:?}", &bytes[..bytes.len().min(16)]);
     }
@@ -133,7 +134,7 @@ fn files_in(folder: &Path, files: &mut Vec<PathBuf>) {
     }
 }
 
-/// Brings the files back, each checked against the manifest.
+/// Restores a stored folder's files into `to`, checking each one against the manifest.
 fn unpack(folder: &Path, to: &Path) {
     for line in fs::read_to_string(folder.join("MANIFEST")).unwrap().lines() {
         let [length, digest, path] = line.splitn(3, ' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
@@ -143,7 +144,7 @@ fn unpack(folder: &Path, to: &Path) {
         let path = to.join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(&path, bytes).unwrap();
-        // Git does not keep this mode, and keys that others can read are refused.
+        // Git does not preserve this mode, and key files that others can read are rejected.
         fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
     }
 }
@@ -213,7 +214,7 @@ async fn open_and_go_on(folder: &Path, expected: &Value) {
         let judged = alone.submit(submission, VERDICT).await.unwrap().judged.unwrap();
         assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
         leaves.push(judged.leaf);
-        // The next one cuts behind this one.
+        // Advance the clock so that the next record triggers a checkpoint that covers this one.
         clock.advance(2_000);
     }
     alone.publish(&others, clock_s(&clock)).await.expect("publishing goes on");
@@ -232,7 +233,7 @@ async fn open_and_go_on(folder: &Path, expected: &Value) {
     alone.core.shutdown().await;
 }
 
-/// Everything that was true when the old version stopped.
+/// Asserts that the node still has everything that the old version had when it stopped.
 fn holds(alone: &Alone, expected: &Value) {
     let store = alone.core.store();
     let status = alone.core.status();
@@ -260,15 +261,16 @@ fn holds(alone: &Alone, expected: &Value) {
     }
 }
 
-/// What may differ from commit 0c3142f: a cache that each version makes anew; checkpoints, whose signature lines stand in
-/// another order; the outbox, which had every record and has those that were promised without a verdict.
+/// The files that may differ from those of commit 0c3142f. Each version rebuilds the state cache, and checkpoints list
+/// their signature lines in a different order. The old outbox held every record, whereas the current one holds only
+/// records that were promised without a verdict.
 const MADE_OTHERWISE: [&str; 3] = ["state/head", "ledger/checkpoints/archive.log", "outbox/0000000000000001.outbox"];
-/// Where a closed segment of the Raft log says since then that another one follows. That commit reads the first 92 bytes of a
-/// header, and the frames behind it.
+/// The header bytes that mark a closed Raft log segment as having a successor. Commit 0c3142f ignores them: it reads
+/// only the first 92 bytes of the header, and the frames after the header.
 const FOLLOWED: std::ops::Range<usize> = 256..268;
 
-/// With the same keys, clock and records, today's program writes the files of commit 0c3142f byte by byte. So that commit's
-/// program goes on with them.
+/// Given the same keys, clock and records, the current node writes the same bytes as commit 0c3142f, so the old program
+/// can continue from its files.
 #[test]
 fn todays_program_writes_what_the_earlier_version_wrote() {
     let (left, _) = life(1, alone_tuning());
@@ -287,7 +289,8 @@ fn todays_program_writes_what_the_earlier_version_wrote() {
     assert!(files > 15, "{files}");
 }
 
-/// A node's life up to a promise that is durable in the outbox and nowhere else; then the power goes.
+/// Runs a node and cuts the power when its last promised record is durable only in the outbox. Returns the disk and the
+/// contents of `expected.json`.
 fn life(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
     let (disk, expected) = block_on(live(rules, tuning));
     let journal = disk.journal();
@@ -343,9 +346,9 @@ async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
     let mut alone = setup(2).start().await.unwrap();
     let mut due = election.preparation();
     if rules > 1 {
-        // Since version 2 a station cannot open before the roll is sealed.
+        // From rules version 2 on, a station cannot open before the roll is sealed.
         for submission in std::mem::take(&mut due) {
-            // Each record cuts a checkpoint, and a seal must name one.
+            // A seal must name a checkpoint, so advance the clock to make each record trigger one.
             clock.advance(2_000);
             alone.submit(submission, VERDICT).await.unwrap();
         }
@@ -367,7 +370,7 @@ async fn live(rules: u32, tuning: Tuning) -> (SimDisk, Value) {
             published.push(json!({ "size": one.checkpoint.size.get(), "note": one.note }));
         }
         if count == 100 {
-            // Another term, another start.
+            // Restart the node, so that the folder covers a second Raft term.
             alone.core.shutdown().await;
             alone = setup(3).start().await.unwrap();
         }

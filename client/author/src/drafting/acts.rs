@@ -11,7 +11,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
 use tamga_verify::report::{copies_left_by, earlier_copy};
 
-/// How long voting can be extended beyond the station's closing time: docs/reference/RULES.md §16.
+/// How long voting can be extended beyond the station's closing time: docs/reference/RULES.md §14.
 const EXTENSION_MS_MAX: u64 = 604_800_000;
 /// How far from election day an act may take effect. Appeals end long before this.
 const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;

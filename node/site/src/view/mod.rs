@@ -66,7 +66,7 @@ pub struct View {
     /// public.
     pub voting_sealed: bool,
     /// When the first polling station opens, in Unix milliseconds. Only set while the roll must be sealed by then and
-    /// is not (docs/reference/RULES.md §16).
+    /// is not (docs/reference/RULES.md §8).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
     /// Set if computing the figures failed. It is the earlier ledger size that turnout, results, decisions, equipment
