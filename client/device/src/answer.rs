@@ -24,7 +24,7 @@ pub enum SubmitOutcome {
     Refused {
         /// The reason, as a code for programs and a text for people.
         refusal: NodeRefusal,
-        /// The signed bytes.
+        /// The refusal as the node signed it.
         bytes: Vec<u8>,
     },
 }
@@ -50,14 +50,14 @@ impl SubmitOutcome {
         matches!(self, Self::Promised { promise, .. } if promise.judged.is_none())
     }
 
-    /// Whether the record is in the ledger and in force.
+    /// Whether the record is in the ledger and was accepted.
     #[must_use]
     pub fn is_accepted(&self) -> bool {
         self.verdict().is_some_and(Verdict::is_accepted)
     }
 }
 
-/// An outcome, with the node that returned it and the number of attempts.
+/// The outcome of a submission, with the node that returned it and the number of attempts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeAnswer {
     /// The node's answer.
@@ -79,7 +79,8 @@ pub(super) struct EncodedSubmission {
 pub(super) enum AnswerClass {
     /// The answer is verified and can be used.
     Final(SubmitOutcome),
-    /// The node may be lagging (for example, it does not know a signing key), so another may answer differently.
+    /// The node refused, but may be lagging (for example, it does not know a signing key), so another may answer
+    /// differently.
     Lagging(SubmitOutcome),
     /// The signature does not verify. The node may have rotated its key.
     Unsigned { what: String },
@@ -92,7 +93,7 @@ pub(super) enum AnswerClass {
 /// Refusal codes that may only mean that the node has not caught up.
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 
-/// The node that was asked, and its promise key as known when the client was created.
+/// The node that was asked, and the key with which it signs promises, as known when the client was created.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Responder {
     pub(super) node: u32,

@@ -26,7 +26,7 @@ use tokio::time::{Instant, timeout};
 pub struct DeviceOptions {
     /// The time after which a call fails with [`DeviceError::Deadline`].
     pub deadline: Duration,
-    /// How long one node may take for one answer, on top of `wait`.
+    /// How long one node may take to answer one request, in addition to `wait`.
     pub attempt: Duration,
     /// How long a node may wait for the verdict before it answers with a pending promise. The device then asks
     /// the next node.
@@ -62,7 +62,8 @@ pub struct DeviceClient {
 pub(super) struct ClientState {
     /// The trusted keys and policy that the caller supplied.
     pub(super) trust: Arc<Trust>,
-    /// The trusted keys and policy after the changes that nodes have since proven, with the history of those changes.
+    /// The latest trusted keys and policy, including the changes that nodes have proven since the client was created,
+    /// and the history of those changes.
     learned: RwLock<(Arc<Trust>, Arc<History>)>,
     pub(super) nodes: Vec<NodeChannel>,
     pub(super) options: DeviceOptions,
@@ -122,7 +123,7 @@ impl DeviceClient {
         Ok(Self { inner: Arc::new(ClientState { learned, trust, nodes, options, entropy, preferred, reader, book }) })
     }
 
-    /// Creates a client for another device in this process. It shares the connections but not the promise book.
+    /// Creates a client for another device in this process. It shares the connections but not the store of promises.
     #[must_use]
     pub fn for_another_device(&self) -> Self {
         let ClientState { trust, nodes, options, entropy, .. } = &*self.inner;
@@ -218,7 +219,7 @@ pub(super) fn outgoing(submission: &Submission) -> Result<EncodedSubmission, Dev
 }
 
 impl ClientState {
-    /// Stores a promise in the promise book, if there is one.
+    /// Saves a node's promise in the store of promises, if the client has one.
     pub(super) fn keep(&self, outcome: &SubmitOutcome) {
         if let Some(book) = self.book.get() {
             book.keep(outcome);
@@ -280,8 +281,8 @@ impl ClientState {
         newer
     }
 
-    /// Returns the pause that follows a failure, given the number of earlier ones. It is cut by up to half at random,
-    /// so that devices that lost their connection together do not come back together.
+    /// Returns the pause before a retry, given the number of earlier failures. It is shortened by up to half at random,
+    /// so that devices that lost their connection together do not all reconnect at once.
     pub(super) fn backoff(&self, earlier_failures: u32) -> Duration {
         let pause =
             self.options.backoff_min.saturating_mul(1 << earlier_failures.min(10)).min(self.options.backoff_max);

@@ -78,7 +78,7 @@ impl std::fmt::Debug for Lock {
 #[error_code("delivery")]
 #[non_exhaustive]
 pub enum DeliveryError {
-    /// The spool failed, so the record was neither stored nor sent.
+    /// The spool (the on-disk queue of undelivered records) failed, so the record was neither stored nor sent.
     #[error(transparent)]
     Spool(#[from] SpoolError),
     /// The folder of promises cannot be used.
@@ -87,10 +87,10 @@ pub enum DeliveryError {
     /// The record is stored, but no node gave a trustworthy answer.
     #[error(transparent)]
     Nodes(#[from] DeviceError),
-    /// Another process is using the folder. Two processes would issue the same sequence numbers.
+    /// Another process is using the device's folder. Two processes would issue the same sequence numbers.
     #[error("another program uses {0}; stop it first")]
     InUse(PathBuf),
-    /// The folder cannot be locked.
+    /// The device's folder cannot be locked.
     #[error("lock {path}: {error}")]
     Lock {
         /// The lock file.
@@ -105,7 +105,7 @@ pub enum DeliveryError {
 pub struct PendingRecord {
     /// The record's id.
     pub record: RecordId,
-    /// Its delivery progress.
+    /// The record's delivery progress.
     pub stage: DeliveryStage,
 }
 
@@ -113,14 +113,14 @@ pub struct PendingRecord {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DeliveryStage {
-    /// No node has accepted it yet.
+    /// No node has accepted the record yet.
     NotSent,
-    /// A node has promised to record it. After a restart, its verdict is requested again.
+    /// A node has promised to add the record to the ledger. After a restart, the verdict is requested again.
     Promised,
-    /// It is in the ledger with this verdict, but its receipt has not been fetched yet.
+    /// The record is in the ledger with this verdict, but its receipt has not been fetched yet.
     Judged(Judgement),
-    /// The nodes reject it at admission, so it is not in the ledger. [`Device::deliver`] retries it, and an operator
-    /// may [`withdraw`](Device::withdraw) it.
+    /// The nodes refuse to admit the record, so it is not in the ledger. [`Device::deliver`] retries it, and an
+    /// operator may [`withdraw`](Device::withdraw) it.
     Refused {
         /// The machine-readable refusal code.
         code: String,
@@ -146,7 +146,7 @@ impl DeliveredRecord {
     }
 }
 
-/// The highest numbers that an author has used.
+/// The highest sequence number and identification counter that an author has used.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct UsedNumbers {
     /// The highest record sequence number.
@@ -196,7 +196,8 @@ impl Device {
         &self.promises
     }
 
-    /// Returns the numbers that the author's next record must continue from, even after a restart.
+    /// Returns the sequence number and identification counter that the author's next record must continue from, even
+    /// after a restart.
     ///
     /// This only works if all of the author's records went through this folder. A device with an empty folder needs a
     /// new key.
@@ -368,7 +369,8 @@ impl Device {
         Ok(answered)
     }
 
-    /// Resubmits a spooled record, which the ledger answers as before. Returns `None` if it is not in the spool.
+    /// Resubmits a spooled record, for which the ledger gives the same answer as before. Returns `None` if the record
+    /// is not in the spool.
     ///
     /// # Errors
     /// The same as for [`submit`](Self::submit).

@@ -14,13 +14,13 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> Connection for T {}
 /// A future that resolves to a connection.
 pub type Dialing = Pin<Box<dyn Future<Output = io::Result<Box<dyn Connection>>> + Send>>;
 
-/// Makes connections.
+/// Opens connections to nodes.
 pub trait Dial: Debug + Send + Sync + 'static {
     /// Connects to `address` (`host:port`).
     fn dial(&self, address: String) -> Dialing;
 }
 
-/// Plain TCP.
+/// Connects to nodes over plain TCP.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TcpDial;
 

@@ -3,7 +3,7 @@
 use std::fmt;
 use tamga_ledger::ids::RecordId;
 
-/// One node's failure.
+/// A failed request to one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Attempt {
     /// The node's id.

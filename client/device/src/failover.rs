@@ -36,7 +36,7 @@ impl DeviceOptions {
         self.wait + self.attempt.min(ROUND_TRIP)
     }
 
-    /// The time within which a healthy node must have been found and must have answered.
+    /// Returns the time within which a call must find a healthy node and get its answer.
     pub(super) fn budget(&self) -> Duration {
         self.deadline.min(ANSWER_WITHIN)
     }
@@ -47,14 +47,14 @@ impl DeviceOptions {
 pub(super) struct Schedule {
     /// How long the latest request may stay open before another node is asked as well.
     step: Duration,
-    /// When all remaining nodes are asked.
+    /// The time at which all nodes that have not been asked yet are asked at once.
     ask_all_at: Instant,
-    /// No request starts after this time. Without it, each node is asked once.
+    /// No request starts after this time. If it is `None`, each node is asked once.
     retry_until: Option<Instant>,
 }
 
 impl Schedule {
-    /// Asks the nodes in turn until `deadline`, for a call that began at `began`.
+    /// Creates a schedule that asks the nodes in turn until `deadline`, for a call that started at `began`.
     pub(super) fn until(began: Instant, deadline: Instant, step: Duration) -> Self {
         let budget = deadline.saturating_duration_since(began).min(ANSWER_WITHIN);
         // The last quarter is left for a new connection and the answer.
@@ -67,12 +67,12 @@ impl Schedule {
     }
 }
 
-/// The state of one call at one node.
+/// The state of one call's requests to one node.
 struct NodeSlot<'a, F> {
     node: &'a NodeChannel,
     request: Option<Pin<Box<F>>>,
     asked_at: Option<Instant>,
-    /// The earliest time for another request. `None` if the node is not asked again.
+    /// The earliest time for another request to this node, or `None` if it will not be asked again.
     free_at: Option<Instant>,
     failures: u32,
 }
@@ -92,7 +92,7 @@ pub(super) struct Failover<'a, F> {
 }
 
 impl<'a, F: Future> Failover<'a, F> {
-    /// Starts with the configured node at index `first`.
+    /// Starts a call that asks the configured node at index `first` before the others.
     pub(super) fn new(client: &'a ClientState, first: usize, schedule: Schedule) -> Self {
         let now = Instant::now();
         let slot = |node| NodeSlot { node, request: None, asked_at: None, free_at: Some(now), failures: 0 };
@@ -142,7 +142,8 @@ impl<'a, F: Future> Failover<'a, F> {
         next.filter(|(at, _)| retry_until.is_none_or(|until| *at < until))
     }
 
-    /// Records a failure. The next node is asked at once, and this one again after a pause of at least `after`.
+    /// Records a node's failure. The next node is asked at once, and the failed one again after a pause of at least
+    /// `after`.
     pub(super) fn retry(&mut self, index: usize, what: String, after: Duration) {
         self.give_up(index, what);
         self.back_off(index, after);
@@ -175,7 +176,7 @@ impl<'a, F: Future> Failover<'a, F> {
         slot.failures = slot.failures.saturating_add(1);
     }
 
-    /// Returns the error for a call that got no usable result, with what each node did last.
+    /// Returns the error for a call that got no usable result. It lists each node's last failure.
     pub(super) fn into_error(mut self, waited: Duration) -> DeviceError {
         for slot in self.slots.iter().filter(|slot| slot.request.is_some()) {
             self.failures.entry(slot.node.node).or_insert_with(|| NO_ANSWER.to_owned());
@@ -208,7 +209,7 @@ async fn wait_for(due: Option<(Instant, usize)>) -> usize {
 }
 
 impl ClientState {
-    /// Asks each node once, until one returns a result. A node may wait for the result as long as `wait`.
+    /// Asks each node once, until one returns a result. Each node may take up to `wait` to produce it.
     pub(super) async fn read_from_any<'a, T, F: Future<Output = Result<T, String>>>(
         &'a self,
         wait: Duration,

@@ -25,14 +25,15 @@ pub struct Question {
     pub standing: Option<VoterPresence>,
 }
 
-/// A verified answer with its signed bytes, which serve as evidence if it proves to be wrong.
+/// A node's verified answer to an inquiry about a voter, with the signed bytes, which serve as evidence if it proves to
+/// be wrong.
 #[derive(Debug, Clone)]
 pub struct VerifiedAnswer {
     /// The decoded answer.
     pub answer: Answer,
-    /// Its signed bytes.
+    /// The answer as the node signed it.
     pub bytes: Vec<u8>,
-    /// The signed inquiry that it answers.
+    /// The signed inquiry that the node answered.
     pub inquiry: Vec<u8>,
 }
 

@@ -5,12 +5,12 @@ use serde::Deserialize;
 
 /// The endpoint that lists the missing cosigners.
 const NODES: &str = "/api/v1/nodes";
-/// A cosignature missing for less than this is assumed to be on its way.
+/// A cosignature that has been missing for less than this time is not reported, because it is probably on its way.
 const SIGNED_WITHIN_MS: u64 = 2_000;
 
 #[derive(Deserialize)]
 struct NodeListing {
-    /// Older nodes omit this field.
+    /// The cosigners that have not signed the newest checkpoint. Older nodes omit this field.
     #[serde(default)]
     missing_cosigners: Vec<MissingCosigner>,
 }

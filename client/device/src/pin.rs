@@ -83,7 +83,8 @@ pub fn spki_sha256_of(certificate: &CertificateDer<'_>) -> Option<Digest> {
     Some(Digest(Sha256::digest(certificate.subject_public_key_info()).into()))
 }
 
-/// Implements handshake signature verification for both verifiers by delegating to the provider.
+/// Implements handshake signature verification for the server and client certificate verifiers, by delegating to the
+/// crypto provider.
 macro_rules! handshake_signatures {
     () => {
         fn verify_tls12_signature(

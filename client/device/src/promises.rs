@@ -16,7 +16,7 @@ use tamga_verify::monitor::{PromiseStatus, check_promise};
 use tamga_verify::source::Source;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 
-/// A folder of promises. Writes block; they are small and synced.
+/// A folder that stores the nodes' promises. Writes are blocking, small and synced to disk.
 #[derive(Debug)]
 pub struct PromiseBook {
     disk: Arc<dyn Disk>,

@@ -102,7 +102,7 @@ impl From<String> for ReceiptFailure {
     }
 }
 
-/// Returns how long a node may wait for a checkpoint, and the same in milliseconds.
+/// Returns how long a node may wait for a checkpoint before `deadline`, both as a `Duration` and in milliseconds.
 fn wait_before(deadline: Instant) -> (Duration, u32) {
     let wait = deadline.saturating_duration_since(Instant::now()).min(WAIT_MAX);
     (wait, u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))

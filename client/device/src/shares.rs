@@ -21,7 +21,7 @@ use crate::proto::GetSharesRequest;
 /// The pause before retrying a node that is busy or is rate-limiting this address.
 const BUSY_PAUSE: Duration = Duration::from_secs(1);
 
-/// A ciphertext to fetch.
+/// Identifies one holder's encrypted shares in a cell proof, so that they can be fetched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct WantedShare {
     record: RecordId,
@@ -44,11 +44,11 @@ pub struct FetchedShares {
     pub ciphertexts: BTreeMap<RecordId, Vec<u8>>,
     /// The records for which no node returned a matching ciphertext.
     pub missing: Vec<RecordId>,
-    /// The last failure of each node that had one, even if another node made up for it.
+    /// The last failure of each node that failed, even if another node then supplied the shares.
     pub failures: Vec<Attempt>,
 }
 
-/// Why a node returned no ciphertexts.
+/// The reason a node returned no encrypted shares.
 enum PageFailure {
     /// The node asked the caller to retry later.
     Busy(String),
@@ -66,7 +66,8 @@ struct ShareFetch<'a> {
 }
 
 impl DeviceClient {
-    /// Fetches a holder's ciphertexts. `key` is the holder's signing key, and `now_ms` is the caller's current time.
+    /// Fetches a holder's encrypted shares. `key` is the holder's signing key, and `now_ms` is the caller's current
+    /// time.
     ///
     /// A ciphertext that one node withholds or alters is fetched from the next. If no node answers at all, the call
     /// ends and reports the rest as missing. `progress` receives the number of ciphertexts fetched so far. Nodes read
@@ -100,7 +101,7 @@ impl DeviceClient {
 }
 
 impl ShareFetch<'_> {
-    /// Asks the nodes in turn until the page is complete. Returns whether any of them answered.
+    /// Asks the nodes in turn until all the shares in `page` have been fetched. Returns whether any node answered.
     async fn fetch_page(&mut self, page: &[WantedShare]) -> bool {
         let Self { client, key, began, began_ms, .. } = *self;
         let clock_ms = || began_ms.saturating_add(u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX));
@@ -151,7 +152,7 @@ impl ShareFetch<'_> {
 }
 
 impl ClientState {
-    /// Requests one page from a node, and returns the node's id with its unchecked reply.
+    /// Requests one page of encrypted shares from a node, and returns the node's id with its unchecked reply.
     async fn shares_from(
         &self,
         channel: &NodeChannel,

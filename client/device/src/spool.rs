@@ -23,7 +23,7 @@ use tamga_platform::disk::{Disk, DiskFile, Open};
 
 /// The maximum size of a spool file, in bytes.
 pub const SPOOL_BYTES_MAX: u64 = 64 << 20;
-/// Smaller files are not worth compacting.
+/// The minimum size, in bytes, at which a spool file is worth compacting.
 const COMPACT_BYTES_MIN: u64 = 1 << 20;
 
 const MAGIC: &[u8; 8] = b"TSPOOL1\n";
@@ -34,7 +34,7 @@ const BODY_BYTES_MAX: usize = LARGE_SUBMISSION_BYTES_MAX;
 const KEPT: u8 = 1;
 const FORGOTTEN: u8 = 2;
 
-/// Why a spool cannot be used.
+/// The reason a spool (a device's on-disk queue of undelivered records) cannot be used.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("spool")]
 #[non_exhaustive]
@@ -78,7 +78,7 @@ pub enum SpoolError {
         /// The maximum size, in bytes.
         max: usize,
     },
-    /// An earlier write failed.
+    /// An earlier write failed, so the spool accepts no more writes.
     #[error("an earlier write failed; open the spool again")]
     Failed,
 }
@@ -98,7 +98,7 @@ struct FrameLocation {
     length: usize,
 }
 
-/// An open spool. It must have a single owner in a single process.
+/// An open spool: a device's on-disk queue of undelivered records. It must have a single owner in a single process.
 #[derive(Debug)]
 pub struct Spool {
     disk: Arc<dyn Disk>,
@@ -112,7 +112,7 @@ pub struct Spool {
     waiting_bytes: u64,
     orders: BTreeMap<RecordId, u64>,
     next: u64,
-    /// Each author's highest-numbered record, whether or not it is still waiting.
+    /// Each author's record with the highest sequence number, whether or not it still awaits delivery.
     newest: BTreeMap<KeyId, NewestRecord>,
     failed: bool,
 }
@@ -175,7 +175,7 @@ impl Spool {
         Ok(id)
     }
 
-    /// Removes a record, given its verified receipt, and returns whether it was waiting.
+    /// Removes a record from the spool, given its verified receipt, and returns whether it was still awaiting delivery.
     ///
     /// # Errors
     /// [`SpoolError`] if the spool cannot be written.
@@ -183,7 +183,7 @@ impl Spool {
         Ok(self.settle_all([receipt])? > 0)
     }
 
-    /// Removes several records at once, and returns how many of them were waiting.
+    /// Removes several records from the spool, given their receipts, and returns how many were still awaiting delivery.
     ///
     /// # Errors
     /// [`SpoolError`] if the spool cannot be written.
@@ -263,7 +263,7 @@ impl Spool {
         location.map(|(_, location)| self.read(record, *location)).transpose()
     }
 
-    /// Returns the author's highest-numbered record that this spool has ever stored.
+    /// Returns the author's record with the highest sequence number that this spool has ever stored.
     ///
     /// # Errors
     /// [`SpoolError::Io`] if reading fails, or [`SpoolError::Damaged`] if the stored bytes are corrupt.

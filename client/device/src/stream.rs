@@ -25,7 +25,7 @@ const BUSY_MAX: u32 = 5;
 /// How often deadlines and retries are checked.
 const TICK: Duration = Duration::from_millis(50);
 
-/// A handle to one stream; clones share it. It ends when the last handle is dropped.
+/// A handle to a stream of submissions. Clones share the stream, which ends when the last handle is dropped.
 #[derive(Debug, Clone)]
 pub struct SubmitStream {
     queue: mpsc::UnboundedSender<Job>,
@@ -64,8 +64,8 @@ impl DeviceClient {
 }
 
 impl SubmitStream {
-    /// Waits for a free slot in the window, then submits a record. Answers arrive in any order, so call this
-    /// concurrently from many tasks.
+    /// Submits a record, first waiting if the maximum number of submissions is already in flight. Answers arrive in any
+    /// order, so call this concurrently from many tasks.
     ///
     /// # Errors
     /// Same as [`DeviceClient::submit`], and [`DeviceError::Closed`] if the stream's task has stopped.
@@ -80,7 +80,7 @@ impl SubmitStream {
     }
 }
 
-/// The task that owns the stream and all unanswered jobs.
+/// The task that owns the stream and all unanswered submissions (jobs).
 ///
 /// Invariant: `pending` never exceeds the window size, because each job's caller holds a permit.
 struct Driver {
@@ -90,14 +90,14 @@ struct Driver {
     next: u64,
     index: usize,
     failures: BTreeMap<u32, String>,
-    /// The node has answered with a pending promise, and with no verdict since. It gets no new records, and the stream
-    /// moves to the next node once the open ones are answered.
+    /// Whether the node has answered with a pending promise and has given no verdict since. Such a node gets no new
+    /// records, and the stream moves to the next node once the outstanding ones are answered.
     is_draining: bool,
 }
 
-/// Why the driver stopped using a stream.
+/// The reason the background task stopped using its stream to a node.
 enum StreamEnd {
-    /// All handles were dropped and no job is pending.
+    /// All handles were dropped and no submission is pending.
     Done,
     /// The node failed.
     Failed(String),
@@ -144,7 +144,7 @@ impl Driver {
         self.pending.insert(self.next, job);
     }
 
-    /// Takes a job off the stream and submits it like a single record, starting with another node.
+    /// Takes a submission off the stream and sends it as an individual request, starting with another node.
     fn submit_singly(&self, job: Job) {
         let inner = Arc::clone(&self.inner);
         let preferred = inner.first_node();
@@ -299,8 +299,8 @@ impl Driver {
         due.into_iter().for_each(|correlation| self.send(correlation, send));
     }
 
-    /// Fails the jobs whose deadline has passed, and takes those off the stream that have used up half of their time to
-    /// find a healthy node.
+    /// Fails the submissions whose deadline has passed. If there are other nodes, those that have used half of their
+    /// time budget are taken off the stream and sent individually.
     fn expire(&mut self) {
         let now = Instant::now();
         let options = self.inner.options;

@@ -19,10 +19,10 @@ const LONG_WAITS: u32 = 4;
 /// A caller that accepts a pending promise gets it after this many times `DeviceOptions::wait` (10 s by default).
 const WAITS_FOR_VERDICT: u32 = 5;
 
-/// The answers that complete a submission, in addition to a refusal.
+/// The answers that the caller accepts as the end of a submission. A refusal always ends it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Accept {
-    /// Only a verdict.
+    /// The caller accepts only a verdict.
     Verdict,
     /// A verdict, or a pending promise if no other node has a verdict soon.
     Promise,

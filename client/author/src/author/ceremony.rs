@@ -32,7 +32,8 @@ use tamga_verify::evidence::Language;
 /// so any one of them could stop publication and with it the result.
 const REAL_ORGANISATIONS_MIN: usize = 4;
 
-/// Returns the rules version for a new election with these parts: 4 if any part needs it, otherwise the default.
+/// Returns the rules version for a new election with these definition parts: 4 if any part needs it, otherwise the
+/// default.
 #[must_use]
 pub fn default_rules(parts: &[DefinitionPart]) -> u32 {
     if parts.iter().any(|part| part.part_kind >= CHOICES_PART_KIND) { 4 } else { NEW_ELECTIONS_RULES }
@@ -50,8 +51,8 @@ pub fn organisations(cards: &[OrganisationCard]) -> Result<Vec<Organisation>, Ce
     cards.iter().map(check).collect()
 }
 
-/// Assembles a draft under rules version 1, like [`GenesisDraft::new`]. No secret keys are needed. The organisations
-/// are taken from `cards`, replacing those in `plan`.
+/// Assembles a genesis draft under rules version 1, like [`GenesisDraft::new`]. No secret keys are needed. The
+/// organisations are taken from `cards`, replacing those in `plan`.
 ///
 /// # Errors
 /// Returns [`CeremonyError::Card`] for an invalid card and [`CeremonyError::Author`] for an invalid definition or
@@ -110,7 +111,8 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
     }
 }
 
-/// Checks that the parts of version 4 are only used under it, and that such an election has enough organisations.
+/// Checks that definition parts of rules version 4 are only used under that version, and that a real election under it
+/// has enough organisations.
 fn check_rules_4(
     rules_version: u32,
     is_real: bool,
@@ -126,12 +128,12 @@ fn check_rules_4(
     Ok(())
 }
 
-/// A summary of a draft that has been checked against the reviewer's cards and definition parts.
+/// A summary of a genesis draft that has been checked against the reviewer's cards and definition parts.
 #[derive(Debug, Clone, Serialize)]
 pub struct Review {
     /// The election id, which the participants compare aloud and verifiers pin.
     pub election_id: String,
-    /// The id in groups of four digits, for reading aloud.
+    /// The election id in groups of four digits, for reading aloud.
     pub read_aloud: String,
     /// Whether this is a real election rather than a rehearsal.
     pub real: bool,
@@ -139,9 +141,9 @@ pub struct Review {
     pub quorum: usize,
     /// Name and fingerprint of each organisation's card.
     pub organisations: Vec<(String, String)>,
-    /// A plain-language description of the draft in English, as lines.
+    /// A plain-language description of the genesis draft in English, line by line.
     pub lines: Vec<String>,
-    /// The description in Kyrgyz and Russian.
+    /// The genesis draft's description in Kyrgyz and in Russian.
     #[serde(skip)]
     translated: [Vec<String>; 2],
 }
@@ -159,7 +161,7 @@ impl Review {
     }
 }
 
-/// Checks a draft against the signer's own cards and definition parts, and summarises it.
+/// Checks a genesis draft against the signer's own cards and definition parts, and summarises it.
 ///
 /// # Errors
 /// Returns [`CeremonyError`] if the draft does not match them or is invalid. It must not be signed in that case.
@@ -204,10 +206,11 @@ pub fn review(
     })
 }
 
-/// Like [`review`], but also checks that every value in both the draft and the election's `definition` is the same.
+/// Like [`review`], but also checks that the genesis draft and the election's `definition` agree on every setting that
+/// both of them state.
 ///
 /// # Errors
-/// Fails in the same cases as [`review`], and if such a value differs.
+/// Fails in the same cases as [`review`], and if such a setting differs.
 pub fn review_against(
     definition: &GenesisValues,
     draft: &GenesisDraft,

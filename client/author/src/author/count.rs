@@ -22,7 +22,8 @@ impl RecordBuilder {
         self.write(Scope::Unit(unit), &[scanner], batch)
     }
 
-    /// Builds the opening of a unit's machine count for its own constituency, signed by its members.
+    /// Builds the record that opens (reveals) a unit's machine count for its own constituency, signed by the unit's
+    /// members.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].
@@ -35,8 +36,8 @@ impl RecordBuilder {
         self.write(Scope::Unit(unit), members, &opening.body())
     }
 
-    /// Builds the opening of a constituency's nationwide total, signed by the commission. The total covers the ballots
-    /// that are not shown per unit.
+    /// Builds the record that opens (reveals) a constituency's nationwide total, signed by the commission. The total
+    /// covers the ballots that are not shown per unit.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

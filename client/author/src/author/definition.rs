@@ -11,8 +11,8 @@ use tamga_ledger::kinds::{Body as _, Constituency, DefinitionPart, Form, Majorit
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 
-/// Maximum size of a part's content, in bytes. The record header, one signer and the part's other fields take less than
-/// 1 KiB.
+/// The maximum size of the content of one definition record, in bytes. The record header, one signer and the other
+/// fields take less than 1 KiB.
 pub const PART_CONTENT_BYTES_MAX: usize = 55 * 1024;
 
 /// The inputs for an election definition: constituencies, stations, forms and the seat rule.
@@ -22,7 +22,7 @@ pub struct DefinitionPlan {
     pub constituencies: Vec<Constituency>,
     /// The polling stations, in any order.
     pub stations: Vec<Station>,
-    /// Protocol forms.
+    /// The forms on which stations fill in their protocols.
     pub forms: Vec<Form>,
     /// The rule for allocating seats.
     pub seat_rule: SeatRule,
@@ -50,7 +50,8 @@ impl DefinitionPlan {
         self.into_all_parts(majority, &ExtraParts::default())
     }
 
-    /// Like [`into_parts_with`](Self::into_parts_with), followed by the parts of rules version 4.
+    /// Like [`into_parts_with`](Self::into_parts_with), but also appends the definition parts that rules version 4
+    /// adds.
     ///
     /// # Errors
     /// Fails in the same cases as [`into_parts`](Self::into_parts).
@@ -80,12 +81,12 @@ impl DefinitionPlan {
     }
 }
 
-/// Returns the parts' digests, as the genesis record lists them.
+/// Returns the digests of the definition parts, as the genesis record lists them.
 pub(super) fn digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
-/// Encodes items as a series of lists, each as long as will fit in a part.
+/// Encodes items as a series of lists, each as long as will fit in one definition record.
 fn split<T: Encode<()> + for<'b> Decode<'b, ()>>(
     what: &'static str,
     items: Vec<T>,

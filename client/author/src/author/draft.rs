@@ -97,7 +97,7 @@ impl Draft {
         Ok(Self { confidential: self.confidential, ..draft })
     }
 
-    /// Sets the sequenced time after which the ledger refuses the record.
+    /// Sets the record's expiry: the ledger refuses it if it would be recorded after `time_ms`.
     ///
     /// # Errors
     /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.
@@ -130,7 +130,7 @@ impl Draft {
         RecordId::from_record_bytes(&self.bytes)
     }
 
-    /// Signs the draft with one signer's key.
+    /// Signs the draft with one signer's key, and returns that signature.
     ///
     /// # Errors
     /// Returns [`AuthorError::NotASigner`] if the record does not list this key.
@@ -151,7 +151,7 @@ impl Draft {
         Ok(Share { key: public, signature: sign::sign_with(signer, Domain::Record, &self.bytes)? })
     }
 
-    /// Verifies all signers' shares and combines them into a submission.
+    /// Verifies all signers' signatures (`shares`) and combines them into a submission.
     ///
     /// # Errors
     /// Returns [`AuthorError::ShareMissing`] if a signer has no share, [`AuthorError::ShareInvalid`] if a share does

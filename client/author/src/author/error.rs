@@ -14,7 +14,7 @@ pub enum AuthorError {
     /// The record exceeds the size limit.
     #[error("the record has {bytes} bytes; at most {RECORD_BYTES_MAX} fit: split it")]
     TooLong {
-        /// Its size in bytes.
+        /// The record's size in bytes.
         bytes: usize,
     },
     /// The bytes are not a valid draft.
@@ -32,15 +32,15 @@ pub enum AuthorError {
     /// A signer has not signed yet.
     #[error("key {0} has not signed yet")]
     ShareMissing(KeyId),
-    /// A signer's share does not verify.
+    /// A signer's signature does not verify.
     #[error("the signature of key {0} does not verify over this record; it may be of an earlier draft")]
     ShareInvalid(KeyId),
-    /// A single item is too large for a definition part.
+    /// A single item of the definition, such as a constituency, is too large to fit in one record.
     #[error("one {what} alone has {bytes} bytes, more than a definition part holds")]
     PartItem {
-        /// The kind of item.
+        /// The kind of item that is too large.
         what: &'static str,
-        /// Its size in bytes.
+        /// The item's size in bytes.
         bytes: usize,
     },
     /// The definition breaks a rule.
@@ -55,7 +55,7 @@ pub enum AuthorError {
     /// A voter is listed more than once on one roll.
     #[error("a voter is {times} times on the roll of station {station}")]
     RollDuplicate {
-        /// The station.
+        /// The number of the station whose roll has the duplicate.
         station: u32,
         /// How many times the voter is listed.
         times: usize,
@@ -63,23 +63,23 @@ pub enum AuthorError {
     /// Too many voters for one station.
     #[error("the roll of station {station} has {voters} voters, more than can be written")]
     RollTooLong {
-        /// The station.
+        /// The number of the station whose roll is too long.
         station: u32,
-        /// The number of voters.
+        /// The number of voters on the station's roll.
         voters: usize,
     },
     /// The protocol was checked against a different form from the one it names.
     #[error("the protocol names form {named}, but was checked against {form}")]
     OtherForm {
-        /// Code and version in the protocol.
+        /// The code and version of the form that the protocol names.
         named: String,
-        /// Code and version of the form.
+        /// The code and version of the form that the protocol was checked against.
         form: String,
     },
     /// The protocol's lines do not match the form's.
     #[error("line {place} of the protocol is {found:?} where form line {due:?} is due")]
     Line {
-        /// The line's position, starting at 1.
+        /// The position of the mismatched form line, starting at 1.
         place: usize,
         /// The line's code in the protocol. Empty if the line is missing.
         found: String,
@@ -92,10 +92,10 @@ pub enum AuthorError {
     /// The hidden cells cannot be proven.
     #[error(transparent)]
     Proof(#[from] tamga_ledger::hidden::HiddenError),
-    /// The drafts cannot be signed together.
+    /// The drafts cannot be signed as one set: there are none, or their elections or signers differ.
     #[error("a set of drafts needs at least one record, and the same election and signers in all of them")]
     MixedSet,
-    /// The protocol violates hard control relations.
+    /// The protocol violates hard control relations, the mandatory arithmetic checks of its form.
     #[error("not to be signed: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     RelationsBroken(Vec<BrokenRelation>),
 }

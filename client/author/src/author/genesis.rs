@@ -55,7 +55,7 @@ pub struct GenesisDraft {
 }
 
 impl GenesisDraft {
-    /// Assembles and validates a draft under rules version 1. Use [`under`](Self::under) for other versions.
+    /// Assembles and validates a genesis draft under rules version 1. Use [`under`](Self::under) for other versions.
     ///
     /// The version is fixed because existing callers produce version 1 records, some of which later versions refuse.
     ///

@@ -38,8 +38,8 @@ pub const fn node_rotate_keys(keys: NodeKeys, reason: RotationReason) -> Governa
     Governance::NodeRotateKeys { keys, reason: reason as u8 }
 }
 
-/// Builds a decision to approve a release, given the SHA-256 digests of its executables. Requires rules version 2 or
-/// later.
+/// Builds a decision to approve a software release, given the SHA-256 digests of its executables. Requires rules
+/// version 2 or later.
 #[must_use]
 pub fn release(version: &str, mut digests: Vec<Digest>) -> Governance {
     digests.sort_unstable();
@@ -97,8 +97,8 @@ pub fn policy_text(trust: &Trust, quorum: Option<usize>, without: &[String]) -> 
 }
 
 impl RecordBuilder {
-    /// Drafts a decision for these organisations' record keys to sign. The first key is the author, and the record gets
-    /// its next sequence number.
+    /// Drafts a governance decision for these organisations' record keys to sign. The first key is the author, and the
+    /// record gets that author's next sequence number.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

@@ -10,7 +10,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::submission::Submission;
 
-/// Returns the record kinds that holders of this class need to sign.
+/// Returns the kinds of record that a key of this class, such as a device or a member, needs to sign.
 #[must_use]
 pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     match class {
@@ -34,7 +34,8 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     }
 }
 
-/// Extends a key request with the record kinds of rules version 4 that accompany the kinds it asks for.
+/// Adds to a key registration request the record kinds that rules version 4 requires alongside the requested ones, such
+/// as cell proofs for a key that signs protocols.
 ///
 /// A request is made offline, without knowing the election's rules. Its proof of possession does not cover the kinds,
 /// so whoever drafts the registration adds them.
@@ -72,10 +73,10 @@ pub const fn place_fits(class: HolderClass, scope: Scope) -> bool {
     }
 }
 
-/// A problem with a key request that is found before submitting it.
+/// A problem with a key registration request, found before the request is submitted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GrantFault {
-    /// The class is unknown, or its keys cannot have this scope.
+    /// The requested class of key is unknown, or keys of that class cannot have the requested scope.
     Place,
     /// The proof of possession does not verify. The request is for another election or is damaged.
     Possession,
@@ -109,7 +110,7 @@ pub struct Grant {
 }
 
 impl Grant {
-    /// Requests everything that a class may sign within one scope.
+    /// Requests permission to sign every kind of record that keys of `class` may sign, within one scope.
     ///
     /// Use [`Scope::Election`] for the registry and for nationwide observers and custodians, the unit for devices and
     /// scanners, and the station or unit for members.
@@ -124,15 +125,15 @@ impl Grant {
         Self { class, scope, kinds, valid_from_ms: 0, valid_until_ms: INTEGER_MAX }
     }
 
-    /// Limits the key's validity to this inclusive range of sequenced times.
+    /// Limits the key's validity to this inclusive range of times, measured by when the ledger records an entry.
     #[must_use]
     pub const fn valid(mut self, from_ms: u64, until_ms: u64) -> Self {
         (self.valid_from_ms, self.valid_until_ms) = (from_ms, until_ms);
         self
     }
 
-    /// Completes the grant with the holder's proof of possession. Call this on the holder's own device, so that the
-    /// secret key never leaves it.
+    /// Completes the registration request with proof that its owner has the secret key. Call this on the owner's
+    /// device, so that the secret key never leaves it.
     #[must_use]
     pub fn possess(self, election: &ElectionId, holder: &SigningKey) -> KeyGrant {
         let key = sign::public_key(holder);
@@ -180,8 +181,9 @@ impl RecordBuilder {
             .collect()
     }
 
-    /// Like [`register_keys`](Self::register_keys), for rules version 4. `signers` are the commission or a territorial
-    /// key, then a second organisation. Each grant is extended by [`with_version_4_kinds`].
+    /// Like [`register_keys`](Self::register_keys), for rules version 4. The first of `signers` is the key of the
+    /// commission or of a territorial commission, and the second is another organisation's. Each grant is extended by
+    /// [`with_version_4_kinds`].
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

@@ -26,8 +26,8 @@ impl RecordBuilder {
         self.draft(Scope::Election, organisations, &Holders { threshold, holders: holders.to_vec() })
     }
 
-    /// Proves the cells that have ballots and encrypts their shares for the holders, in as many records as they need.
-    /// Submit these after the protocol.
+    /// Drafts the cell proofs for a unit's hidden cells that have ballots, with shares encrypted for the holders. The
+    /// proofs may take several records. Submit them after the protocol.
     ///
     /// # Errors
     /// [`AuthorError::Proof`] if a cell cannot be proven, and otherwise the same as [`RecordBuilder::draft`].
@@ -57,7 +57,7 @@ impl RecordBuilder {
         drafts.into_iter().map(|draft| draft.sign(members)).collect()
     }
 
-    /// Proves the cells and encrypts their shares, without drafting the records yet.
+    /// Proves a unit's hidden cells and encrypts the holders' shares, without drafting the records yet.
     #[doc(hidden)]
     pub fn prove_cells(
         &self,

@@ -11,7 +11,7 @@ use tamga_ledger::kinds::{Form, LineValue, Protocol, Relation};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 
-/// A violated control relation, with the values of both sides.
+/// A control relation (an arithmetic check on a protocol form) that does not hold, with the values of both sides.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct BrokenRelation {
     /// The relation's zero-based index in the form.
@@ -20,9 +20,9 @@ pub struct BrokenRelation {
     pub hard: bool,
     /// The relation as the form states it, for example `L7 + L8 = L9 + L10`.
     pub relation: String,
-    /// The value of the left side.
+    /// The value of the relation's left side.
     pub left: u128,
-    /// The value of the right side.
+    /// The value of the relation's right side.
     pub right: u128,
 }
 
@@ -64,7 +64,8 @@ pub fn check_protocol(form: &Form, protocol: &Protocol) -> Result<Vec<BrokenRela
     if hard.is_empty() { Ok(soft) } else { Err(AuthorError::RelationsBroken(hard)) }
 }
 
-/// Returns the codes of two lines that would satisfy all relations if they were swapped. Neighbours are preferred.
+/// Returns the codes of two form lines whose figures, if swapped, would make the protocol satisfy all control
+/// relations. Adjacent lines are preferred.
 #[must_use]
 pub fn swapped_lines(form: &Form, protocol: &Protocol) -> Option<(String, String)> {
     let shown = Disclosure::from_counts(&protocol.counts);

@@ -14,13 +14,13 @@ use tamga_ledger::submission::Submission;
 /// The changes to one station's roll.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollChange {
-    /// Version of the list that is amended.
+    /// The version of the voter list that is being amended.
     pub list_version: u32,
     /// The number of voters on the roll before the change.
     pub before: usize,
-    /// The roll leaves to remove.
+    /// The voters to remove, as the values that the ledger stores for them.
     pub removed: Vec<RollLeaf>,
-    /// The roll leaves to add.
+    /// The voters to add, as the values that the ledger stores for them.
     pub added: Vec<RollLeaf>,
 }
 

@@ -54,7 +54,7 @@ fn seal(stage: Stage, head: &TreeHead) -> Seal {
     }
 }
 
-/// Computes the root of the BLAKE3 tree over the sorted roll leaves of all admitted voters.
+/// Computes the root of the BLAKE3 Merkle tree over the sorted roll values (`RollLeaf`) of all admitted voters.
 #[must_use]
 pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     leaves.sort_unstable();
@@ -76,61 +76,61 @@ pub enum Lack {
         /// The stage that must be sealed first.
         due: Stage,
     },
-    /// Some rolls are missing chunks.
+    /// Some stations' rolls have been only partly submitted.
     RollParts {
-        /// The affected stations.
+        /// The stations whose rolls are incomplete.
         stations: Vec<u32>,
     },
     /// Some units have not reached their closing time.
     Hours {
-        /// The latest closing time, in milliseconds (UTC).
+        /// The latest closing time of any unit, in milliseconds since the Unix epoch.
         until_ms: u64,
     },
     /// Units that are not closed.
     Open {
-        /// The affected units.
+        /// The units that are not closed.
         units: Vec<UnitId>,
     },
     /// Closed units whose last ballot batch has not been recorded.
     LastBatch {
-        /// The affected units.
+        /// The units whose last ballot batch is missing.
         units: Vec<UnitId>,
     },
     /// Stations that belong to a constituency but have no roll, so that none of their voters could vote.
     NoRoll {
-        /// The affected stations.
+        /// The stations without a roll.
         stations: Vec<u32>,
     },
     /// Units that have not opened.
     NeverOpened {
-        /// The affected units.
+        /// The units that have not opened.
         units: Vec<UnitId>,
     },
     /// Units whose hand protocol is missing or excluded from the totals.
     Protocols {
-        /// The affected units.
+        /// The units whose hand protocol is missing or excluded.
         units: Vec<UnitId>,
     },
     /// Units that are awaiting a recount.
     Recounts {
-        /// The affected units.
+        /// The units that await a recount.
         units: Vec<UnitId>,
     },
     /// Constituencies whose nationwide hand total of remote ballots has not been opened.
     Totals {
-        /// The affected constituencies.
+        /// The constituencies whose total has not been opened.
         constituencies: Vec<u32>,
     },
     /// Complaints and incidents that have not been decided.
     Cases {
-        /// The number of open cases.
+        /// The number of undecided complaints and incidents.
         open: u64,
     },
 }
 
 impl Lack {
-    /// Returns whether this makes the ledger refuse the seal. If not, the seal is accepted and the item stays missing
-    /// permanently.
+    /// Returns whether the ledger refuses the seal while this item is missing. If not, the seal is accepted and the
+    /// item stays missing permanently.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(

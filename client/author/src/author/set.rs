@@ -10,7 +10,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 
-/// The maximum size of a file of drafts or signed records. It fits 128 of the largest submissions.
+/// The maximum size of a file of drafts or signed records. This is enough for 128 submissions of the largest size.
 pub const SET_BYTES_MAX: usize = 32 << 20;
 
 const DRAFTS_HEADER: &[u8] = b"tamga drafts v1\n";
@@ -25,7 +25,7 @@ pub struct DraftSet {
 }
 
 impl DraftSet {
-    /// Creates a set.
+    /// Creates a set of drafts that are to be signed together.
     ///
     /// # Errors
     /// [`AuthorError::MixedSet`] if there are no drafts, or they differ in their election or signers.
@@ -36,7 +36,7 @@ impl DraftSet {
         if drafts.iter().all(is_alike) { Ok(Self { drafts }) } else { Err(AuthorError::MixedSet) }
     }
 
-    /// Decodes a set that someone else wrote. Returns `None` if `bytes` is some other kind of file.
+    /// Decodes a set of drafts that someone else wrote. Returns `None` if `bytes` is some other kind of file.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Result<Self, AuthorError>> {
         let content = bytes.strip_prefix(DRAFTS_HEADER)?;
@@ -97,7 +97,8 @@ pub struct SignedSet {
 }
 
 impl SignedSet {
-    /// Decodes a set without verifying its signatures. Returns `None` if `bytes` is some other kind of file.
+    /// Decodes a set of signed records without verifying the signatures. Returns `None` if `bytes` is some other kind
+    /// of file.
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Result<Self, AuthorError>> {
         let content = bytes.strip_prefix(SIGNED_HEADER)?;

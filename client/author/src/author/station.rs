@@ -13,7 +13,8 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
-/// Builds a phase report with empty fields. The caller fills in those that the phase needs.
+/// Builds a unit's report of a phase of election day, such as opening or closing. Its fields are empty: the caller
+/// fills in those that the phase needs.
 #[must_use]
 pub fn phase(phase: Phase) -> StationPhase {
     StationPhase {
@@ -28,26 +29,27 @@ pub fn phase(phase: Phase) -> StationPhase {
     }
 }
 
-/// Builds the zero report, with all counters at zero and `list_total` voters on the list.
+/// Builds the report that a unit has opened, with all counters at zero and `list_total` voters on the roll.
 #[must_use]
 pub fn open_phase(list_total: u32) -> StationPhase {
     StationPhase { list_total, ..phase(Phase::Open) }
 }
 
-/// Builds the final report. `machine_protocol` is the digest of the machine protocol that will be submitted when the
-/// embargo ends ([`tamga_ledger::kinds::Protocol::closing_digest`]).
+/// Builds the report that a unit has closed. `machine_protocol` is the digest of the machine protocol that will be
+/// submitted when the embargo ends ([`tamga_ledger::kinds::Protocol::closing_digest`]).
 #[must_use]
 pub fn close_phase(list_total: u32, counters: Counters, machine_protocol: Option<Digest>) -> StationPhase {
     StationPhase { list_total, counters, protocol_digest: Maybe(machine_protocol), ..phase(Phase::Close) }
 }
 
-/// Builds an interim report of the counters while polls are open.
+/// Builds an interim report of a unit's counters while polls are open.
 #[must_use]
 pub fn balance_phase(list_total: u32, counters: Counters) -> StationPhase {
     StationPhase { list_total, counters, ..phase(Phase::Balance) }
 }
 
-/// Builds the report that the mobile box has left ([`Phase::BoxOut`]) or returned ([`Phase::BoxIn`]) with these seals.
+/// Builds the report that the mobile box has left ([`Phase::BoxOut`]) or returned ([`Phase::BoxIn`]) with these
+/// physical seals.
 #[must_use]
 pub fn box_phase(direction: Phase, seals: Vec<String>) -> StationPhase {
     StationPhase { seals, ..phase(direction) }
@@ -89,7 +91,8 @@ pub struct IdentificationFacts {
 }
 
 impl RecordBuilder {
-    /// Builds a unit's phase report, signed by its members. The first member is the author.
+    /// Builds a unit's report of a phase of election day, such as opening or closing, signed by its members. The first
+    /// member is the author.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

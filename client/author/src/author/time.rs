@@ -6,9 +6,9 @@ use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, BISHKEK_OFFSET_MS, Bishke
 /// The offset of the election's local time from UTC, in minutes.
 pub const CLOCK_OFFSET_MINUTES: i64 = BISHKEK_OFFSET_MINUTES;
 const DAY_MS: u64 = 86_400_000;
-/// 2000-01-01. A smaller timestamp is probably a duration, or in seconds rather than milliseconds.
+/// 2000-01-01 in Unix milliseconds. A smaller timestamp is probably a duration, or in seconds rather than milliseconds.
 const PLAUSIBLE_FROM_MS: u64 = 946_684_800_000;
-/// 10000-01-01. A larger timestamp is probably in microseconds.
+/// 10000-01-01 in Unix milliseconds. A larger timestamp is probably in microseconds.
 const PLAUSIBLE_UNTIL_MS: u64 = 253_402_300_800_000;
 
 /// A time entered by a user: `20:45`, `2026-12-18 20:45`, `2026-12-18T20:45+06:00`, `2026-12-18T14:45Z`, or

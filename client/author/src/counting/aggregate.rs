@@ -4,8 +4,8 @@ use super::{CountingError, Opening};
 use tamga_ledger::commitment::{Blinding, Counts};
 use tamga_ledger::kinds::Basis;
 
-/// Sums the openings for one constituency and basis. Only the total is kept, so no single cell can be recovered from
-/// it.
+/// Adds up the units' hidden counts for one constituency, from either the machine or the hand count. Only the total is
+/// kept, so no single cell can be recovered from it.
 #[derive(Debug, Clone)]
 pub struct Aggregator {
     basis: Basis,
@@ -21,7 +21,7 @@ impl Aggregator {
         Self { basis, constituency, sum: None, cells: 0 }
     }
 
-    /// Adds one unit's opening. On error, the total is unchanged.
+    /// Adds one unit's opening (its cell's counts and blinding factor). On error, the total is unchanged.
     ///
     /// # Errors
     /// [`CountingError::Mixed`] if the opening is for another constituency or basis, or [`CountingError::Counts`] if
@@ -60,7 +60,7 @@ impl Aggregator {
         self.sum.as_ref().map_or(0, |(counts, _)| counts.total())
     }
 
-    /// Returns the opening of the total, or `None` if nothing was added.
+    /// Returns the summed counts and blinding factor that open the total's commitment, or `None` if nothing was added.
     #[must_use]
     pub fn opening(&self) -> Option<Opening> {
         let (counts, blinding) = self.sum.clone()?;

@@ -12,11 +12,11 @@ use zeroize::{Zeroize as _, ZeroizeOnDrop};
 
 /// A unit's secret seed of 32 random bytes. It is zeroed on drop and never printed.
 ///
-/// **Use a seed for only one unit in one election.** Each blinding is derived from the seed, the batch number and the
-/// constituency. Two units with the same seed, or a rehearsal and the real election, would commit with the same
-/// blindings. The difference between two such commitments hides nothing, so anyone reading the ledger could see how
-/// individual ballots were marked. A program with one seed for several units must call [`of_unit`](Self::of_unit) for
-/// each.
+/// **Use a seed for only one unit in one election.** Each blinding factor is derived from the seed, the batch number
+/// and the constituency. Two units with the same seed, or a rehearsal and the real election, would commit with the same
+/// blinding factors. The difference between two such commitments hides nothing, so anyone reading the ledger could see
+/// how individual ballots were marked. A program with one seed for several units must call [`of_unit`](Self::of_unit)
+/// for each.
 #[derive(Clone, PartialEq, Eq)]
 pub struct UnitSeed([u8; 32]);
 
@@ -30,8 +30,8 @@ impl UnitSeed {
     /// Derives the seed for one unit in one election.
     ///
     /// The same seed file may have been used at a rehearsal, or for both the polling room and the mobile box. Without
-    /// this step the blindings would repeat, and two commitments together would reveal how individual ballots were
-    /// marked.
+    /// this step the blinding factors would repeat, and two commitments together would reveal how individual ballots
+    /// were marked.
     #[must_use]
     pub fn of_unit(&self, election: &ElectionId, unit: UnitId) -> Self {
         let mut hasher = blake3::Hasher::new_derive_key("tamga 2026 seed of a unit's batches v1");
@@ -59,7 +59,8 @@ impl fmt::Debug for UnitSeed {
     }
 }
 
-/// Commits a unit's batches in sequence, and keeps the running totals that can be opened at the end.
+/// Builds the commitments for a unit's ballot batches in sequence, and keeps the running totals that can be opened at
+/// the end.
 ///
 /// Invariant: `sums[i]` opens the sum of the commitments for constituency `i + 1` in all batches so far.
 #[derive(Debug, Clone)]
@@ -93,7 +94,8 @@ impl BatchBuilder {
         Ok(Self { seed, sums, number: 0, complete: false })
     }
 
-    /// Commits the ballots scanned since the previous batch. On error, the builder is unchanged.
+    /// Builds the next batch, which commits to the ballots scanned since the previous one. On error, the builder is
+    /// unchanged.
     ///
     /// # Errors
     /// [`CountingError`] if the final batch was already made, or the counts do not fit the definition.
@@ -131,7 +133,8 @@ impl BatchBuilder {
         self.complete
     }
 
-    /// Returns the opening of each constituency's total, in definition order. Empty before the first batch.
+    /// Returns the counts and blinding factor that open each constituency's total, in definition order. Empty before
+    /// the first batch.
     #[must_use]
     pub fn openings(&self) -> Vec<Opening> {
         self.sums.iter().filter_map(|sum| self.opening(sum.constituency)).collect()
@@ -143,7 +146,7 @@ impl BatchBuilder {
         self.sums.iter().map(|sum| sum.counts.total()).sum()
     }
 
-    /// Returns the opening of one constituency's total, or `None` before the first batch.
+    /// Returns the opening (counts and blinding factor) of one constituency's total, or `None` before the first batch.
     ///
     /// A unit may only publish the opening for its own constituency. The others go to the commission's
     /// [`super::Aggregator`].
@@ -169,7 +172,7 @@ mod tests {
     use super::*;
 
     /// The expected value comes from an independent implementation of FORMAT.md §11. It must not change, because later
-    /// versions have to be able to recreate lost parts.
+    /// versions have to be able to recreate a unit's lost part file.
     #[test]
     fn the_seed_of_a_units_batches_is_that_of_the_format() {
         let of = |election, station, unit| {

@@ -9,10 +9,11 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Basis, Cell, Constituency, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 
-/// Commits a hand protocol's cells, one per constituency, and returns them with their openings.
+/// Builds the commitments for a hand protocol's cells, one per constituency. Returns the cells with their openings
+/// (counts and blinding factors).
 ///
 /// `shown` is skipped: it is the unit's own constituency, if the protocol lists its counts openly. `number` identifies
-/// the protocol. A correction must use a different number, so that no two commitments share a blinding.
+/// the protocol. A correction must use a different number, so that no two commitments share a blinding factor.
 /// [`protocol_number`] also gives different units different numbers.
 ///
 /// # Errors
@@ -28,12 +29,12 @@ pub fn commit_cells(
     constituencies.map(|constituency| commit_hand_cell(seed, number, constituency, counts)).collect()
 }
 
-/// Commits a hand protocol's cells under rules version 4. Returns one cell for each constituency except `shown`, and
-/// the openings of the cells that have ballots.
+/// Builds the commitments for a hand protocol's cells under rules version 4. Returns one cell for each constituency
+/// except `shown`, and the openings (counts and blinding factors) of the cells that have ballots.
 ///
-/// An empty cell gets the identity as its commitment. The blinding of any other cell derives from the seed, the
-/// election, the unit and that cell's own counts. A correction therefore keeps the commitment, and with it the proof,
-/// of each cell that it does not change, while changed counts always get a new blinding.
+/// An empty cell gets the group's identity element as its commitment. The blinding factor of any other cell derives
+/// from the seed, the election, the unit and that cell's own counts. A correction therefore keeps the commitment, and
+/// with it the proof, of each cell that it does not change, while changed counts always get a new blinding factor.
 ///
 /// # Errors
 /// [`CountingError`] if the counts name an unknown constituency, have the wrong number of positions or are too large.
@@ -63,7 +64,8 @@ pub fn hide_cells(
     Ok((cells, openings))
 }
 
-/// Returns the constituencies that get a cell, which is all except `shown`. Fails if `counts` names an unknown one.
+/// Returns the constituencies that get a hidden cell: all except `shown`. Fails if `counts` names an unknown
+/// constituency.
 fn hidden_constituencies<'a>(
     definition: &'a Definition,
     counts: &CountsByConstituency,
@@ -75,7 +77,7 @@ fn hidden_constituencies<'a>(
     Ok(definition.constituencies().iter().filter(move |constituency| Some(constituency.number) != shown))
 }
 
-/// Commits one constituency's cell of the hand protocol with this `number`.
+/// Builds the commitment for one constituency's cell in the hand protocol that `number` identifies.
 fn commit_hand_cell(
     seed: &UnitSeed,
     number: u64,
@@ -90,9 +92,9 @@ fn commit_hand_cell(
 
 /// Derives a hand protocol's number for [`commit_cells`] from its counts.
 ///
-/// Different counts give different numbers, so two cells only share a blinding if they are identical. Anyone with the
-/// unit's seed and the paper counts can recompute the number to open the national totals, even if nothing was saved
-/// when the protocol was drafted.
+/// Different counts give different numbers, so two cells only share a blinding factor if they are identical. Anyone
+/// with the unit's seed and the paper counts can recompute the number to open the national totals, even if nothing was
+/// saved when the protocol was drafted.
 #[must_use]
 pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByConstituency) -> u64 {
     let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 hand protocol number v1");
@@ -108,8 +110,8 @@ pub fn protocol_number(unit: UnitId, basis: ProtocolBasis, counts: &CountsByCons
     u64::from_be_bytes(number)
 }
 
-/// Commits one cell's counts, or zeros if none are `given`. The blinding derives from the seed, the purpose, the number
-/// and the constituency.
+/// Builds the commitment for one cell's counts, or for zeros if none are `given`. The blinding factor derives from
+/// `seed`, `purpose`, `number` and `constituency`.
 pub(super) fn commit_cell(
     seed: &UnitSeed,
     (purpose, number): (BlindingPurpose, u64),

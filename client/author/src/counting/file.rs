@@ -20,7 +20,8 @@ use tamga_ledger::commitment::COUNT_MAX;
 use tamga_ledger::definition::Definition;
 use tamga_tables::read::{Defect, Format, NotWhole, Position, Row, Table, TableError, Totals, is_total};
 
-/// The maximum size of a counts file: one 40-byte line for each of 512 constituencies in each of 400 batches.
+/// The maximum size of a file of scanner counts: one 40-byte line for each of 512 constituencies in each of 400
+/// batches.
 pub const COUNTS_BYTES_MAX: usize = 8 << 20;
 /// The maximum number of batches per unit, enough for one every twenty seconds of an election day.
 pub const BATCHES_MAX: u32 = 4096;
@@ -87,10 +88,10 @@ struct StatedTotal {
 struct CountsReader {
     batches: BTreeMap<u32, CountsByConstituency>,
     heading: CountsHeading,
-    /// Rows of titles and headings since the last row of counts.
+    /// The number of title and heading rows since the last row of counts.
     heading_rows: usize,
     has_counts: bool,
-    /// Running sums by constituency, and of all rows under `None`.
+    /// The running sums for each constituency. The key `None` has the sum of all rows.
     sums: BTreeMap<Option<u64>, Totals>,
     stated: Vec<StatedTotal>,
 }
@@ -137,7 +138,7 @@ impl CountsReader {
         self.read_batch_row(row, definition)
     }
 
-    /// Returns whether a row that starts with `#` is a heading whose first column is called just that.
+    /// Returns whether a row that starts with `#` is the table's heading, with `#` as the name of its first column.
     fn starts_heading(&self, row: &Row<'_>) -> bool {
         row.text(0) == "#" && !self.has_counts && self.is_heading(row)
     }
@@ -146,8 +147,8 @@ impl CountsReader {
         if self.heading.constituency_first { 0 } else { 1 }
     }
 
-    /// Whether a row is a heading: its batch and constituency cells are words or empty. Candidates may be labelled 1,
-    /// 2, 3.
+    /// Whether a row is a heading, which means that its batch and constituency cells are words or empty. The
+    /// candidates' columns may be labelled 1, 2, 3.
     fn is_heading(&self, row: &Row<'_>) -> bool {
         let is_text = |index: usize| row.figure(index) == Err(NotWhole::Other);
         let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|index| !row.text(*index).is_empty()).collect();

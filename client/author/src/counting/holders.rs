@@ -28,10 +28,10 @@ use zeroize::Zeroizing;
 
 /// The number of holders. Any two of them can decrypt the counts.
 pub const HOLDERS: usize = 3;
-/// The HPKE `info` string. The type of file is identified at the start of the associated data, `associated_data`.
+/// The HPKE `info` string. It is the same for all types of file, because the associated data starts with the type.
 const INFO: &[u8] = b"tamga/holders/v1";
 
-/// An error in a holder's card, a holder list, a drill answer or an encrypted part.
+/// An error in a holder's card, a list of holders, a holder's answer to a key drill, or a unit's encrypted counts.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("holder")]
 #[non_exhaustive]
@@ -39,7 +39,7 @@ pub enum HolderError {
     /// The file is not of the expected type, or its content is invalid.
     #[error("{0}")]
     Malformed(&'static str),
-    /// The signature on a card or an answer does not verify.
+    /// The signature on a holder's card, or on its answer to a key drill, does not verify.
     #[error("{0} did not sign this: it was altered, or made with another key")]
     Signature(String),
     /// Decryption failed: the key is wrong or the data was altered.
@@ -69,7 +69,7 @@ pub struct OpeningKey {
 }
 
 impl OpeningKey {
-    /// Derives the opening key from a record key.
+    /// Derives a holder's decryption key from its record-signing key.
     #[must_use]
     pub fn from_record_key(record: &SigningKey) -> Self {
         Self::new(Zeroizing::new(blake3::derive_key("tamga 2026-12 a holder's opening key", record.as_bytes())))
@@ -101,8 +101,7 @@ impl fmt::Debug for OpeningKey {
     }
 }
 
-/// Encrypts to a public opening key. `associated_data` is associated data: it is not encrypted, and must match when
-/// decrypting.
+/// Encrypts data to a holder's public key. `associated_data` is not encrypted, and must match when decrypting.
 #[doc(hidden)]
 pub fn encrypt_to(
     to: &Digest,
@@ -127,7 +126,7 @@ pub struct HolderCard {
     pub record_key: PublicKey,
     /// The public key that files are encrypted to.
     pub opening_key: Digest,
-    /// The record key's signature over the name and both keys.
+    /// The record key's signature over the holder's name, `record_key` and `opening_key`.
     pub proof: Signature,
 }
 
@@ -171,14 +170,14 @@ impl HolderCard {
     }
 }
 
-/// The three holders' cards, each with an encrypted probe that tests the holder's key.
+/// The three holders' cards, each with a probe: a random value, encrypted to the holder, that tests the holder's key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "struct Holders")]
 pub struct HolderList {
     format: String,
     /// The holders' cards.
     pub holders: Vec<HolderCard>,
-    /// One probe per card, in the same order.
+    /// One encrypted test value per holder, in the order of `holders`.
     probes: Vec<Probe>,
 }
 
@@ -187,14 +186,14 @@ pub struct HolderList {
 struct Probe {
     /// The random value encrypted to the holder, in hexadecimal.
     sealed: String,
-    /// The BLAKE3 digest of the random value.
+    /// The BLAKE3 digest of the random value that the holder must decrypt.
     digest: Digest,
 }
 
 impl HolderList {
     const FORMAT: &str = "tamga-holders/v1";
 
-    /// Creates the list, encrypting a fresh probe to each holder.
+    /// Creates the list of holders, encrypting a fresh random test value to each of them.
     ///
     /// # Errors
     /// [`HolderError`] unless the cards are valid and belong to three different holders.
@@ -232,8 +231,8 @@ impl HolderList {
         Ok(())
     }
 
-    /// Checks the list against an audited ledger. Cards are self-signed, so without this check whoever hands out the
-    /// list would choose who can read the counts.
+    /// Checks the list of holders against an audited ledger. Cards are self-signed, so without this check whoever hands
+    /// out the list would choose who can read the counts.
     ///
     /// # Errors
     /// [`HolderError`], unless every holder is a custodian for the whole election whose key is not revoked.
@@ -262,7 +261,7 @@ impl HolderList {
         index.ok_or_else(|| HolderError::Stranger(key.to_string()))
     }
 
-    /// Decrypts this holder's probe and signs its value.
+    /// Decrypts this holder's probe (an encrypted random test value) and signs the value, to show that the key works.
     ///
     /// # Errors
     /// [`HolderError`] if the key is not a holder's, or the probe cannot be decrypted or does not match its digest.
@@ -283,7 +282,7 @@ impl HolderList {
         self.verify_answer(&answer).map(|_| answer)
     }
 
-    /// Verifies a drill answer and returns the index of the holder who gave it.
+    /// Verifies a holder's answer to the drill that tests its key, and returns that holder's index.
     ///
     /// # Errors
     /// [`HolderError`] if the answer is malformed, is not signed by a listed holder, or belongs to another drill.
@@ -304,8 +303,8 @@ impl HolderList {
     }
 }
 
-/// A list of holders that [`HolderList::confirm`] has checked against the ledger. Only read one back from a place that
-/// you trust, such as a station's own folder.
+/// A list of holders that [`HolderList::confirm`] has checked against the ledger. Only load it from a location that you
+/// trust, such as a station's own folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ConfirmedHolders {
@@ -315,7 +314,8 @@ pub struct ConfirmedHolders {
 }
 
 impl ConfirmedHolders {
-    /// The name of the file in a station's folder. If it exists, the station encrypts its part for these holders.
+    /// The name of the file, in a station's folder, that lists the confirmed holders. If it exists, the station
+    /// encrypts its secret counts for these holders.
     pub const FILE: &str = "holders.confirmed";
 
     /// Returns the holders' cards.
@@ -325,14 +325,14 @@ impl ConfirmedHolders {
     }
 }
 
-/// A holder's signed answer to a drill.
+/// A holder's signed answer to a drill, which shows before election day that the holder's key can decrypt.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "struct Answer")]
 pub struct DrillAnswer {
     format: String,
-    /// The name of the holder who decrypted the probe.
+    /// The name of the holder who decrypted the test value.
     pub holder: String,
-    /// The decrypted value.
+    /// The random test value that the holder decrypted.
     pub value: Digest,
     signature: Signature,
 }

@@ -58,7 +58,7 @@ fn shared_secret(secret: &[u8; 32], theirs: &[u8; 32], ephemeral: &[u8; 32], rec
     Some(expand(KEM_SUITE, &extracted, b"shared_secret", &[&ephemeral[..], recipient].concat(), 32))
 }
 
-/// Derives the key and nonce for the single message (§5.1).
+/// Derives the key and nonce for encrypting a single message (RFC 9180 §5.1).
 fn key_schedule(shared: &Secret, info: &[u8]) -> Option<(LessSafeKey, Nonce)> {
     let context =
         [&[0], &extract(SUITE, &[], b"psk_id_hash", &[])[..], &extract(SUITE, &[], b"info_hash", info)[..]].concat();
@@ -89,7 +89,7 @@ fn mac(key: &[u8], message: &[u8]) -> Secret {
 mod tests {
     use super::*;
 
-    /// RFC 9180, appendix A.2.1, sequence number 0.
+    /// Checks the test vector in RFC 9180, appendix A.2.1, sequence number 0.
     #[test]
     fn the_vector_of_the_standard_is_sealed_and_opened() {
         let bytes = |digits: &str| hex::decode(digits).unwrap();

@@ -48,7 +48,8 @@ use tamga_ledger::kinds::{Basis, TotalOpening};
 /// Counts by constituency. A constituency that is absent has no ballots.
 pub type CountsByConstituency = BTreeMap<u32, Vec<u64>>;
 
-/// The opening of a commitment, or of a sum of commitments. Anyone who has it can read the cell's counts.
+/// The counts and blinding factor behind a commitment, or behind a sum of commitments. Anyone who has them can read the
+/// cell's counts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Opening {
     /// Whether the counts come from scanner batches or from hand-count protocols.
@@ -68,7 +69,7 @@ impl Opening {
         self.counts.total()
     }
 
-    /// Returns the body of the record that publishes this opening.
+    /// Returns the body of the record that publishes these counts and their blinding factor.
     #[must_use]
     pub fn body(&self) -> TotalOpening {
         TotalOpening {
@@ -80,7 +81,7 @@ impl Opening {
     }
 }
 
-/// Why counts cannot be committed or added.
+/// The reason a commitment to counts cannot be made, or counts cannot be added up.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("counting")]
 #[non_exhaustive]
@@ -112,16 +113,16 @@ pub enum CountingError {
     /// The unit's last batch has already been built.
     #[error("the unit's last batch has been made already")]
     AfterLast,
-    /// The openings have different constituencies or bases, so they cannot be added.
+    /// The counts belong to different constituencies, or mix the machine and the hand count, so they cannot be added.
     #[error("an opening of constituency {found} ({found_basis:?}) cannot be added to one of {due} ({due_basis:?})")]
     Mixed {
-        /// Constituency of the opening.
+        /// The constituency of the counts being added.
         found: u32,
-        /// Basis of the opening.
+        /// Whether the counts being added come from the machine or the hand count.
         found_basis: Basis,
-        /// Constituency of the sum.
+        /// The constituency of the running total.
         due: u32,
-        /// Basis of the sum.
+        /// Whether the running total is of the machine or the hand count.
         due_basis: Basis,
     },
 }

@@ -17,36 +17,36 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{State, UnitState};
 use zeroize::Zeroizing;
 
-/// Maximum size of a part file: 512 constituencies with 64 positions of 11 digits and a blinding each, as indented
-/// JSON.
+/// The maximum size of a part file, which holds a unit's secret counts. It allows for 512 constituencies, each with 64
+/// counts of 11 digits and a blinding factor, as indented JSON.
 pub const PART_BYTES_MAX: usize = 2 << 20;
 const FORMAT: &str = "tamga part v1";
 
-/// Openings of a unit's cells.
+/// A unit's secret contribution to the national totals: the counts and blinding factors that open its cells.
 ///
 /// Invariant: all openings have the part's basis; a hand count's part is complete.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Part {
-    /// The election that the part belongs to.
+    /// The election that these counts belong to.
     pub election: ElectionId,
-    /// The unit that the part belongs to.
+    /// The unit that these counts belong to.
     pub unit: UnitId,
-    /// Whether it opens machine batches or a hand protocol.
+    /// Whether the counts come from scanner batches or from a hand protocol.
     pub basis: Basis,
     /// The number of batches included, or 0 for a hand protocol.
     pub batches: u32,
-    /// Whether the part is final: it includes the last batch, or belongs to a protocol.
+    /// Whether the counts are final: they include the last batch, or come from a hand protocol.
     pub complete: bool,
-    /// One opening per constituency, except the one whose counts a hand protocol shows openly.
+    /// The counts and blinding factor for each constituency, except the one whose counts a hand protocol shows openly.
     pub openings: Vec<Opening>,
 }
 
-/// The reason a part could not be read, extended or checked.
+/// The reason a part (a unit's secret counts and blinding factors) could not be read, extended or checked.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("part")]
 #[non_exhaustive]
 pub enum PartError {
-    /// The file is not a valid part for this unit.
+    /// The file does not hold valid secret counts for this unit.
     #[error("this is not the part of a unit: {0}")]
     Malformed(String),
     /// The counts of an already committed batch have changed.
@@ -68,24 +68,25 @@ pub enum PartError {
         /// The number of batches already committed.
         batches: u32,
     },
-    /// The part does not open one of the unit's cells in the ledger.
+    /// The secret counts do not match one of the unit's commitments in the ledger.
     #[error(
         "it does not open what unit {unit} has committed for constituency {constituency}: make it again from the unit's seed and \
          counts, or count the papers again"
     )]
     Unopened {
-        /// The unit.
+        /// The unit whose commitment does not match.
         unit: UnitId,
-        /// The first constituency that does not open.
+        /// The first constituency whose counts do not match the commitment.
         constituency: u32,
     },
-    /// The counts cannot be committed.
+    /// A commitment to the counts cannot be made.
     #[error(transparent)]
     Counting(#[from] CountingError),
 }
 
 impl Part {
-    /// Builds batch `number` from the counts of all batches up to it, and returns the updated part with the batch.
+    /// Builds batch `number` from the counts of all batches up to it, and returns it with the updated part (the unit's
+    /// secret running totals).
     ///
     /// `earlier` is the part from the previous batch, or from an earlier attempt at this one. Counts that were already
     /// committed must not have changed.
@@ -136,28 +137,28 @@ impl Part {
         Ok((Self { election, unit, basis: Basis::Machine, batches: number, complete, openings }, batch))
     }
 
-    /// Creates a hand protocol's part from the openings that [`super::commit_cells`] returned.
+    /// Wraps the secret counts and blinding factors that [`super::commit_cells`] returned for a hand protocol.
     #[must_use]
     pub const fn of_protocol(election: ElectionId, unit: UnitId, openings: Vec<Opening>) -> Self {
         Self { election, unit, basis: Basis::Hand, batches: 0, complete: true, openings }
     }
 
-    /// Returns the opening of the unit's cell for a constituency.
+    /// Returns the counts and blinding factor of the unit's cell for a constituency.
     #[must_use]
     pub fn opening(&self, constituency: u32) -> Option<&Opening> {
         self.openings.iter().find(|opening| opening.constituency == constituency)
     }
 
-    /// Returns whether no more batches can follow: either the part includes the last one, or the commission closed the
-    /// unit and voting was sealed without it.
+    /// Returns whether no more ballot batches can follow: either the last one is included, or the commission closed the
+    /// unit and voting was sealed without that batch.
     #[must_use]
     pub fn is_whole(&self, state: &State) -> bool {
         let ended = |unit: &UnitState| !unit.batches_complete && state.last_batch_is_in(unit);
         self.complete || state.unit(self.unit).is_some_and(ended)
     }
 
-    /// Checks that the part opens all of its unit's hidden cells in an audited ledger, and returns how many there are.
-    /// Reveals no counts.
+    /// Checks that these secret counts match all of the unit's hidden cells in an audited ledger, and returns the
+    /// number of cells. Reveals no counts.
     ///
     /// # Errors
     /// [`PartError::Unopened`] if a cell does not open, or [`PartError::Malformed`] if the part is for another election
@@ -193,7 +194,7 @@ impl Part {
         Ok(cells)
     }
 
-    /// Serialises the part. The returned text is zeroed on drop.
+    /// Serialises the unit's secret counts as JSON. The returned text is zeroed on drop.
     #[must_use]
     pub fn to_json(&self) -> Zeroizing<String> {
         let cell = |opening: &Opening| CellFile {
@@ -215,7 +216,7 @@ impl Part {
         Zeroizing::new(serde_json::to_string_pretty(&file).unwrap_or_default() + "\n")
     }
 
-    /// Parses a part file.
+    /// Parses a JSON file with a unit's secret counts and blinding factors.
     ///
     /// # Errors
     /// [`PartError::Malformed`], with the location of the problem, if the file is invalid.

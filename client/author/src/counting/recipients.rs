@@ -9,8 +9,8 @@ use tamga_ledger::state::State;
 
 /// The holders that a station encrypts its shares for.
 ///
-/// Whoever has the secrets of enough of these keys can read the station's hidden counts, so only take them from an
-/// audited state or a verified entry.
+/// Whoever has the secrets of enough of the holders' keys can read the station's hidden counts, so only take the keys
+/// from an audited state or a verified entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShareRecipients {
     record: RecordId,

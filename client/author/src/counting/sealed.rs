@@ -24,7 +24,8 @@ use zeroize::{Zeroize as _, Zeroizing};
 
 type Piece = Zeroizing<[u8; 32]>;
 
-/// An encrypted part that any two of the three holders can decrypt.
+/// A unit's part (its secret counts and blinding factors), encrypted so that any two of the three holders can decrypt
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SealedPart {
@@ -34,29 +35,31 @@ pub struct SealedPart {
     unit: u32,
     /// The source of the counts: 0 for scanner batches, 1 for a hand-count protocol.
     basis: u8,
-    /// The earliest time at which holders contribute, in milliseconds since the Unix epoch. Absent in version 1.
+    /// The earliest time at which holders may help to decrypt, in milliseconds since the Unix epoch. Absent in version
+    /// 1 of the file format.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     embargo_ms: Option<u64>,
-    /// The holders' opening keys.
+    /// The holders' public encryption keys.
     holders: Vec<Digest>,
-    /// Each holder's two pieces, encrypted and in hexadecimal.
+    /// For each holder, two of the three pieces of the decryption key, encrypted to that holder and in hexadecimal.
     pieces: Vec<String>,
-    /// The encrypted part, in hexadecimal.
+    /// The unit's encrypted counts and blinding factors, in hexadecimal.
     part: String,
 }
 
-/// The maximum size of an encrypted part's file: the part in hexadecimal, plus metadata.
+/// The maximum size of a file with a unit's encrypted counts: the ciphertext in hexadecimal, plus metadata.
 pub const SEALED_BYTES_MAX: usize = 2 * super::PART_BYTES_MAX + 4_096;
 
-/// One holder's share of the key to a part. It is useless alone, but decrypts the part together with another holder's.
+/// One holder's share of the key to a unit's encrypted counts. It is useless alone, but decrypts them together with
+/// another holder's.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Contribution {
-    /// The digest of the encrypted part.
+    /// The digest of the encrypted file that this contribution helps to decrypt.
     pub sealed: Digest,
-    /// The holder's public opening key.
+    /// The holder's public encryption key.
     holder: Digest,
-    /// The holder's two pieces, in hexadecimal.
+    /// The holder's two pieces of the decryption key, out of three, in hexadecimal.
     pieces: String,
 }
 
@@ -77,7 +80,8 @@ impl SealedPart {
         if embargo_ms.is_some() { "tamga-sealed-part/v2" } else { "tamga-sealed-part/v1" }
     }
 
-    /// Encrypts a part for holders that were checked against the ledger, and states the end of the embargo.
+    /// Encrypts a unit's secret counts for holders that were checked against the ledger. The result also states when
+    /// the embargo ends.
     ///
     /// # Errors
     /// [`HolderError`], if the holders belong to another election or their keys are unusable.
@@ -88,8 +92,8 @@ impl SealedPart {
         Self::encrypt(part, &holders.list, Some(holders.embargo_ms), entropy)
     }
 
-    /// Encrypts a part in version 1 of the format, which states no embargo, for an unconfirmed list of holders. Prefer
-    /// [`for_holders`](Self::for_holders).
+    /// Encrypts a unit's secret counts in version 1 of the format, which states no embargo, for an unconfirmed list of
+    /// holders. Prefer [`for_holders`](Self::for_holders).
     ///
     /// # Errors
     /// [`HolderError`] if the list is invalid or its keys are unusable.
@@ -128,7 +132,7 @@ impl SealedPart {
         Ok(sealed)
     }
 
-    /// Parses an encrypted part.
+    /// Parses a JSON file with a unit's part (its secret counts), encrypted for the holders.
     ///
     /// # Errors
     /// [`HolderError::Malformed`] if the bytes are not an encrypted part for three holders in a known format.
@@ -145,7 +149,7 @@ impl SealedPart {
         }
     }
 
-    /// Returns the unit that the part belongs to.
+    /// Returns the unit that the encrypted counts belong to.
     #[must_use]
     pub const fn unit_id(&self) -> UnitId {
         UnitId { station: self.station, unit: self.unit }
@@ -157,14 +161,14 @@ impl SealedPart {
         self.election.parse().ok()
     }
 
-    /// Returns the time before which no holder should contribute, in Unix milliseconds. Files of version 1 state none.
-    /// The value is authenticated by [`contribute`](Self::contribute), which fails if it was changed.
+    /// Returns the time before which no holder should help to decrypt, in Unix milliseconds. Files of version 1 state
+    /// none. The value is authenticated by [`contribute`](Self::contribute), which fails if it was changed.
     #[must_use]
     pub const fn embargo_ms(&self) -> Option<u64> {
         self.embargo_ms
     }
 
-    /// Returns the associated data of the holders' pieces.
+    /// Returns the associated data with which each holder's pieces of the key are encrypted.
     fn pieces_associated_data(&self) -> Vec<u8> {
         let mut associated_data = self.associated_data();
         if self.embargo_ms.is_some() {
@@ -173,8 +177,8 @@ impl SealedPart {
         associated_data
     }
 
-    /// Returns the public metadata. It is the associated data of every ciphertext, so pieces cannot be used for another
-    /// part.
+    /// Returns the file's public metadata. It is the associated data of every ciphertext, so the pieces of the key
+    /// cannot be reused for another file.
     fn associated_data(&self) -> Vec<u8> {
         let keys: String = self.holders.iter().map(|key| format!("{key}\n")).collect();
         let Self { election, station, unit, basis, .. } = self;
@@ -183,7 +187,7 @@ impl SealedPart {
         format!("{format}\n{election}\n{station}/{unit} {basis}\n{keys}{embargo}").into_bytes()
     }
 
-    /// Returns the digest by which contributions refer to this part.
+    /// Returns the digest by which the holders' contributions identify this encrypted file.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();
@@ -194,7 +198,7 @@ impl SealedPart {
         Digest(*hasher.finalize().as_bytes())
     }
 
-    /// Decrypts one holder's pieces and returns them as a contribution.
+    /// Decrypts one holder's pieces of the key. The contributions of two holders are enough to decrypt the counts.
     ///
     /// # Errors
     /// [`HolderError`] if the part was not encrypted for this key, or was altered.
@@ -206,7 +210,7 @@ impl SealedPart {
         Ok(Contribution { sealed: self.digest(), holder: *key.public(), pieces })
     }
 
-    /// Decrypts the part with two holders' contributions.
+    /// Decrypts the unit's secret counts with two holders' pieces of the key.
     ///
     /// # Errors
     /// [`PartError::Malformed`] if the contributions come from the same holder or are for another part, if decryption
@@ -239,8 +243,8 @@ impl SealedPart {
     }
 }
 
-/// Serialises a part and pads it with spaces, as if every count had the maximum number of digits. Encryption preserves
-/// length, so without padding the ciphertext would reveal how many counts have two or more digits.
+/// Serialises a unit's secret counts and pads the text with spaces, as if every count had the maximum number of digits.
+/// Encryption preserves length, so without padding the ciphertext would reveal how many counts have two or more digits.
 fn padded_json(part: &Part) -> Zeroizing<Vec<u8>> {
     let text = part.to_json();
     let counts = part.openings.iter().flat_map(|opening| opening.counts.as_slice());

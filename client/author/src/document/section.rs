@@ -29,7 +29,7 @@ pub struct Document<'t> {
 pub struct WithSpan<T> {
     /// The value.
     pub value: T,
-    /// Its byte range in the file.
+    /// The value's byte range in the file.
     pub span: Range<usize>,
 }
 

@@ -16,7 +16,8 @@ const EXTENSION_MS_MAX: u64 = 604_800_000;
 /// How far from election day an act may take effect. Appeals end long before this.
 const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;
 
-/// Returns the records that an act still needs: one, or one for each copy of the act that it cancels or suspends.
+/// Returns the records to submit for a legal act. Usually there is one, but cancelling or suspending an act that was
+/// recorded several times takes one record per copy.
 ///
 /// # Errors
 /// Returns [`DraftError::ActRecorded`] if all of them are already `recorded`.

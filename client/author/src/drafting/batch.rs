@@ -22,11 +22,11 @@ pub struct BatchInput<'a> {
     pub counts: &'a BTreeMap<u32, CountsByConstituency>,
     /// The unit's secret seed, as it is stored.
     pub seed: UnitSeed,
-    /// The part that was saved with the previous batch, if there is one.
+    /// The unit's secret running totals as saved with the previous batch, if there was one.
     pub earlier: Option<Part>,
 }
 
-/// A unit's next batch, together with the updated part that opens it.
+/// A unit's next ballot batch, together with the updated part: the secret counts that open the unit's commitments.
 ///
 /// Preview the batch, call [`check_resumed`](Self::check_resumed), save the part, and then call
 /// [`check_not_recorded`](Self::check_not_recorded). In this order a lost part can be recreated.
@@ -36,7 +36,7 @@ pub struct NextBatch {
     /// The record's body.
     pub body: BallotBatch,
     /// Whether the caller must make sure that no other unit or election uses this seed. Before rules version 3, equal
-    /// seeds give equal blindings, which reveal how single ballots were filled in.
+    /// seeds give equal blinding factors, which reveal how single ballots were filled in.
     pub needs_unique_seed: bool,
     number: u32,
     /// Whether this batch follows one that was marked as the last.
@@ -44,10 +44,10 @@ pub struct NextBatch {
 }
 
 impl NextBatch {
-    /// Commits the batch's counts.
+    /// Builds the next batch, with commitments to its counts.
     ///
     /// # Errors
-    /// Fails if the counts or the seed do not match the earlier part.
+    /// Fails if the counts or the seed do not match the totals saved with the previous batch.
     pub fn new(trust: &Trust, definition: &Definition, input: BatchInput<'_>) -> Result<Self, PartError> {
         let BatchInput { unit, number, last, counts, seed, mut earlier } = input;
         let election = *trust.election_id();
@@ -67,8 +67,8 @@ impl NextBatch {
         Ok(Self { part, body, needs_unique_seed, number, follows_last })
     }
 
-    /// Checks that the unit has really resumed voting, if this batch follows its last one. Only the ledger knows that,
-    /// so the check needs a node's `preview` of the batch.
+    /// Checks that the unit has really resumed voting, if this batch follows one that was marked as the last. Only the
+    /// ledger knows that, so the check needs a node's `preview` of the batch.
     ///
     /// # Errors
     /// Returns [`CountingError::AfterLast`] if the unit is still closed, or if no node was asked.
@@ -76,8 +76,9 @@ impl NextBatch {
         if self.follows_last && preview.is_none_or(is_after_last) { Err(CountingError::AfterLast) } else { Ok(()) }
     }
 
-    /// Checks in a node's `preview` that the ledger does not have this batch yet. It can have it if the connection
-    /// dropped before the verdict, or if a lost part is being recreated.
+    /// Checks in a node's `preview` that the ledger does not have this batch yet. The batch may already be there if the
+    /// connection dropped before the verdict, or if a lost part (the file of the unit's secret counts) is being
+    /// recreated.
     ///
     /// A second record would count the ballots twice, and no part could open the unit's totals any more. If its counts
     /// differed, the two commitments would also reveal the difference.

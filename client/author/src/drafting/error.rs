@@ -20,9 +20,9 @@ pub enum DraftError {
     Record(String),
     /// The ledger would reject the record.
     WouldBeRejected {
-        /// The ledger's reason.
+        /// The ledger's reason for rejecting the record.
         refusal: Refusal,
-        /// The units whose counts the record has to wait for, if that is the reason.
+        /// The units whose counts the record has to wait for. Empty if it would be rejected for another reason.
         waiting_for: Vec<UnitId>,
     },
     /// The ledger does not have all parts of the election's definition yet.
@@ -43,33 +43,33 @@ pub enum DraftError {
     },
     /// A part, the secret file that opens a unit's cells, cannot be used.
     UnusablePart {
-        /// The caller's name for the part, usually its path.
+        /// The caller's name for the unusable file, usually its path.
         path: String,
-        /// The reason why it cannot be used.
+        /// The reason the file of secret counts cannot be used.
         problem: PartProblem,
     },
-    /// A total needs the parts of more units.
+    /// A national total cannot be opened, because some units' secret counts are missing.
     PartsMissing {
-        /// The units whose parts are missing.
+        /// The units whose secret counts are missing.
         units: Vec<UnitId>,
     },
     /// No unit has a hidden cell for this total.
     NothingToSum,
-    /// The code does not belong to any line of the form.
+    /// The given code does not match any line of the protocol form.
     UnknownLine {
-        /// The code that was given.
+        /// The unknown line code.
         code: String,
     },
     /// A line of the form was given twice.
     RepeatedLine {
-        /// The line's code.
+        /// The code of the repeated form line.
         code: String,
     },
     /// A line of the form was not given.
     MissingLine {
-        /// The line's code.
+        /// The code of the missing form line.
         code: String,
-        /// The line's title.
+        /// The title of the missing form line.
         title: Box<Title>,
     },
     /// The counts for a constituency were given twice.
@@ -91,26 +91,26 @@ pub enum DraftError {
         /// The member's key.
         key: KeyId,
     },
-    /// Two members are listed as chair, or two as secretary.
+    /// Two of a unit's members are listed as chair, or two as secretary.
     RepeatedRole {
-        /// The role's name.
+        /// The name of the repeated role.
         name: &'static str,
     },
     /// The ledger already has this act.
     ActRecorded {
         /// The act's number, as its issuer gave it.
         number: String,
-        /// The entry number of the recorded copy.
+        /// The entry number of the act that is already in the ledger.
         leaf: u64,
-        /// The id of the recorded copy.
+        /// The record id of the act that is already in the ledger.
         id: RecordId,
     },
     /// The election has no station with this number.
     UnknownStation {
-        /// The number that was given.
+        /// The unknown station number.
         number: u32,
     },
-    /// An extension does not end within the week after the station's closing time.
+    /// An extension of voting does not end within the week after the station's closing time.
     ExtensionOutOfRange {
         /// The station's number.
         station: u32,
@@ -133,9 +133,10 @@ pub enum DraftError {
         /// The organisations whose holders have not passed it.
         organisations: Vec<String>,
     },
-    /// A quorum wants to seal a stage without the commission before the commission's deadline.
+    /// A quorum is trying to seal a stage without the commission, although the commission still has time to do so
+    /// itself.
     QuorumTooEarly {
-        /// The deadline, in milliseconds since the Unix epoch.
+        /// The commission's deadline for sealing the stage, in milliseconds since the Unix epoch.
         deadline_ms: u64,
     },
     /// An added voter would remain on another station's roll.
@@ -296,17 +297,18 @@ impl Display for DraftError {
 
 impl std::error::Error for DraftError {}
 
-/// The reason why a part does not open the cells that the ledger has.
+/// The reason a part (a unit's secret counts and blinding factors) does not open the unit's cells in the ledger.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum PartProblem {
-    /// The part belongs to another unit or count, or lacks some batches. Holds a description without its secrets.
+    /// The file of secret counts belongs to another unit or count, or lacks some batches. Holds a description of the
+    /// file that omits its secrets.
     Incomplete(String),
-    /// A part of the machine count was given for the hand total, or the other way round.
+    /// Counts from the scanner were given for the hand total, or the other way round.
     OtherBasis,
     /// The ledger has no cell for this unit.
     CellNotRecorded(UnitId),
-    /// The part has no opening for the constituency with this number.
+    /// The unit's file has no counts for the constituency with this number.
     CellMissing(u32),
     /// The counts do not match the commitment in the ledger.
     Mismatch {
@@ -314,10 +316,10 @@ pub enum PartProblem {
         constituency: u32,
         /// The number of ballots according to the ledger.
         recorded: u64,
-        /// The number of ballots according to the part.
+        /// The number of ballots according to the unit's file of secret counts.
         found: u64,
     },
-    /// The part's counts cannot be added to the total.
+    /// The unit's counts cannot be added to the total.
     Unsummable(CountingError),
 }
 

@@ -25,7 +25,8 @@ pub fn check_embargo_ended(state: &State, scope: Scope, now_ms: u64) -> Result<(
     if now_ms < ends_ms { Err(DraftError::Embargo { ends_ms }) } else { Ok(()) }
 }
 
-/// Opens the machine count of a unit's own constituency. `path` names the part in error messages.
+/// Builds the record body that reveals a unit's machine count for its own constituency, from `part`, the unit's secret
+/// counts. `path` names their file in error messages.
 ///
 /// # Errors
 /// Fails if the part does not cover all of the unit's batches, if the ledger would reject the opening, or if the counts
@@ -42,7 +43,7 @@ pub fn open_unit_count(state: &State, part: &Part, path: &str) -> Result<TotalOp
     Ok(opening.body())
 }
 
-/// Adds up the units' parts into the national total of a constituency's hidden cells.
+/// Adds up the units' secret counts (their parts) into the national total of a constituency's hidden cells.
 pub struct TotalBuilder<'a> {
     state: &'a State,
     legal: Legal,
@@ -50,11 +51,11 @@ pub struct TotalBuilder<'a> {
     constituency: u32,
     /// The number of ballots in the cells that the total must cover.
     ballots: u64,
-    /// The sum of those cells' commitments.
+    /// The sum of the commitments of the cells that the total must cover.
     commitment: Commitment,
     sum: Aggregator,
     added: Vec<UnitId>,
-    /// The units for which a part was given, even an unusable one.
+    /// The units for which a file of secret counts was given, even an unusable one.
     offered: Vec<UnitId>,
 }
 
@@ -85,7 +86,8 @@ impl<'a> TotalBuilder<'a> {
         })
     }
 
-    /// Adds a unit's part, or returns `false` if the unit is annulled. `path` names the part in error messages.
+    /// Adds a unit's part (its secret counts), or returns `false` if the unit is annulled. `path` names the part in
+    /// error messages.
     ///
     /// A unit may have encrypted its part twice. One valid copy is enough, and later ones are ignored.
     ///
@@ -115,13 +117,13 @@ impl<'a> TotalBuilder<'a> {
         Ok(true)
     }
 
-    /// Returns whether a valid part of this unit has been added.
+    /// Returns whether valid counts for this unit have been added to the total.
     #[must_use]
     pub fn contains(&self, unit: UnitId) -> bool {
         self.added.contains(&unit)
     }
 
-    /// Checks that a part was given for every unit that needs one.
+    /// Checks that secret counts were given for every unit that the total must cover.
     ///
     /// # Errors
     /// Returns [`DraftError::PartsMissing`]. It omits the units for which [`add`](Self::add) has already failed.
@@ -137,7 +139,8 @@ impl<'a> TotalBuilder<'a> {
         if units.is_empty() { Ok(()) } else { Err(DraftError::PartsMissing { units }) }
     }
 
-    /// Returns the record's body, after checking the sum against the commitments in the ledger.
+    /// Returns the body of the record that opens the total, after checking the sum against the commitments in the
+    /// ledger.
     ///
     /// # Errors
     /// Fails if no counts were added, or if their sum does not open the commitments.
@@ -147,8 +150,8 @@ impl<'a> TotalBuilder<'a> {
         Ok(opening.body())
     }
 
-    /// For a machine total, returns the number of ballots that are in only one of the machine and hand totals, if they
-    /// are so few that comparing the two totals would reveal how they were filled in.
+    /// Returns how many ballots are in only one of the machine and hand totals, if there are so few that comparing the
+    /// totals would reveal how they were marked. Only applies to a machine total.
     #[must_use]
     pub fn exposed_ballots(&self) -> Option<u64> {
         let Self { state, constituency, .. } = *self;

@@ -20,7 +20,8 @@ pub struct PreviewRequest<'a> {
     pub record: &'a Record,
     /// How many consecutive sequence numbers to reserve, or 0 if the record is already numbered.
     pub numbers: u32,
-    /// One of the record's signers, who signs the request. Unsigned requests share a smaller supply of numbers.
+    /// One of the record's signers, who signs the request. Unsigned requests share a smaller supply of sequence
+    /// numbers.
     pub signer: Option<&'a dyn Signer>,
     /// The current time, in milliseconds since the Unix epoch.
     pub now_ms: u64,
@@ -101,7 +102,7 @@ pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
     )
 }
 
-/// Returns a record with the same signers and no content, which is enough to reserve a number.
+/// Returns a record with the same signers and no content, which is enough to reserve a sequence number.
 fn placeholder(record: &Record) -> Record {
     let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: 0 };
     Record {
@@ -114,7 +115,8 @@ fn placeholder(record: &Record) -> Record {
     }
 }
 
-/// Keeps the number reserved for a placeholder, and substitutes the embargo refusal that the real record would get.
+/// Adapts a node's answer about an empty placeholder record: keeps the reserved sequence number, and substitutes the
+/// embargo refusal that the real record would get.
 fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
     let code = Refusal::Embargo.number();
     let name = Some(Refusal::Embargo.slug().to_owned());

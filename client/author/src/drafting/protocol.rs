@@ -57,7 +57,7 @@ pub fn collect_hidden_counts(
     Ok(counts)
 }
 
-/// Checks the members that a phase record lists as present.
+/// Checks the members that a unit's phase report, such as its opening report, lists as present.
 ///
 /// # Errors
 /// Fails if a member appears twice, or if there is more than one chair or secretary.

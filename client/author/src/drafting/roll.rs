@@ -64,7 +64,7 @@ pub fn check_voters_on_one_roll(
 mod tests {
     use super::*;
 
-    /// Some voters from each station move to the next one.
+    /// In this test, some voters from each station move to a neighbouring station's roll.
     #[test]
     fn who_moves_has_to_be_struck_off_where_they_stood() {
         const STATIONS: u32 = 20;

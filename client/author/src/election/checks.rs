@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};
 use tamga_tables::read::{has_old_font_letters, is_garbled};
 
-/// Sorts the lists and reports inconsistencies, except those that an unreadable entry may have caused.
+/// Sorts the constituencies and stations and reports inconsistencies, except those that an unreadable item may have
+/// caused.
 pub(super) fn check(main_file: &MainFile, lists: &mut Lists, problems: &mut Problems) {
     lists.constituencies.sort_by_key(|one| one.value.number);
     lists.stations.sort_by_key(|one| one.value.number);
@@ -47,7 +48,7 @@ fn check_rules(main_file: &MainFile, constituencies: &[WithLocation<Constituency
     }
 }
 
-/// Returns warnings about entries that are valid but probably unintended.
+/// Returns warnings about items in the definition that are valid but probably unintended.
 pub(super) fn notices(lists: &Lists) -> Vec<Problem> {
     let mut notices = Vec::new();
     for one in &lists.constituencies {

@@ -15,8 +15,8 @@ use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::OsEntropy;
 
-/// Returns why the ledger would refuse this definition's genesis record or one of its parts, or `None` if it accepts
-/// them all.
+/// Returns why the ledger would refuse the genesis record or one of the definition records, or `None` if it would
+/// accept them all.
 pub(super) fn refusal(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Option<String> {
     dry_run(file, parts, rules_version).err()
 }

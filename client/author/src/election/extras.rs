@@ -8,21 +8,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::{TERRITORIES_MAX, Territory};
 use tamga_ledger::record::UnitId;
 
-/// The version 4 entries collected from all the files.
+/// The settings that only rules version 4 supports, collected from all of the definition's files.
 #[derive(Debug, Default)]
 pub(super) struct Extras {
-    /// The first key that needs version 4.
+    /// The first TOML key found that needs rules version 4, with its location.
     pub(super) first_use: Option<WithLocation<&'static str>>,
     /// The territories, still without their stations.
     territories: Vec<WithLocation<Territory>>,
-    /// Whether a territory could not be read. Checks that would miss it are skipped: the cause is already reported.
+    /// Whether a territory could not be read. Checks that need the full list are then skipped, because the cause is
+    /// already reported.
     pub(super) lacks_territories: bool,
     /// The territory number (or 0) and the station numbers of each `[[stations]]` group.
     groups: Vec<(WithLocation<u32>, Vec<u32>)>,
     without_scanner: BTreeSet<UnitId>,
-    /// For each constituency, its candidates' places in the order of registration, by ballot position.
+    /// For each constituency, each candidate's rank in the order in which the candidates were registered, by ballot
+    /// position.
     registrations: BTreeMap<u32, Vec<WithLocation<Option<u64>>>>,
-    /// Whether a place in the order of registration could not be read.
+    /// Whether some candidate's rank in the order of registration could not be read.
     lacks_registrations: bool,
 }
 
@@ -47,7 +49,8 @@ impl Extras {
         }
     }
 
-    /// Reads the territory and the scanners of a group of stations, each with `rooms` rooms and `boxes` mobile boxes.
+    /// Reads the territory and scanner settings of a group of stations, each with `rooms` polling rooms and `boxes`
+    /// mobile boxes.
     pub(super) fn read_group(&mut self, section: &Section<'_, '_>, stations: &[u32], rooms: u32, boxes: u32) {
         for key in ["territory", "scanner", "mobile_scanner"] {
             self.note_use(section, key);
@@ -68,7 +71,8 @@ impl Extras {
         }
     }
 
-    /// Reads a candidate's place in the order of registration. Only candidates on the ballot are kept.
+    /// Reads a candidate's rank in the order in which the candidates were registered. It is only kept for candidates on
+    /// the ballot.
     pub(super) fn read_registration(&mut self, section: &Section<'_, '_>, constituency: u32, is_on_ballot: bool) {
         self.note_use(section, "registration");
         let value = section.number("registration", 1..=u64::from(u32::MAX)).map(|number| number.value);
@@ -86,7 +90,8 @@ impl Extras {
         self.without_scanner.iter().copied().collect()
     }
 
-    /// Returns each constituency's ballot positions in order of registration, and reports gaps and duplicates.
+    /// Returns each constituency's ballot positions in the order in which the candidates were registered, and reports
+    /// gaps and duplicates.
     pub(super) fn registration_order(&self, problems: &mut Problems) -> Vec<Vec<u32>> {
         let mut orders = Vec::new();
         for candidates in self.registrations.values().filter(|_| !self.lacks_registrations) {
@@ -131,7 +136,7 @@ impl Extras {
         territories.into_iter().map(|one| one.value).collect()
     }
 
-    /// Sorts the territories and checks their numbers, regions and tiles.
+    /// Sorts the territories and checks their numbers, their parent regions and their positions on the results map.
     fn numbered_territories(&self, problems: &mut Problems) -> Vec<WithLocation<Territory>> {
         let mut territories = self.territories.clone();
         territories.sort_by_key(|one| one.value.number);

@@ -22,7 +22,7 @@ pub struct ElectionFile {
     pub rehearsal: bool,
     /// The election's title.
     pub title: Title,
-    /// The prefix of the checkpoint origin.
+    /// The prefix of the origin, the name that identifies this ledger in its checkpoints.
     pub origin_prefix: String,
     /// The legal act that calls the election.
     pub decree: Decree,
@@ -30,11 +30,11 @@ pub struct ElectionFile {
     pub embargo_ms: u64,
     /// Times at which turnout is announced.
     pub official_hours: Vec<OfficialHour>,
-    /// Parameters of the rules.
+    /// The numeric parameters of the ledger's rules, such as the member quorum.
     pub rules: Rules,
     /// The constituencies, stations, forms and seat rule, in the ledger's format.
     pub definition: DefinitionPlan,
-    /// The same forms in the same order, with their human-readable details.
+    /// The protocol forms with their human-readable details, in the same order as in `definition`.
     pub forms: Vec<FormFile>,
     /// People who are listed but are not on the ballot.
     pub not_on_ballot: Vec<NotOnBallot>,
@@ -44,7 +44,8 @@ pub struct ElectionFile {
     pub parts: usize,
 }
 
-/// Parameters of the rules; each is the one of the same name in [`tamga_ledger::kinds::Election`].
+/// The numeric parameters of the ledger's rules. Each has the same meaning as the field with that name in
+/// [`tamga_ledger::kinds::Election`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize)]
 #[expect(missing_docs, reason = "named after the fields of `Election`")]
 pub struct Rules {

@@ -16,19 +16,19 @@ use std::fmt::Write as _;
 use tamga_ledger::codec::INTEGER_MAX;
 use tamga_ledger::ids::{Digest, ElectionId};
 
-/// How many hex digits of the first round's id appear in the origin.
+/// How many hex digits of the first round's id appear in the second round's origin (its ledger's name in checkpoints).
 const ORIGIN_DIGITS: usize = 16;
 
-/// The first round and its result.
+/// A second round's reference to the first round and its result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Follows {
     /// The first round's election id.
     pub election: ElectionId,
-    /// The size of the checkpoint that the result was computed at.
+    /// The size of the first round's checkpoint at which its result was computed.
     pub size: u64,
-    /// The SHA-256 root at that size.
+    /// The SHA-256 root of the first round's checkpoint at which its result was computed.
     pub sha256: Digest,
-    /// The digest of the result, as a Results seal would carry it.
+    /// The digest of the first round's result, as a Results seal would carry it.
     pub tally: Digest,
 }
 
@@ -53,7 +53,8 @@ impl Follows {
         Some(read)
     }
 
-    /// Returns the text that identifies the first round in an origin.
+    /// Returns the suffix that identifies the first round in the second round's origin (its ledger's name in
+    /// checkpoints).
     pub(super) fn origin_suffix(&self) -> String {
         let id = self.election.to_string();
         format!("after-{}", id.get(..ORIGIN_DIGITS).unwrap_or(&id))

@@ -23,7 +23,7 @@ use tamga_ledger::kinds::{Form, FormLine, Relation};
 
 /// Maximum number of lines in a form.
 pub const FORM_LINES_MAX: usize = 200;
-/// Maximum length of a title in one language.
+/// The maximum length of a title in one language, in bytes.
 pub(super) const TITLE_BYTES_MAX: usize = 400;
 
 /// A form, with human-readable details that the ledger does not store.
@@ -33,18 +33,18 @@ pub struct FormFile {
     pub form: Form,
     /// Where the form comes from: the law and its article.
     pub source: String,
-    /// The names and source text of its relations, in order.
+    /// The names and source text of the form's control relations (its arithmetic checks), in order.
     pub relations: Vec<NamedRelation>,
 }
 
-/// A relation's name and source text.
+/// The name and source text of a control relation, an arithmetic check on a protocol form.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct NamedRelation {
     /// The relation's code. It defaults to `R1`, `R2` and so on.
     pub code: String,
     /// The expression as written in the file.
     pub expression: String,
-    /// Whether a protocol that breaks it stays out of the summary.
+    /// Whether a protocol that breaks this relation is excluded from the totals.
     pub hard: bool,
 }
 

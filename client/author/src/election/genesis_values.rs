@@ -9,7 +9,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// A value that appears in both the genesis record and the definition.
+/// A setting that appears in both the genesis record and the definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "each is the field of the same name in `Election`")]
@@ -68,12 +68,12 @@ impl GenesisField {
     }
 }
 
-/// The values from one source, formatted for display.
+/// The settings shared by the genesis record and the definition, as one of them states them, formatted for display.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct GenesisValues(BTreeMap<GenesisField, String>);
 
-/// Extracts the values from a `GenesisPlan` or an `Election`, which use the same field names.
+/// Extracts the `GenesisValues` from a `GenesisPlan` or an `Election`, which use the same field names.
 macro_rules! stated_by {
     ($source:expr, $real:expr) => {
         GenesisValues::from_fn(|figure| {
@@ -98,19 +98,20 @@ macro_rules! stated_by {
 }
 
 impl GenesisValues {
-    /// Collects each value from `value_of`, which returns `None` for values that the source does not give.
+    /// Calls `value_of` for each genesis setting and collects the results. It returns `None` for a setting that is not
+    /// stated.
     #[must_use]
     pub fn from_fn(value_of: impl Fn(GenesisField) -> Option<String>) -> Self {
         Self(GenesisField::ALL.into_iter().filter_map(|figure| Some((figure, value_of(figure)?))).collect())
     }
 
-    /// Collects the values from a plan, including one derived from a definition.
+    /// Collects the settings from the plan for a genesis record, which may itself be derived from a definition.
     #[must_use]
     pub fn by_plan(plan: &GenesisPlan) -> Self {
         stated_by!(plan, plan.real)
     }
 
-    /// Collects the values from a genesis record.
+    /// Collects the settings from a genesis record.
     #[must_use]
     pub fn by_election(election: &Election) -> Self {
         stated_by!(election, (election.real == 1))
@@ -122,14 +123,14 @@ impl GenesisValues {
         format!("{} / {} / {}", title.ky, title.ru, title.en)
     }
 
-    /// Formats official hours for [`GenesisField::OfficialHours`].
+    /// Formats the times at which turnout is announced, for [`GenesisField::OfficialHours`].
     #[must_use]
     pub fn hours(hours: &[OfficialHour]) -> String {
         let one = |hour: &OfficialHour| format!("{} ({})", hour.label, iso_utc(hour.at_ms));
         hours.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 
-    /// Returns the first value that both sources give but that differs from the definition.
+    /// Returns the first setting that both `self` and `definition` state with different values.
     #[must_use]
     pub fn contradiction(&self, definition: &Self) -> Option<Contradiction> {
         self.0.iter().find_map(|(figure, stated)| {
@@ -139,14 +140,14 @@ impl GenesisValues {
     }
 }
 
-/// A value on which two sources disagree.
+/// A setting on which the definition disagrees with the genesis plan or draft.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Contradiction {
-    /// Which value differs.
+    /// The setting that differs.
     pub figure: GenesisField,
-    /// The value in the plan or draft.
+    /// The setting's value in the genesis plan or draft.
     pub stated: String,
-    /// The value in the definition.
+    /// The setting's value in the definition.
     pub defined: String,
 }
 

@@ -17,7 +17,7 @@ pub struct PollingHours {
     pub stations: usize,
 }
 
-/// The default polling hours from the main file.
+/// The default polling hours from the definition's main file.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Hours {
     pub(super) day: Option<Date>,
@@ -27,7 +27,7 @@ pub(super) struct Hours {
 }
 
 impl Hours {
-    /// Reads the defaults from the main file, where all the settings are required.
+    /// Reads the default polling hours from the definition's main file, where all of their settings are required.
     pub(super) fn read(file: &Section<'_, '_>) -> Self {
         let due = |key: &str, there: bool| {
             if !there && !file.has(key) {
@@ -69,8 +69,8 @@ impl Hours {
         Self { day: None, offset_minutes: offset, opens: time("opens"), closes: time("closes") }
     }
 
-    /// Returns a group's polling hours, using the defaults for anything it does not set. The date is the same
-    /// everywhere.
+    /// Returns the polling hours of a group of stations, using the defaults for anything that the group does not set.
+    /// All stations vote on the same date.
     pub(super) fn for_group(&self, section: &Section<'_, '_>) -> Option<PollingHours> {
         let own = Self::read_overrides(section);
         // A value that cannot be read has been reported. Replacing it with the default could cause further errors.

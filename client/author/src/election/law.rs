@@ -10,10 +10,11 @@ use tamga_ledger::definition::{
     LegalChoices, OneSexRule, Round, SOURCE_BYTES_MAX, StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
 };
 
-/// The facts about an election that decide which choices it has to state.
+/// The facts about an election that decide which legal choices its definition has to state.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Circumstances {
-    /// A real election under version 4 may not leave a choice to its default.
+    /// Whether every legal choice must be stated rather than left to its default, as in a real election under rules
+    /// version 4.
     pub(super) must_state_all: bool,
     pub(super) needs_majority: bool,
     pub(super) is_second_round: bool,
@@ -22,9 +23,10 @@ pub(super) struct Circumstances {
 /// The legal choices, with their locations in the main file.
 #[derive(Debug, Default)]
 pub(super) struct Law {
-    /// The choices, still without the order of registration. An invalid one has its default.
+    /// The legal choices, without the candidates' order of registration, which is added later. An invalid choice has
+    /// its default value.
     pub(super) choices: LegalChoices,
-    /// The location of the section, if there is one.
+    /// The location of the `[law]` section, if there is one.
     pub(super) at: Option<FileLocation>,
     places: BTreeMap<Choice, FileLocation>,
 }
@@ -114,7 +116,7 @@ impl Law {
         }
     }
 
-    /// Reports the choices that do not fit the constituencies or the forms.
+    /// Reports the legal choices that do not fit the constituencies or the forms.
     pub(super) fn check(&self, constituencies: usize, majority: bool, forms: &[FormFile], problems: &mut Problems) {
         let choices = &self.choices;
         let mut report = |choice: Choice, what: &str| {
@@ -144,7 +146,8 @@ impl Law {
     }
 }
 
-/// Returns why a base cannot be used, if it is a protocol line.
+/// Returns why the protocol line that `base` names cannot be used to compute a majority, a vote share or the turnout.
+/// Returns `None` if it can, or if `base` is not a line.
 fn line_error(base: &Base, constituencies: usize, forms: &[FormFile]) -> Option<String> {
     let Base::Line(code) = base else { return None };
     if constituencies > 1 {

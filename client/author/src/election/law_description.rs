@@ -9,8 +9,9 @@ use tamga_ledger::definition::{
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// Returns one line for each legal choice that applies, with its article and whether it is confirmed, followed by the
-/// limits. Returns nothing for a definition without legal choices.
+/// Returns one line for each legal choice that applies, with its article of law and whether it is confirmed. The
+/// tolerance for wrongly issued ballots and the commission's grace period after closing come last. Returns nothing for
+/// a definition without legal choices.
 #[must_use]
 pub fn describe_choices(definition: &Definition, language: Language) -> Vec<String> {
     if !definition.has_choices() {
@@ -73,7 +74,7 @@ fn describe_basis(choices: &LegalChoices, choice: Choice, language: Language) ->
     }
 }
 
-/// Returns what a choice means for this election, or `None` if it cannot matter here.
+/// Describes what a legal choice means for this election. Returns `None` if the choice cannot affect it.
 fn describe_rule(definition: &Definition, choice: Choice, language: Language) -> Option<String> {
     let choices = definition.choices();
     let limits_sexes = definition.seat_rule().is_some_and(|rule| rule.same_sex_max > 0);
@@ -94,7 +95,7 @@ fn describe_rule(definition: &Definition, choice: Choice, language: Language) ->
     })
 }
 
-/// Describes a choice among fixed values. Returns `None` for the other choices.
+/// Describes a legal choice that selects one of a fixed list of options. Returns `None` for other kinds of choice.
 const fn describe_value(choices: &LegalChoices, choice: Choice, language: Language) -> Option<&'static str> {
     Some(match choice {
         Choice::Visitors => match choices.visitors {

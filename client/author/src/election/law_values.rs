@@ -3,13 +3,13 @@
 use serde::Serialize;
 use tamga_ledger::definition::{Base, CancelledLimit, Choice, DURATION_MS_MAX};
 
-/// The value of a deadline or limit that does not apply.
+/// The text that stands for "no deadline" or "no limit" in an election file.
 const NONE: &str = "none";
 
 /// Units of time with their lengths in milliseconds, longest first.
 const UNITS: [(&str, u64); 4] = [("day", 86_400_000), ("hour", 3_600_000), ("minute", 60_000), ("second", 1_000)];
 
-/// The bases that are not a protocol line.
+/// The totals, other than a protocol line, from which a majority, a vote share or the turnout can be computed.
 const NAMED_BASES: [Base; 4] = [Base::ValidBallots, Base::AllBallots, Base::Roll, Base::IdentifiedVoters];
 
 /// Returns the spelling of an enum's value, which is the same as in JSON.
@@ -17,7 +17,7 @@ pub(super) fn value_name(value: &impl Serialize) -> String {
     serde_json::to_value(value).ok().and_then(|value| value.as_str().map(str::to_owned)).unwrap_or_default()
 }
 
-/// Returns a choice's key in `[law]` and `[law.sources]`.
+/// Returns a legal choice's TOML key in `[law]` and `[law.sources]`.
 pub(super) const fn choice_key(choice: Choice) -> &'static str {
     match choice {
         Choice::Visitors => "visitors",
@@ -35,7 +35,7 @@ pub(super) const fn choice_key(choice: Choice) -> &'static str {
     }
 }
 
-/// Parses `all-ballots` or `line 4`.
+/// Parses the total that a majority, a vote share or the turnout is computed from, such as `all-ballots` or `line 4`.
 pub(super) fn parse_base(text: &str) -> Option<Base> {
     match text.strip_prefix("line ") {
         Some(code) => Some(Base::Line(code.to_owned())),

@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{Candidate, Constituency, Station};
 pub const STATIONS_MAX: usize = 50_000;
 /// The highest station number.
 const STATION_NUMBER_MAX: u64 = 999_999;
-/// The maximum number of units of one kind in a station.
+/// The maximum number of polling rooms in a station, and also of mobile boxes.
 const UNITS_MAX: u64 = 16;
 /// The maximum length of a name, in bytes.
 const NAME_BYTES_MAX: usize = 200;
@@ -36,7 +36,7 @@ pub struct NotOnBallot {
     pub status: &'static str,
 }
 
-/// The lists collected from all the files.
+/// The constituencies, stations and territories collected from all of the definition's files.
 #[derive(Debug, Default)]
 pub(super) struct Lists {
     pub(super) constituencies: Vec<WithLocation<Constituency>>,
@@ -46,7 +46,8 @@ pub(super) struct Lists {
     /// The distinct polling hours, each with its time zone.
     pub(super) voting: Vec<PollingHours>,
     pub(super) not_on_ballot: Vec<NotOnBallot>,
-    /// Whether a constituency could not be read. Checks that would miss it are skipped: the cause is already reported.
+    /// Whether a constituency could not be read. Checks that need the full list are then skipped, because the cause is
+    /// already reported.
     pub(super) lacks_constituencies: bool,
     /// Whether a station, or the constituency that it belongs to, could not be read.
     pub(super) lacks_stations: bool,

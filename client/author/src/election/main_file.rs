@@ -18,11 +18,11 @@ use tamga_ledger::kinds::{Decree, OfficialHour, SeatRule, Title};
 use tamga_ledger::note::KeyName;
 use tamga_ledger::record::SIGNERS_MAX;
 
-/// The prefix of a rehearsal's origin.
+/// The prefix that marks a rehearsal in the origin, the ledger's name in its checkpoints.
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
 /// The maximum number of included files, and of forms.
 const FILES_MAX: usize = 64;
-/// The maximum number of official hours.
+/// The maximum number of times of day at which turnout is announced.
 const HOURS_MAX: usize = 64;
 
 /// The main file's settings, as far as they could be parsed.
@@ -40,7 +40,7 @@ pub(super) struct MainFile {
     pub(super) majority: Option<FileLocation>,
     /// The first round, if this election is a second round.
     pub(super) follows: Option<Follows>,
-    /// The file with the keys that a second round takes over.
+    /// The name of the file of carried keys in a second round, and the location of that setting.
     pub(super) carried_keys: Option<(String, FileLocation)>,
     /// The rules version that the file asks for, or the default for new elections.
     pub(super) version: u32,

@@ -128,7 +128,7 @@ impl ElectionPlan {
         &self.voting
     }
 
-    /// Returns warnings about entries that are valid but probably unintended.
+    /// Returns warnings about items in the definition that are valid but probably unintended.
     #[must_use]
     pub fn notices(&self) -> &[Problem] {
         &self.notices

@@ -3,7 +3,7 @@
 /// The file of a built-in protocol form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ShippedForm {
-    /// The code that selects it.
+    /// The code by which a definition selects this form.
     pub code: &'static str,
     /// The file's name.
     pub name: &'static str,
@@ -14,7 +14,7 @@ pub struct ShippedForm {
 /// A built-in election with all its files.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ShippedElection {
-    /// The code that selects it.
+    /// The code by which a user selects this built-in election.
     pub code: &'static str,
     /// The name and contents of each file.
     pub files: &'static [(&'static str, &'static [u8])],

@@ -10,7 +10,8 @@ use tamga_ledger::definition::{CarriedKeys, ExtraParts, TieRule, Visitors};
 use tamga_ledger::kinds::Form;
 use tamga_ledger::record::Scope;
 
-/// Checks the entries of version 4 and returns their parts, which are empty under version 3.
+/// Checks the settings that need rules version 4, and returns the definition parts that record them. There are none
+/// under version 3.
 pub(super) fn extra_parts(
     main_file: &MainFile,
     lists: &Lists,
@@ -73,7 +74,8 @@ pub(crate) fn is_rehearsal_form(form: &Form) -> bool {
     form.code.ends_with("-rehearsal")
 }
 
-/// Returns warnings about a real election's forms, and about voters and constituencies that could not vote.
+/// Returns warnings if a real election uses a rehearsal form, if stations would turn away all visitors, or if a
+/// constituency cannot fill its seats because all its candidates are of the same sex.
 pub(super) fn legal_notices(main_file: &MainFile, lists: &Lists, forms: &[FormFile]) -> Vec<Problem> {
     let mut notices = Vec::new();
     for (file, (_, at)) in forms.iter().zip(&main_file.forms) {

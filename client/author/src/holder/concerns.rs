@@ -9,10 +9,10 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::{ReleaseSet, ReleasedCell};
 use tamga_ledger::state::{Legal, State, in_force};
 
-/// Annulments need confirmation if they remove more than one in this many hidden ballots.
+/// The operator must confirm a release if annulments remove more than 1/N of the hidden ballots, where N is this value.
 const ANNULLED_FRACTION: u64 = 10;
 
-/// A circumstance that the operator must confirm.
+/// A circumstance that the holder's operator must confirm before a total is released.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "concern", rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -28,28 +28,28 @@ pub enum Concern {
     },
     /// Annulments remove more than a tenth of a constituency's hidden ballots.
     Annulments {
-        /// The constituency.
+        /// The constituency in which the annulments remove ballots.
         constituency: u32,
-        /// The hidden ballots of the annulled units.
+        /// The number of hidden ballots in the annulled units.
         annulled_ballots: u64,
-        /// The hidden ballots of all units.
+        /// The number of hidden ballots in all units, annulled or not.
         hidden_ballots: u64,
         /// The annulled units that have hidden ballots.
         units: Vec<UnitId>,
-        /// The leaves of the acts that annul them.
+        /// The leaf indexes of the legal acts that annul the units.
         acts: Vec<u64>,
     },
-    /// The total was released before. Anyone will be able to subtract the two.
+    /// The constituency's total was released before. Anyone will be able to subtract the first release from the second.
     SecondRelease {
-        /// The constituency.
+        /// The constituency whose total is being released again.
         constituency: u32,
         /// The units that only the second release has.
         added: Vec<UnitId>,
         /// The units that only the first release has.
         removed: Vec<UnitId>,
-        /// The units whose counts differ between the two.
+        /// The units whose counts differ between the first and the second release.
         corrected: Vec<UnitId>,
-        /// The leaves of the acts that annul the removed units.
+        /// The leaf indexes of the legal acts that annul the units in `removed`.
         acts: Vec<u64>,
     },
 }

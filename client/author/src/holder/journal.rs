@@ -30,7 +30,7 @@ pub(super) struct HolderJournal {
 }
 
 impl HolderJournal {
-    /// Opens the journal in `folder`. It is empty if there is no file yet.
+    /// Opens the holder's journal of releases in `folder`. The journal is empty if there is no file yet.
     pub(super) fn open(
         disk: Arc<dyn Disk>,
         folder: &Path,
@@ -61,7 +61,8 @@ impl HolderJournal {
         &self.sets
     }
 
-    /// Durably adds the sets that the journal does not have yet. On failure, it is unchanged.
+    /// Durably records the releases (sets of cells) that the journal does not have yet. On failure, the journal is
+    /// unchanged.
     pub(super) fn add<'s>(&mut self, sets: impl IntoIterator<Item = &'s ReleaseSet>) -> Result<(), ShareHolderError> {
         let new: Vec<&ReleaseSet> = sets.into_iter().filter(|set| !self.sets.contains(set)).collect();
         if new.is_empty() {

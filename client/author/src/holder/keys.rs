@@ -32,7 +32,7 @@ impl std::fmt::Debug for HolderKeys {
 }
 
 impl HolderKeys {
-    /// Combines a signing key with the seed of a share key.
+    /// Creates a holder's keys from its signing key and the seed of the key that decrypts its shares.
     #[must_use]
     pub fn new(signing: Key, share_seed: &[u8; 32]) -> Self {
         let file_key = Zeroizing::new(blake3::derive_key("tamga holder files v1", share_seed));

@@ -51,7 +51,7 @@ pub enum ShareHolderError {
     /// The ledger has no Holders record.
     #[error("the ledger has not named any holders yet")]
     NoHolders,
-    /// The Holders record in force does not have these keys.
+    /// The Holders record in force does not list this holder's keys.
     #[error("these are not the keys of any holder that the ledger names")]
     NotAHolder,
     /// The record is not a CellProof that the audited ledger has accepted.
@@ -60,7 +60,7 @@ pub enum ShareHolderError {
     /// This holder has found no invalid share in the record, so it cannot complain.
     #[error("this holder has found no invalid share in record {0}")]
     NoFault(RecordId),
-    /// The journal cannot be read or written.
+    /// The holder's journal of releases cannot be read or written.
     #[error("cannot use the holder's journal {path}: {source}")]
     Journal {
         /// The journal's file.
@@ -68,10 +68,10 @@ pub enum ShareHolderError {
         /// The underlying I/O error.
         source: io::Error,
     },
-    /// The journal fails authentication, or belongs to another election.
+    /// The holder's journal of releases fails authentication, or belongs to another election.
     #[error("the holder's journal {0} is damaged or belongs to another election: restore it from a backup")]
     JournalDamaged(PathBuf),
-    /// Another process has locked the journal.
+    /// Another process has locked the holder's journal of releases.
     #[error("another program is using the holder's folder {0}: stop it first")]
     InUse(PathBuf),
     /// A cryptographic operation failed.
@@ -89,7 +89,7 @@ pub struct Holder {
     /// The valid shares of each CellProof, by constituency.
     shares: BTreeMap<RecordId, BTreeMap<u32, Share>>,
     faults: BTreeMap<RecordId, shares::ComplaintEvidence>,
-    /// The questions that the operator has answered since the holder was opened.
+    /// The concerns that the operator has confirmed or declined since the holder was opened.
     answers: Vec<(Concern, bool)>,
 }
 
@@ -127,8 +127,8 @@ impl Holder {
         by_signing_key.filter(|_| by_share_key == by_signing_key).ok_or(ShareHolderError::NotAHolder)
     }
 
-    /// Decrypts and checks a test share, and returns the statement that says so. The Roll seal needs one from every
-    /// holder.
+    /// Runs the key test: decrypts and checks a test share, and returns the signed record that reports success. The
+    /// Roll seal needs one from every holder.
     ///
     /// # Errors
     /// [`ShareHolderError`] if the test fails or the statement cannot be signed.

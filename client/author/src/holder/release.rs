@@ -13,25 +13,26 @@ use tamga_ledger::remote::ReleaseSet;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::submission::Submission;
 
-/// The space for items in one Release record, which leaves room for its header.
+/// The maximum total size of the items in one Release record. It leaves room for the record's header.
 const ITEMS_BYTES_MAX: usize = 48 << 10;
-/// An upper bound on an item's size without its sum.
+/// An upper bound on the size of one item in a Release record, not counting its summed share.
 const ITEM_OVERHEAD_BYTES: usize = 48;
 
 /// The records that a holder should submit now, and the progress of every total.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Round {
-    /// The signed records. Submit them, wait for a checkpoint that covers them, audit, and ask for the next round.
+    /// The signed records. Submit them, wait for a checkpoint that covers them, audit, and then call `next_round`
+    /// again.
     pub records: Vec<Submission>,
-    /// One status for each constituency, in order.
+    /// The progress of each constituency's total, in order.
     pub totals: Vec<TotalStatus>,
     /// The units that still owe a protocol, a recount or a proof.
     pub outstanding: Option<Concern>,
 }
 
 impl Round {
-    /// Whether waiting will not help: the holder has nothing to submit and waits for no other holder.
+    /// Whether this holder is done: it has nothing to submit and is not waiting for another holder.
     #[must_use]
     pub fn is_finished(&self) -> bool {
         let is_moving = |total: &TotalStatus| {
@@ -55,16 +56,16 @@ impl Round {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct TotalStatus {
-    /// The constituency.
+    /// The constituency's number.
     pub constituency: u32,
-    /// How far the total has got.
+    /// The stage that the opening of this total has reached.
     #[serde(flatten)]
     pub stage: TotalStage,
     /// The number of ballots in the latest opened total, or 0.
     pub opened_ballots: u64,
 }
 
-/// How far a total has got, from one holder's point of view.
+/// The stage that the opening of a constituency's total has reached, from one holder's point of view.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "stage", rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -73,7 +74,7 @@ pub enum TotalStage {
     Premature,
     /// No unit has hidden ballots for this constituency.
     NothingHidden,
-    /// Too few hidden ballots are proven for their total to be safe.
+    /// So few hidden ballots have cell proofs that opening their total could reveal individual votes.
     TooSmall,
     /// The operator has not confirmed a [`Concern`].
     Unconfirmed,
@@ -82,26 +83,26 @@ pub enum TotalStage {
         /// The units whose shares are missing or invalid.
         units: Vec<UnitId>,
     },
-    /// The set would break the limits on releases, given the sets in this holder's journal.
+    /// Releasing these cells would break the limits on releases, given the earlier releases in this holder's journal.
     JournalConflict,
-    /// This round has a record for the total.
+    /// This holder is about to submit a record for the total.
     Submitting,
-    /// This holder has approved the set, and too few others have.
+    /// This holder has approved the cells to release, but too few other holders have.
     AwaitingApprovals,
-    /// This holder has published its sum, and too few others have.
+    /// This holder has published the sum of its shares, but too few other holders have.
     AwaitingSums,
     /// The total is open, and nothing more can be released.
     Opened,
 }
 
-/// A step that the holder will take if the operator confirms all its concerns.
+/// A step towards opening a total, which the holder takes if the operator confirms all of the step's concerns.
 struct PlannedStep {
     step: ReleaseStep,
     set: ReleaseSet,
     concerns: Vec<Concern>,
 }
 
-/// The inputs that all constituencies share in one round.
+/// The inputs that all constituencies share in one call of `next_round`.
 struct RoundContext<'a> {
     state: &'a State,
     legal: Legal,
@@ -111,10 +112,11 @@ struct RoundContext<'a> {
 }
 
 impl Holder {
-    /// Plans one round for all constituencies.
+    /// Works out this holder's next step towards opening each constituency's total, and signs the records for those
+    /// steps.
     ///
     /// `state` must be audited up to a published checkpoint, and `now_ms` must come from this holder's own clock.
-    /// `confirm` is called at most once, with the concerns that it has not answered before.
+    /// `confirm` is called at most once, with the concerns that the operator has not answered before.
     ///
     /// # Errors
     /// [`ShareHolderError`] if the journal cannot be written or a record cannot be signed. No sum is returned then.
@@ -178,7 +180,8 @@ impl Holder {
         }
     }
 
-    /// Checks that this holder can and may sum `set`, and lists the concerns unless it has already approved the set.
+    /// Checks that this holder has the shares for the cells in `set` and is allowed to sum them. Also lists what the
+    /// operator must confirm, unless the holder has already approved the set.
     fn check_step(
         &self,
         context: &RoundContext<'_>,
@@ -208,7 +211,7 @@ impl Holder {
         self.answers.iter().find(|(asked, _)| asked == concern).map(|(_, answer)| *answer)
     }
 
-    /// Asks the operator about the concerns that have no answer yet.
+    /// Asks the operator to confirm the concerns that have not been answered yet.
     fn ask<'c>(&mut self, concerns: impl Iterator<Item = &'c Concern>, confirm: &mut dyn FnMut(&[Concern]) -> bool) {
         let mut new: Vec<Concern> = Vec::new();
         for concern in concerns {
@@ -222,7 +225,7 @@ impl Holder {
         }
     }
 
-    /// Signs one record for each kind of step, or several if the items do not fit into one.
+    /// Signs one Release record for each kind of planned step, or several if the steps do not fit into one record.
     fn sign_steps(
         &self,
         builder: &RecordBuilder,
@@ -252,7 +255,8 @@ impl Holder {
     }
 }
 
-/// Returns whether this holder has summed the latest release, and it is not open yet.
+/// Returns whether this holder has published its sum for the constituency's latest release, and the total is not open
+/// yet.
 fn awaits_sums(context: &RoundContext<'_>, constituency: u32) -> bool {
     let latest = context.state.total_releases(constituency).last();
     latest.is_some_and(|release| release.opened.is_none() && release.has_sum_of(context.number))

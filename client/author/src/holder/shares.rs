@@ -21,11 +21,11 @@ use tamga_verify::verify::{VerifiedSource, VerifyError};
 pub struct WantedProof {
     /// The record's id.
     pub record: RecordId,
-    /// The record's leaf.
+    /// The leaf index of the CellProof record.
     pub leaf: u64,
-    /// The unit that filed it.
+    /// The unit that filed the cell proof.
     pub unit: UnitId,
-    /// The digest of this holder's ciphertext.
+    /// The digest of this holder's encrypted shares.
     pub digest: Digest,
 }
 
@@ -33,11 +33,11 @@ pub struct WantedProof {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ShareFault {
-    /// The unit that filed it.
+    /// The unit that filed the cell proof with the invalid share.
     pub unit: UnitId,
     /// The record's id.
     pub record: RecordId,
-    /// The record's leaf.
+    /// The leaf index of the CellProof record.
     pub leaf: u64,
 }
 
@@ -49,7 +49,8 @@ pub(super) struct ComplaintEvidence {
 }
 
 impl Holder {
-    /// Returns the proofs that a sum may need and that this holder has not received yet, in ledger order.
+    /// Returns the cell proofs that a release may need and whose shares this holder has not received yet, in ledger
+    /// order.
     #[must_use]
     pub fn wanted(&self, state: &State) -> Vec<WantedProof> {
         let Ok(number) = self.number(state) else { return Vec::new() };
@@ -84,7 +85,7 @@ impl Holder {
         Ok(())
     }
 
-    /// Returns how many of the proofs that a sum may need have valid shares.
+    /// Returns how many of the cell proofs that a release may need gave this holder valid shares.
     #[must_use]
     pub fn valid_proofs(&self, state: &State) -> usize {
         relevant_proofs(state).into_iter().filter(|proof| self.shares.contains_key(&proof.id)).count()
@@ -123,7 +124,8 @@ impl Holder {
         lacking.map(|cell| cell.unit).collect()
     }
 
-    /// Adds up this holder's shares of `set`. Fails if one is missing, because a partial sum would be a new disclosure.
+    /// Adds up this holder's shares of the cells in `set`. Fails if one is missing, because a partial sum would
+    /// disclose more than the release allows.
     pub(super) fn sum(&self, state: &State, set: &ReleaseSet) -> Result<SummedShare, HiddenError> {
         let positions = state.definition().constituency(set.constituency).map_or(0, |known| known.positions());
         let mut sum = Share::zero(positions);
@@ -159,7 +161,7 @@ fn relevant_proofs(state: &State) -> Vec<&RecordedProof> {
 }
 
 /// Reads the records of `wanted` from a source, one bundle of entries at a time, and passes each to `visit`. A record
-/// that the source withholds or alters is skipped, so it stays wanted.
+/// that the source withholds or alters is skipped, so the holder will ask for it again.
 ///
 /// # Errors
 /// [`VerifyError`] if a bundle cannot be read.

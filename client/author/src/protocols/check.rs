@@ -25,7 +25,8 @@ const ROWS_MAX: u64 = 50_000_000;
 const ROW_FAULTS_MAX: usize = 16;
 /// The number of rows between progress reports.
 const PROGRESS_ROWS: u64 = 1_024;
-/// The maximum number of failing rows that are searched for swapped lines. Each search tests all pairs of lines.
+/// The maximum number of failing rows that are searched for two swapped form lines. Each search tests all pairs of
+/// lines.
 const EXCHANGES_MAX: u64 = 10_000;
 
 /// Why a table could not be checked.
@@ -44,7 +45,7 @@ pub enum CheckError {
     /// A finding cannot be written.
     #[error("findings cannot be written: {0}")]
     Write(io::Error),
-    /// The mapping names columns that the table does not have.
+    /// The column mapping names columns that the table does not have.
     #[error(transparent)]
     Columns(Problems),
     /// A problem that affects the whole table.
@@ -62,8 +63,8 @@ impl From<TableError> for CheckError {
     }
 }
 
-/// Checks a table. Findings go to `sink` in file order, except those for rows without a station number, which come
-/// last. `progress` receives the number of bytes and rows read.
+/// Checks a table of protocols against the control relations of their form. Findings go to `sink` in file order, except
+/// those for rows without a station number, which come last. `progress` receives the number of bytes and rows read.
 ///
 /// # Errors
 /// [`CheckError`] if the table is unreadable, empty or does not fit the mapping, or if `sink` fails. Earlier findings
@@ -105,7 +106,8 @@ fn has_station_number(name: &str) -> bool {
     is_number(name.as_bytes()) || (name.contains(|letter: char| letter.is_ascii_digit()) && !is_area(name))
 }
 
-/// Returns whether at least a third of the first rows have a station number. Other tables name their stations.
+/// Returns whether at least a third of the first rows have a station number. If not, the table identifies stations by
+/// name.
 fn has_numbered_stations<R: Read>(table: &mut Table<R>, columns: &Columns) -> Result<bool, CheckError> {
     let Some(precinct) = columns.identity[3] else { return Ok(false) };
     let mut rows = 0;
@@ -160,7 +162,7 @@ struct Checker<'a> {
     columns: Columns,
     /// The number format of each column.
     marks: Vec<Marks>,
-    /// For each relation, whether all its operands have columns.
+    /// For each of the form's control relations, whether the table has columns for all its operands.
     testable: Vec<bool>,
     /// The indexes of the form lines for invalid and for valid ballots.
     ballot_lines: Option<(usize, usize)>,
@@ -173,7 +175,7 @@ struct Checker<'a> {
     neighbours: Neighbours,
     /// The current row's figures, in the order of [`Columns::figures`].
     figures: Vec<Option<u64>>,
-    /// The same figures, without those that have no column.
+    /// The current row's figures, omitting those for which the table has no column.
     mapped: Vec<Option<u64>>,
 }
 
@@ -260,7 +262,8 @@ impl<'a> Checker<'a> {
         self.check_protocol(row, faults, true, sink).map_err(CheckError::Write)
     }
 
-    /// Verifies the totals, and checks the held-back rows that turn out not to be totals.
+    /// Verifies the table's rows of totals. Rows that were set aside as possible totals, and turn out not to be, are
+    /// checked as protocols.
     fn finish(&mut self, sink: &mut impl FnMut(TableFinding) -> io::Result<()>) -> io::Result<()> {
         for (row, is_sum) in self.stated.release() {
             let row = row.row();
@@ -279,7 +282,8 @@ impl<'a> Checker<'a> {
         Ok(())
     }
 
-    /// Counts and tests a protocol. `read` says whether its figures have been read.
+    /// Checks one row as a protocol and counts it in the report. `read` says whether the row's figures have been
+    /// parsed.
     fn check_protocol(
         &mut self,
         row: &Row<'_>,
@@ -334,7 +338,8 @@ impl<'a> Checker<'a> {
             || self.columns.names.iter().enumerate().all(repeats)
     }
 
-    /// Returns whether the row is a total, by its name or by its figures, or is held back because it may be one.
+    /// Returns whether the row is a total, judging by its label or its figures, or has been set aside because it may be
+    /// one.
     fn is_sum(&mut self, row: &Row<'_>) -> bool {
         let precinct = self.precinct(row);
         let mut named = false;
@@ -476,7 +481,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Tests every relation for which the row has figures.
+    /// Tests every control relation of the form for which the row has figures.
     fn check_relations(
         &mut self,
         row: &Row<'_>,
@@ -541,7 +546,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Reports the pairs of lines that would satisfy all relations of a broken row if they were swapped.
+    /// For a row that breaks a control relation, reports each pair of form lines whose figures, if swapped, would
+    /// satisfy all relations.
     fn note_swapped_lines(&mut self, row: &Row<'_>) {
         const PAIRS_MAX: usize = 3;
         let lines = self.columns.lines.len();
@@ -601,7 +607,7 @@ impl<'a> Checker<'a> {
     }
 }
 
-/// Whether the two sides differ by at least 2%, or by at least 15.
+/// Whether the two sides of a control relation differ by at least 2%, or by at least 15.
 fn are_far_apart(sides: Sides) -> bool {
     let difference = sides.left.abs_diff(sides.right);
     difference >= 15 || (difference > 0 && difference * 50 >= sides.left.max(sides.right))

@@ -27,7 +27,8 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Resolves all columns against the header, or against the first row's width if there is no header.
+    /// Finds the index of every column that the mapping refers to, using the table's header, or the first row's width
+    /// if there is no header.
     pub(super) fn resolve(mapping: &Mapping, names: Vec<String>) -> Result<Self, Problems> {
         let (name, text) = &mapping.file;
         let finder = Finder { document: Document::new(name, text), names: &names };
@@ -68,7 +69,8 @@ impl Columns {
         (0..self.width).filter(is_unused).map(|index| self.name(index)).collect()
     }
 
-    /// Explains why this table has no value for an operand of the form. Returns `None` if it has one.
+    /// Explains why this table has no value for an operand of one of the form's control relations. Returns `None` if it
+    /// has one.
     pub(super) fn lacks(&self, form: &Form, operand: Operand<'_>) -> Option<String> {
         let lacking = |there: bool, what: &str| (!there).then(|| what.to_owned());
         match operand {

@@ -10,21 +10,21 @@ use std::collections::BTreeMap;
 pub struct RowLocation {
     /// The one-based line on which the row starts.
     pub line: u64,
-    /// The region.
+    /// The station's region, as the table gives it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
-    /// The constituency.
+    /// The station's constituency, as the table gives it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub constituency: Option<String>,
-    /// The higher-level commission.
+    /// The higher-level commission that the station reports to, as the table gives it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commission: Option<String>,
-    /// The polling station.
+    /// The polling station's number or name, as the table gives it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub precinct: Option<String>,
 }
 
-/// A relation that does not hold in a row.
+/// A control relation (an arithmetic check of the protocol form) that does not hold in a row.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Broken {
     /// The row's location.
@@ -33,9 +33,9 @@ pub struct Broken {
     /// The relation's zero-based index in the form.
     #[serde(skip)]
     pub relation: usize,
-    /// The value of the left side, after moving every subtracted term to the other side.
+    /// The value of the relation's left side, after moving every subtracted term to the other side.
     pub left: u128,
-    /// The value of the right side.
+    /// The value of the relation's right side.
     pub right: u128,
 }
 
@@ -105,27 +105,27 @@ pub struct RowFault {
 /// A problem found in one row of a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum TableFinding {
-    /// A relation does not hold.
+    /// One of the form's control relations does not hold.
     Broken(Broken),
     /// A row is malformed.
     Fault(RowFault),
 }
 
-/// The results of testing one relation across the table.
+/// The results of testing one control relation on every row of the table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct RelationReport {
     /// The relation's code.
     pub code: String,
     /// The relation as the form states it.
     pub expression: String,
-    /// Whether a protocol that violates it is excluded from the summary.
+    /// Whether a protocol that violates this relation is excluded from the totals.
     pub hard: bool,
     /// Why the relation could not be tested in this table, or `None` if it could.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub not_tested: Option<String>,
-    /// Rows in which it was tested.
+    /// The number of rows in which the relation was tested.
     pub tested: u64,
-    /// Rows in which it does not hold.
+    /// The number of rows in which the relation does not hold.
     pub broken: u64,
 }
 
@@ -134,7 +134,7 @@ pub struct RelationReport {
 pub struct CheckReport {
     /// Protocols in the table, malformed ones included.
     pub rows: u64,
-    /// Rows that the mapping says to skip.
+    /// The number of rows that the column mapping says to skip.
     pub skipped: u64,
     /// Empty rows, which spreadsheets often leave at the end.
     pub empty: u64,
@@ -144,17 +144,17 @@ pub struct CheckReport {
     pub malformed: u64,
     /// Rows whose figures could all be read.
     pub accepted: u64,
-    /// Accepted rows that break a hard relation.
+    /// The number of well-formed rows that break a hard (mandatory) control relation.
     pub broken_hard: u64,
-    /// Accepted rows that break a soft relation and no hard one.
+    /// The number of well-formed rows that break a soft (advisory) control relation but no hard one.
     pub broken_soft_only: u64,
-    /// The form's relations in order.
+    /// The results for each of the form's control relations, in order.
     pub relations: Vec<RelationReport>,
     /// The number of errors of each kind. A row can have several.
     pub faults: BTreeMap<&'static str, u64>,
-    /// Warnings about figures that are possible but unlikely. They do not affect whether the table is clean.
+    /// Warnings about figures that are possible but unlikely. They do not make the check fail.
     pub notices: Vec<Notice>,
-    /// Columns that the mapping does not mention.
+    /// The table's columns that the column mapping does not mention.
     pub unused_columns: Vec<String>,
 }
 

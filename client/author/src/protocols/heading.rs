@@ -6,7 +6,8 @@ use super::mapping::Mapping;
 use std::io::Read;
 use tamga_tables::read::{Column, Encoding, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
 
-/// How many more rows are searched for column names that are not in the row that the mapping specifies.
+/// How many further rows are searched for the column names, if they are not in the row that the column mapping
+/// specifies.
 const ROWS_MORE: usize = 20;
 
 /// The root cause of a mismatch between a table and a mapping. Most messages suggest the setting that fixes it.
@@ -119,7 +120,7 @@ fn find<R: Read>(table: &mut Table<R>, mapping: &Mapping, above: &[LeadingRow]) 
     }
 }
 
-/// Looks for a single root cause of the mapping's columns not being found.
+/// Looks for a single root cause that explains why the mapping's columns were not found in the table.
 fn diagnose<R: Read>(table: &Table<R>, mapping: &Mapping, above: &[LeadingRow]) -> Option<MappingMismatch> {
     if let Some(better) = table.better_separator() {
         let name =

@@ -25,7 +25,7 @@ pub enum MalformedReason {
     },
     /// A byte is invalid in the table's encoding.
     Undecodable {
-        /// The byte.
+        /// The invalid byte.
         byte: u8,
         /// The encoding's name.
         encoding: &'static str,
@@ -44,10 +44,10 @@ pub enum MalformedReason {
     NoPrecinct,
     /// An earlier row names the same polling station.
     DuplicatePrecinct {
-        /// The line of the earlier row.
+        /// The line of the earlier row that names the same station.
         first: u64,
     },
-    /// The row cannot be trusted, for a reason that applies to any table.
+    /// The row has a defect that any kind of table can have, such as being hidden or struck through.
     Row(Defect),
 }
 

@@ -16,7 +16,7 @@ pub const HEADER_ROWS_MAX: u64 = 100;
 pub enum ColumnRef {
     /// The column number, starting at 1.
     Number(usize),
-    /// The text of its header cell; `*` stands for any text.
+    /// The text of the column's header cell, in which `*` matches any text.
     Header(String),
 }
 
@@ -40,12 +40,12 @@ pub enum EmptyCells {
     Zero,
 }
 
-/// The columns of candidates.
+/// The ways in which a mapping can specify the columns that hold the candidates' votes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Candidates {
     /// An explicit list of columns.
     Listed(Vec<MappedColumn>),
-    /// An inclusive range, which extends to the last column if `to` is omitted.
+    /// An inclusive range of columns, which extends to the last column if `to` is omitted.
     Range { from: MappedColumn, to: Option<MappedColumn> },
     /// All columns whose header matches a pattern.
     Matching(MappedColumn),
@@ -59,10 +59,10 @@ pub(super) struct Skip {
     pub(super) equals: Vec<String>,
 }
 
-/// The keys for the columns that identify a row's polling station.
+/// The mapping file's keys for the columns that identify a row's polling station.
 pub(super) const IDENTITY: [&str; 4] = ["region", "constituency", "commission", "precinct"];
 
-/// A parsed mapping file.
+/// A parsed mapping file, which says which column of a table holds each figure of a protocol.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mapping {
     /// The file's name and text, for reporting problems that only appear once a table is read.
@@ -74,9 +74,9 @@ pub struct Mapping {
     pub(super) names_row: u64,
     pub(super) thousands: Vec<char>,
     pub(super) decimal: Option<char>,
-    /// The identifying columns, in the order of [`IDENTITY`].
+    /// The columns that identify a row's polling station, in the order of [`IDENTITY`].
     pub(super) identity: [Option<MappedColumn>; 4],
-    /// Which of those columns together form a unique key.
+    /// Which of the `identity` columns together identify a station uniquely.
     pub(super) unique: [bool; 4],
     /// The column for each line of the form, or `None` if the table lacks that line.
     pub(super) lines: Vec<Option<MappedColumn>>,

@@ -6,15 +6,16 @@
 
 use std::collections::HashMap;
 
-/// Nothing is reported until a constituency has this many protocols, since a few stations may vote alike by chance.
+/// Shifted vote columns are not reported until a constituency has this many protocols, since a few stations may vote
+/// alike by chance.
 const ROWS_MIN: u64 = 10;
-/// Stations with fewer votes than this are never reported.
+/// Stations with fewer votes than this are never reported as having shifted vote columns.
 const VOTES_MIN: u64 = 50;
 /// Maximum number of constituencies tracked, to bound memory use. At the limit, all totals are reset.
 const CONSTITUENCIES_MAX: usize = 512;
 
-/// A region and a constituency's number or name, as written in the table. Some regions number their constituencies from
-/// 1.
+/// A region and a constituency's number or name, as written in the table. The region is needed because some regions
+/// restart the numbering at 1.
 type Constituency = [Vec<u8>; 2];
 
 /// Running vote totals for each constituency in the table.
@@ -35,7 +36,8 @@ impl Neighbours {
         }
     }
 
-    /// Returns whether the row's votes only fit when shifted by one column. Otherwise adds them to the totals.
+    /// Returns whether the row's votes resemble the rest of its constituency only when shifted by one column. If not,
+    /// adds them to the constituency's totals.
     pub(super) fn is_shifted(&mut self, votes: &[u64]) -> bool {
         if self.votes.len() >= CONSTITUENCIES_MAX && !self.votes.contains_key(&self.current) {
             self.votes.clear();
@@ -72,8 +74,8 @@ impl Votes {
         false
     }
 
-    /// Returns the scaled L1 distance between the vote shares: 0 if they are equal, and twice the product of both
-    /// totals if they are disjoint.
+    /// Returns the scaled L1 distance between a row's vote shares and the constituency's: 0 if they are equal, and
+    /// twice the product of both totals if they have no candidate in common.
     fn distance(&self, votes: &[u64], total: u64, from: impl Fn(usize) -> usize) -> u128 {
         let all = u128::from(self.votes.iter().sum::<u64>());
         let apart = |(index, sum): (usize, &u64)| {

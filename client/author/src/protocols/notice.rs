@@ -15,7 +15,7 @@ const PLACES_MAX: usize = 100;
 pub enum Unlikely {
     /// The row is a total of other rows, and was skipped.
     Sum,
-    /// The row is labelled as a total but does not match its rows. It was skipped.
+    /// The row is labelled as a total but does not match the sum of the rows that it covers. It was skipped.
     WrongSum,
     /// A polling station's name looks like a date.
     Date,
@@ -25,16 +25,16 @@ pub enum Unlikely {
     Invalid,
     /// Two figures that are usually close differ by at least 2%, or by at least 15.
     Apart {
-        /// The relation that compares them.
+        /// The control relation that compares the two figures.
         relation: String,
     },
     /// The votes resemble those of other stations only when shifted by one column.
     Neighbour,
     /// The protocol violates a relation, but would satisfy all of them if two lines were swapped.
     Exchanged {
-        /// The code of one line.
+        /// The code of one of the two form lines that seem to be swapped.
         one: String,
-        /// The code of the other line.
+        /// The code of the other form line that seems to be swapped.
         other: String,
     },
     /// The row is a subheading, and was skipped.
@@ -82,11 +82,11 @@ pub struct Notice {
     pub what: Unlikely,
     /// The number of affected rows.
     pub rows: u64,
-    /// The first affected rows.
+    /// The locations of the first rows that this warning applies to.
     pub places: Vec<RowLocation>,
 }
 
-/// Adds a row to the notices.
+/// Records that the warning `what` applies to a row.
 pub(super) fn note(notices: &mut Vec<Notice>, what: Unlikely, place: impl FnOnce() -> RowLocation) {
     let at = notices.iter().position(|notice| notice.what == what).unwrap_or_else(|| {
         notices.push(Notice { what, rows: 0, places: Vec::new() });

@@ -4,9 +4,10 @@ use super::finding::RowLocation;
 use super::notice::Unlikely;
 use tamga_tables::read::{OwnedRow, Position, Row, Totals};
 
-/// The maximum number of rows without a station number to hold back. Later ones are checked as protocols immediately.
+/// The maximum number of rows without a station number that are set aside as possible totals. Later ones are checked as
+/// protocols immediately.
 const HELD_MAX: usize = 1_000;
-/// The maximum number of figures from labelled totals that are kept for comparison with their rows.
+/// The maximum number of figures kept from rows labelled as totals, for comparison with the rows that they add up.
 const FIGURES_MAX: usize = 1_600_000;
 
 #[derive(Debug)]
@@ -16,7 +17,7 @@ struct StatedSum<T> {
     figures: Vec<Option<u64>>,
 }
 
-/// The totals of a table so far.
+/// The rows of totals found in a table so far, and the running sums to check them against.
 #[derive(Debug, Default)]
 pub(super) struct StatedSums {
     totals: Totals,
@@ -27,7 +28,7 @@ pub(super) struct StatedSums {
 }
 
 impl StatedSums {
-    /// Adds a protocol.
+    /// Adds a protocol's figures to the running sums.
     pub(super) fn add(&mut self, figures: &[Option<u64>]) {
         self.totals.add(figures);
         self.largest = figures.iter().flatten().copied().fold(self.largest, u64::max);
@@ -52,7 +53,8 @@ impl StatedSums {
         has_capacity
     }
 
-    /// Holds back a row without a station number, such as one under a region's name. Returns false if it cannot.
+    /// Sets aside a row without a station number, such as one with a region's name, because it may be a total. Returns
+    /// `false` if the row cannot be stored.
     pub(super) fn hold(&mut self, row: &Row<'_>, figures: &[Option<u64>]) -> bool {
         let has_capacity = self.held.len() < HELD_MAX;
         if has_capacity {
@@ -61,7 +63,7 @@ impl StatedSums {
         has_capacity
     }
 
-    /// Returns the rows that were held back, each with whether it is a total.
+    /// Returns the rows that were set aside as possible totals, each with whether it is one.
     pub(super) fn release(&mut self) -> Vec<(OwnedRow, bool)> {
         let held = std::mem::take(&mut self.held);
         let is_sum = |one: &StatedSum<OwnedRow>| self.totals.agrees(one.position, &one.figures) == Some(true);
@@ -72,7 +74,7 @@ impl StatedSums {
         held.into_iter().map(|one| one.row).zip(verdicts).collect()
     }
 
-    /// Compares each named total with its rows. Call this after [`Self::release`].
+    /// Compares each row that is labelled as a total with the rows that it adds up. Call this after [`Self::release`].
     pub(super) fn into_notices(self) -> impl Iterator<Item = (Unlikely, RowLocation)> {
         let Self { totals, named, .. } = self;
         named.into_iter().map(move |one| match totals.agrees(one.position, &one.figures) {

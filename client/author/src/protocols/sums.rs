@@ -3,7 +3,7 @@
 /// Sums of figures, column by column.
 #[derive(Debug, Default)]
 struct Sum {
-    /// A column is `None` if any row lacked its figure, so that it cannot be compared.
+    /// The sum of each column, or `None` if any row lacked that figure, in which case the column cannot be compared.
     figures: Vec<Option<u64>>,
     rows: u64,
 }
@@ -28,7 +28,7 @@ impl Sum {
     }
 }
 
-/// The sums of a table so far.
+/// The running column sums of the protocols read so far, used to recognise rows of totals.
 #[derive(Debug, Default)]
 pub(super) struct Sums {
     all: Sum,
@@ -37,7 +37,7 @@ pub(super) struct Sums {
 }
 
 impl Sums {
-    /// Adds a protocol.
+    /// Adds a protocol's figures to the running sums.
     pub(super) fn add(&mut self, figures: &[Option<u64>]) {
         self.all.add(figures);
         self.part.add(figures);

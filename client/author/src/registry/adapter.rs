@@ -46,7 +46,8 @@ pub trait RegistryAdapter: Send + Sync {
     /// [`RegistryError::Unavailable`] if the register cannot be reached.
     fn find(&self, number: &PersonalNumber) -> Result<Option<RollEntry>, RegistryError>;
 
-    /// Returns the roll of every station that has voters. Stations and leaves are in ascending order.
+    /// Returns the roll of every station that has voters. The stations, and the values on each roll, are in ascending
+    /// order.
     ///
     /// # Errors
     /// [`RegistryError::Unavailable`] if the register cannot be reached.

@@ -4,12 +4,13 @@ use super::import::ImportedRoll;
 use std::collections::BTreeMap;
 use tamga_ledger::ids::RollLeaf;
 
-/// The voters of all stations. The imported part takes 20 bytes per voter and never changes.
+/// The imported roll of all stations, with the ledger's amendments applied. The imported data takes 20 bytes per voter
+/// and never changes.
 ///
 /// Only the latest amendment of each voter at each station counts. Amendments can therefore be applied in any order and
 /// more than once, and the imported roll may already include some of them.
 pub(super) struct AmendedRoll {
-    /// Each voter with their station, in ascending order.
+    /// Each imported voter with their station, in ascending order.
     imported: Vec<(RollLeaf, u32)>,
     amended: BTreeMap<(RollLeaf, u32), Amendment>,
     voters: u64,
@@ -22,7 +23,7 @@ struct Amendment {
     is_listed: bool,
 }
 
-/// The running totals of a comparison with the rolls that were submitted to the ledger.
+/// The running totals of a comparison between the imported roll and the rolls in the ledger.
 #[derive(Default)]
 pub(super) struct Comparison {
     /// Voters whom the ledger lists and the imported roll does not.

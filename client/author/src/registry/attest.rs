@@ -10,7 +10,7 @@ use tamga_ledger::sign::{self, Domain, Signer, SignerError};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tokio::sync::Semaphore;
 
-/// The maximum number of signatures that wait for a device at once, each on a thread of its own.
+/// The maximum number of signing requests that may wait for a hardware key device at once, each on its own thread.
 const DEVICE_CALLS_MAX: usize = 32;
 
 /// The registry's signing service for one election.
@@ -61,7 +61,7 @@ impl Registry {
     }
 }
 
-/// Signs attestations with a key that is in memory or held by a device.
+/// Signs attestations with a key that is in memory or held by a hardware device.
 ///
 /// It keeps no counter: each nonce is 128 random bits. Any number of instances can therefore sign for one election
 /// without coordination, even with the same key.
@@ -94,7 +94,7 @@ impl AttestationSigner {
         &self.election
     }
 
-    /// Returns whether the last signature failed, or the device is too slow to take another request.
+    /// Returns whether the last attempt to sign failed, or the hardware key device is too busy to take another request.
     #[doc(hidden)]
     pub fn is_failing(&self) -> bool {
         self.has_failed.load(Ordering::Relaxed) || self.device_calls.available_permits() == 0

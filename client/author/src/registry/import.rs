@@ -48,13 +48,14 @@ pub enum ImportedRollError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ImportedRoll {
     election: ElectionId,
-    /// Each station's leaves in ascending order. A voter is on only one roll.
+    /// Each station's voters, as the values that the ledger stores for them, in ascending order. A voter is on only one
+    /// roll.
     stations: BTreeMap<u32, Vec<RollLeaf>>,
 }
 
 impl ImportedRoll {
-    /// Imports a table of voters. If `known` is given, a voter at any other station is an error. `progress` receives
-    /// the number of lines and bytes read.
+    /// Imports a table of voters. If `known` is given, a voter at a station that is not in it is an error. `progress`
+    /// receives the number of lines and bytes read.
     ///
     /// # Errors
     /// [`RollFileError`] if the table is unreadable or has invalid lines, which are reported by number. Nothing is
@@ -83,8 +84,8 @@ impl ImportedRoll {
         Ok(Self::import_table(table, &Format::default(), None, keys, known, earlier, progress)?.0)
     }
 
-    /// Like [`import_more`](Self::import_more), but can select the two `columns` and the sheet. Also returns which
-    /// columns and rows were read.
+    /// Like [`import_more`](Self::import_more), but can select the sheet and the `columns` of personal numbers and
+    /// stations. Also returns which columns and rows were read.
     ///
     /// # Errors
     /// Same as [`import`](Self::import).
@@ -125,7 +126,7 @@ impl ImportedRoll {
         &self.election
     }
 
-    /// Returns each station's roll, with its leaves in ascending order.
+    /// Returns each station's roll, as the values that the ledger stores for its voters, in ascending order.
     #[must_use]
     pub const fn stations(&self) -> &BTreeMap<u32, Vec<RollLeaf>> {
         &self.stations
@@ -137,7 +138,7 @@ impl ImportedRoll {
         self.stations.values().map(|leaves| leaves.len() as u64).sum()
     }
 
-    /// Writes the roll and returns its trailing digest.
+    /// Writes the roll and returns the digest that ends the file.
     ///
     /// # Errors
     /// Any error from the writer.
@@ -206,7 +207,8 @@ impl ImportedRoll {
         Ok((Self { election, stations }, digest))
     }
 
-    /// Converts the roll into a registry that can look voters up. This needs both tag keys.
+    /// Converts the roll into a registry that can look voters up. This needs both of the secret keys from which tags
+    /// are derived.
     ///
     /// # Errors
     /// [`ImportedRollError::OtherElection`] if the keys are for another election.

@@ -204,7 +204,8 @@ pub(crate) fn scan_accepted(
     Ok(())
 }
 
-/// Merges one page of the source's list for each kind. The result ends where the shortest page does.
+/// Fetches one page of leaf indexes for each kind of record, and merges them. The result ends where the shortest page
+/// does.
 fn list_leaves(opened: &VerifiedSource<'_>, kinds: &[Kind], from: u64) -> Result<Option<LeafPage>, VerifyError> {
     let mut merged = LeafPage { leaves: Vec::new(), end: u64::MAX };
     for kind in kinds {

@@ -21,8 +21,8 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::Clock;
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
-/// An imported roll, kept up to date from the ledger together with the keys of devices and of the registry. Clones
-/// share their state.
+/// An imported roll that is kept up to date from the ledger, together with the registered keys of the devices and the
+/// registry. Clones share their state.
 #[derive(Clone)]
 pub struct LedgerRegistry {
     tags: Arc<TagKeys>,
@@ -35,7 +35,8 @@ struct FollowedState {
     keys: BTreeMap<KeyId, RegisteredKey>,
     has_carried_keys: bool,
     revoked: BTreeSet<KeyId>,
-    /// The positions of the records that have been applied, so that other sources need not prove them again.
+    /// The leaf indexes of the records that have been applied, so that they are not verified again when another source
+    /// has them.
     applied: BTreeSet<u64>,
     amendments: u64,
     ledger_size: u64,
@@ -54,7 +55,7 @@ pub struct RegistrySummary {
     pub devices: usize,
     /// The size of the largest checkpoint read.
     pub ledger_size: u64,
-    /// When a source last had a checkpoint of that size, by the local clock.
+    /// When a source last returned a checkpoint of size `ledger_size`, by the local clock.
     pub updated_ms: Option<u64>,
 }
 
@@ -158,7 +159,7 @@ impl LedgerRegistry {
         Ok((difference.missing > 0 || difference.surplus > 0).then_some(difference))
     }
 
-    /// Returns the current totals.
+    /// Returns the current numbers of voters, amendments and devices, and how much of the ledger has been read.
     #[must_use]
     pub fn summary(&self) -> RegistrySummary {
         let state = self.read();

@@ -39,31 +39,31 @@ pub enum RollFaultKind {
     UnknownStation(u32),
     /// The voter is already listed in an earlier line.
     SameVoter {
-        /// The earlier line.
+        /// The line on which the voter was first listed.
         first: u32,
     },
     /// The voter is already listed at another station.
     TwoRolls {
-        /// The earlier line, or 0 if the voter is in a table that was imported before.
+        /// The line on which the voter was first listed, or 0 if that was in a previously imported table.
         first: u32,
-        /// The station in the earlier entry.
+        /// The station at which the voter was first listed.
         before: u32,
-        /// The station in this line.
+        /// The station at which the current line lists the voter.
         station: u32,
     },
     /// There are no voters below the heading.
     NoVoters,
-    /// The table has columns other than the two expected ones.
+    /// The table has columns other than the personal number and the station.
     OtherTable,
-    /// The heading lacks a column that was named.
+    /// The table's heading lacks a column that the user selected.
     NoColumns,
-    /// A spreadsheet has rounded the number.
+    /// A spreadsheet has rounded the personal number.
     Rounded,
-    /// The number has fewer than 14 digits.
+    /// The personal number has fewer than 14 digits.
     Short,
     /// A spreadsheet has converted the station's number to a date.
     Date,
-    /// The row cannot be trusted, for a reason that applies to any table.
+    /// The row has a defect that any kind of table can have, such as being hidden or having the wrong number of cells.
     Row(Defect),
 }
 

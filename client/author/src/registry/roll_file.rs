@@ -68,7 +68,8 @@ fn format_faults(faults: &[RollFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
 
-/// Selects a table's two columns, each by one-based number or by heading. In a heading, `*` matches any characters.
+/// Selects the columns of personal numbers and stations, each by one-based number or by heading. In a heading, `*`
+/// matches any characters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RollColumns {
     /// The column of personal numbers.
@@ -88,7 +89,7 @@ pub struct RollRead {
     pub first_line: u64,
     /// The line of the last voter.
     pub last_line: u64,
-    /// The line numbers of the first few totals, which were skipped.
+    /// The line numbers of the first few rows of totals, which were skipped.
     pub sums: Vec<u64>,
 }
 
@@ -118,7 +119,7 @@ const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "
 const GIVEN_NAMES: &[&str] = &["Имя", "Аты", "Given name", "First name"];
 const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", "Patronymic", "Middle name"];
 
-/// The maximum number of totals whose line numbers are kept.
+/// The maximum number of skipped rows of totals whose line numbers are kept.
 const SUMS_LISTED_MAX: usize = 100;
 
 /// An iterator over the rows of a roll file that uses bounded memory.
@@ -132,9 +133,10 @@ pub struct RollFile<R> {
     /// The zero-based indexes of the personal-number and station columns.
     places: [usize; 2],
     read: RollRead,
-    /// The check for untrustworthy rows. It is present from the heading to the last row.
+    /// The checker that detects defective rows, such as hidden ones. It is `None` before the heading and after the last
+    /// row.
     screen: Option<Screen>,
-    /// Unread columns that the user has confirmed.
+    /// The columns that the user has agreed to leave unread.
     ignored: Vec<String>,
     omitted: Option<Omissions>,
     /// Errors that can only be detected after the last row, in reverse order.
@@ -166,7 +168,8 @@ impl<R: Read> RollFile<R> {
         }
     }
 
-    /// Confirms that these columns, given by heading or number, may be ignored although they look like a status.
+    /// Confirms that these columns, given by heading or number, may be ignored although their headings suggest a
+    /// voter's status.
     #[must_use]
     pub fn ignoring_columns(self, ignored: Vec<String>) -> Self {
         Self { ignored, ..self }
@@ -180,8 +183,8 @@ impl<R: Read> RollFile<R> {
         self.table.as_ref().map_or(0, Table::read_bytes)
     }
 
-    /// Detects the file format and finds the two columns. An error here ends the iteration, because it affects every
-    /// row.
+    /// Detects the file format and finds the columns of personal numbers and stations. An error here ends the
+    /// iteration, because it affects every row.
     fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
         let mut table = match Table::open(reader, &self.format) {
             Ok(table) => table,
@@ -327,7 +330,7 @@ pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usi
     Ok((pin.unwrap_or_default(), names))
 }
 
-/// Converts the error for a file that cannot be read or is not a table.
+/// Converts the `TableError` for a file that cannot be read or is not a table into the roll's error types.
 fn table_error<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
     match error {
         TableError::Read { line, error } => Err(RollFileError::Io { line, error }),
@@ -385,10 +388,11 @@ impl<R: Read> Iterator for RollFile<R> {
     }
 }
 
-/// Roll leaves in ascending order, each with its station. Takes 20 bytes per voter.
+/// The values that the ledger stores for the voters, in ascending order, each with its station. Takes 20 bytes per
+/// voter.
 pub(super) type SortedRoll = Vec<(RollLeaf, u32)>;
 
-/// Reads a whole file into sorted roll leaves, each with its station.
+/// Reads a whole roll file, and returns the value that the ledger stores for each voter, sorted and with its station.
 ///
 /// # Errors
 /// [`RollFileError`] if the file is unreadable or has invalid lines. Nothing is imported in that case.
@@ -399,9 +403,9 @@ pub fn read_roll(reader: impl BufRead, keys: &TagKeys) -> Result<Vec<(RollLeaf, 
 /// The number of lines between progress reports.
 const PROGRESS_LINES: u64 = 4_096;
 
-/// Like [`read_roll`], with more checks. If `known` is given, a voter at any other station is an error. `earlier` has
-/// the voters from previous tables, who may reappear only at the same station. `progress` receives the number of lines
-/// and bytes read.
+/// Like [`read_roll`], with more checks. If `known` is given, a voter at a station that is not in it is an error.
+/// `earlier` has the voters from previous tables, who may reappear only at the same station. `progress` receives the
+/// number of lines and bytes read.
 pub(super) fn read_roll_with(
     mut file: RollFile<impl Read>,
     keys: &TagKeys,

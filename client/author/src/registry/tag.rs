@@ -46,11 +46,11 @@ macro_rules! tag_key {
 }
 
 tag_key!(
-    /// The registry's key, used in the first step.
+    /// The registry's key, used in the first of the two hashing steps that derive a voter's tag.
     RegistryKey
 );
 tag_key!(
-    /// The commission's key, used in the second step.
+    /// The commission's key, used in the second of the two hashing steps that derive a voter's tag.
     CommissionKey
 );
 
@@ -59,7 +59,8 @@ const COMMISSION_DOMAIN: &[u8] = b"tamga 2025 voter tag commission v1\n";
 const FINGERPRINT_DOMAIN: &[u8] = b"tamga 2025 tag key fingerprint v1\n";
 
 impl RegistryKey {
-    /// Computes the first step, a blinded value that is safe to show to the commission.
+    /// Computes the first step of a voter's tag: a keyed hash of the personal number that is safe to show to the
+    /// commission.
     #[must_use]
     pub fn blind(&self, election: &ElectionId, number: &PersonalNumber) -> [u8; 32] {
         keyed_hash(&self.0, REGISTRY_DOMAIN, election, number.digits())
@@ -67,7 +68,7 @@ impl RegistryKey {
 }
 
 impl CommissionKey {
-    /// Computes the second step, turning a blinded value into the tag.
+    /// Computes the second step of a voter's tag, from the `blinded` hash that the registry's key produced.
     #[must_use]
     pub fn tag(&self, election: &ElectionId, blinded: &[u8; 32]) -> Tag {
         Tag(keyed_hash(&self.0, COMMISSION_DOMAIN, election, blinded))
@@ -78,8 +79,8 @@ fn keyed_hash(key: &[u8; 32], domain: &[u8], election: &ElectionId, value: &[u8]
     *blake3::Hasher::new_keyed(key).update(domain).update(election.as_ref()).update(value).finalize().as_bytes()
 }
 
-/// Both keys for one election, for cases where one party may hold both (a rehearsal, or a sealed device at the
-/// registry).
+/// The registry's and the commission's tag keys for one election, for cases where one party may hold both (a rehearsal,
+/// or a physically sealed device at the registry).
 #[derive(Debug, Clone)]
 pub struct TagKeys {
     election: ElectionId,
@@ -88,7 +89,7 @@ pub struct TagKeys {
 }
 
 impl TagKeys {
-    /// Binds both keys to an election.
+    /// Binds the registry's and the commission's tag keys to an election.
     #[must_use]
     pub const fn new(election: ElectionId, registry: RegistryKey, commission: CommissionKey) -> Self {
         Self { election, registry, commission }
@@ -100,14 +101,14 @@ impl TagKeys {
         &self.election
     }
 
-    /// Returns a public value that identifies the two keys and the election. It does not help to compute any tag.
+    /// Returns a public value that identifies the two tag keys and the election. It does not help to compute any tag.
     #[must_use]
     pub fn fingerprint(&self) -> Digest {
         let first = keyed_hash(&self.registry.0, FINGERPRINT_DOMAIN, &self.election, &[]);
         Digest(keyed_hash(&self.commission.0, FINGERPRINT_DOMAIN, &self.election, &first))
     }
 
-    /// Computes the voter's tag with both keys.
+    /// Computes the voter's tag, using both the registry's and the commission's key.
     #[must_use]
     pub fn tag(&self, number: &PersonalNumber) -> Tag {
         self.commission.tag(&self.election, &self.registry.blind(&self.election, number))

@@ -17,7 +17,7 @@ use tamga_words::arguments::{end as exit_with_error, language as requested_langu
 
 const GENESIS_VARIABLE: &str = "TAMGA_GENESIS";
 
-/// Parses the command line, resolving pinned names. Exits the process on an error.
+/// Parses the command line, resolving the names of pinned elections. Exits the process on an error.
 pub(crate) fn parse_command_line() -> Arguments {
     let pins = Pins::read(&OsDisk);
     let args = expand_genesis_args(std::env::args_os().collect(), pins.as_ref().ok());

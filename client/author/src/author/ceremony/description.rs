@@ -8,7 +8,7 @@ use tamga_platform::calendar::iso_utc;
 use tamga_verify::evidence::Language;
 use tamga_words::say;
 
-/// Returns the description as a list of lines.
+/// Describes a genesis draft in plain language, and returns the lines of text.
 pub(super) fn describe_draft(
     election: &Election,
     definition: &Definition,

@@ -5,7 +5,7 @@ use crate::election::Contradiction;
 use tamga_keys::CardError;
 use tamga_verify::evidence::Language;
 
-/// The reason a draft cannot be assembled or must not be signed.
+/// The reason a genesis draft cannot be assembled or must not be signed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("ceremony")]
 #[non_exhaustive]
@@ -51,7 +51,7 @@ pub enum CeremonyError {
         embargo: String,
         /// The station that closes last.
         station: u32,
-        /// When it closes, UTC.
+        /// When the last station closes, in UTC.
         closes: String,
     },
     /// A value in the draft differs from the election's definition.

@@ -10,7 +10,7 @@ pub(super) const KEY_COLUMNS: usize = 2;
 const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
 const CANDIDATE: &[&str] =
     &["к", "k", "c", "p", "т", "no", "кандидат*", "талапкер*", "candidate", "позиция", "pos", "position", "count"];
-/// Words of a heading that spans all counts without naming any.
+/// Words that may appear in a general heading, such as "votes", that spans all count columns without naming any.
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 
 /// Why a row's counts do not fit the ballot of constituency `number`.
@@ -31,15 +31,15 @@ pub(super) enum ArrangeError {
 /// The meaning of a column, according to its heading.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum ColumnLabel {
-    /// No label: the column's index determines its position.
+    /// The column has no label, so its index determines its ballot position.
     None,
     /// A bare number: the position on the ballot, from 1.
     Position(usize),
-    /// A candidate by position, from 1.
+    /// A candidate, identified by ballot position, starting at 1.
     Candidate(usize),
     AgainstAll,
     Invalid,
-    /// Anything else, which has to be a candidate's name.
+    /// Any other heading, which must be a candidate's name.
     Name(String),
 }
 
@@ -58,7 +58,8 @@ impl ColumnLabel {
         }
     }
 
-    /// Returns the index among the ballot's counts, if the ballot has what this label names.
+    /// Returns the index of the ballot position that this column label names, or `None` if the ballot has no such
+    /// position.
     fn index(&self, column: usize, ballot: &Constituency) -> Option<usize> {
         let candidates = ballot.candidates.len();
         match self {
@@ -94,7 +95,7 @@ pub(super) struct CountsHeading {
     /// Whether the constituency's column comes before the batch's.
     pub(super) constituency_first: bool,
     labels: Vec<ColumnLabel>,
-    /// Whether the labels differ from the order of every ballot.
+    /// Whether the order of the labelled columns matches no constituency's ballot order.
     is_reordered: bool,
 }
 

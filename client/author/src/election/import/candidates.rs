@@ -24,10 +24,11 @@ const SEX: usize = 7;
 const STATUS: usize = 8;
 const SEATS: usize = 9;
 const TITLE: usize = 10;
-/// This column and any later ones are only read under rules version 4.
+/// The index of the column with the candidates' order of registration. It and any later columns are only read under
+/// rules version 4.
 const REGISTRATION: usize = 11;
 
-/// The accepted headings of each column, in the order of the index constants above.
+/// The accepted headings for each column of a table of candidates, in the order of the column index constants.
 const COLUMNS: [Column<'static>; 12] = [
     Column::due("constituency", CONSTITUENCY_NAMES),
     Column::optional(
@@ -126,7 +127,8 @@ const COLUMNS: [Column<'static>; 12] = [
     ),
 ];
 
-/// Words in the heading of an unread column that could change a ballot's names, order or number of seats.
+/// Heading words which suggest that a column the import does not read could affect a ballot's names, order or number of
+/// seats.
 const SIGNIFICANT: &[&str] = &[
     "бюллетен*",
     "жереб*",
@@ -201,8 +203,8 @@ pub fn candidates(
     read_candidates(table, known, seats, &[]).map(|(ballots, _)| ballots)
 }
 
-/// Like [`candidates`], and also returns what was left out. `ignored` has the unread columns that the user has
-/// confirmed.
+/// Like [`candidates`], but also returns the rows and columns that were skipped. `ignored` lists the columns that the
+/// user has agreed to leave unread.
 ///
 /// # Errors
 /// Same as [`candidates`].
@@ -216,7 +218,7 @@ pub fn read_candidates(
 }
 
 /// Like [`read_candidates`], for a particular definition. With a single constituency the table needs no column for it,
-/// and under rules version 4 the order of registration is read.
+/// and under rules version 4 the candidates' order of registration is read.
 ///
 /// # Errors
 /// Same as [`candidates`].
@@ -339,8 +341,8 @@ fn not_a_number(row: &Record, column: usize, name: &str) -> RowFault {
     RowFault::Figure { column: name.to_owned(), why }
 }
 
-/// Parses a status. Returns `Some(None)` for a candidate on the ballot, `Some(Some(reason))` for one who is not, and
-/// `None` for unrecognised text.
+/// Parses a candidate's status. Returns `Some(None)` for a candidate on the ballot, `Some(Some(reason))` for one who is
+/// not, and `None` for unrecognised text.
 fn parse_status(text: &str) -> Option<Option<&'static str>> {
     // Words that add a date or a reason without changing the status.
     const FILLER: &[&str] = &[
@@ -396,8 +398,8 @@ fn parse_status(text: &str) -> Option<Option<&'static str>> {
 }
 
 impl ConstituencyRows {
-    /// Takes the seats and the title from one of its rows, where merged cells leave most of them empty. Returns false
-    /// if the row contradicts an earlier one.
+    /// Takes the constituency's number of seats and title from one of its rows. Merged cells leave them empty in most
+    /// rows. Returns `false` if the row contradicts an earlier one.
     fn merge_details(&mut self, seats: Option<u32>, title: &str) -> bool {
         self.seats = self.seats.or(seats);
         if self.title.is_empty() {

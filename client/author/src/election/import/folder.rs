@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::kinds::Title;
 use toml_edit::{Array, DocumentMut, Item, TomlError, value};
 
-/// The files of a definition, by name; the main one is among them.
+/// The contents of a definition's files, including the main file, by file name.
 pub type DefinitionFiles = BTreeMap<String, String>;
 
 /// Returns the names of the files that the main file includes.

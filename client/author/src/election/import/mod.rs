@@ -88,7 +88,7 @@ pub enum RowFault {
     Again {
         /// The station's number.
         number: u32,
-        /// The line of the earlier occurrence.
+        /// The line on which the station was first listed.
         line: u64,
     },
     /// The candidate's name is missing.
@@ -114,7 +114,7 @@ pub enum RowFault {
     Places {
         /// The constituency's number.
         constituency: u32,
-        /// The positions, in the table's order.
+        /// The ballot positions found for the constituency's candidates, in row order.
         places: String,
         /// How many candidates are on the ballot.
         due: usize,
@@ -137,9 +137,9 @@ pub enum RowFault {
          original as .xlsx, or as CSV UTF-8"
     )]
     LostLetters {
-        /// The number of affected names.
+        /// The number of names that have lost their Kyrgyz letters.
         count: usize,
-        /// The first affected name.
+        /// The first name that has lost its Kyrgyz letters.
         name: String,
     },
     /// The election has no such station or unit.
@@ -172,7 +172,7 @@ pub enum RowFault {
     /// The scan of the paper protocol is missing.
     #[error("there is no scan {name}")]
     Scan {
-        /// The expected file name.
+        /// The expected file name of the scanned protocol.
         name: String,
     },
     /// A cell does not contain a whole number.
@@ -215,25 +215,25 @@ pub enum RowFault {
         /// The cell's text.
         text: String,
     },
-    /// The row cannot be trusted, for a reason that applies to any table.
+    /// The row has a defect that any kind of table can have, such as being hidden or having the wrong number of cells.
     #[error(transparent)]
     Row(Defect),
     /// A name was decoded with the wrong code page.
     #[error("“{name}” is garbled: this row was saved in another encoding. Save the original as .xlsx or as CSV UTF-8")]
     Garbled {
-        /// The name.
+        /// The garbled name.
         name: String,
     },
     /// A name was typed in an old Kyrgyz font, which shows other letters as `ң`, `ү` and `ө`.
     #[error("“{name}” has letters that neither Kyrgyz nor Russian uses: old fonts put ў, ї, є in place of ң, ү, ө")]
     OldFont {
-        /// The name.
+        /// The name that was typed in an old font.
         name: String,
     },
     /// An ordinary station needs a constituency.
     #[error("the station has no constituency: fill in the column “Округ”, or mark it as remote or abroad")]
     NoConstituency,
-    /// The list of stations has a column of personal numbers.
+    /// The table has a column of personal numbers, so it is a voter roll rather than a list of stations.
     #[error("this table has personal numbers, so it is a voter roll and not a list of stations: use tamga roll import")]
     Roll,
     /// Other rows name a region or a territorial commission, and this one does not.
@@ -269,8 +269,8 @@ impl RowFaults {
         Self { list: table.defects.iter().map(|(line, defect)| (*line, RowFault::Row(*defect))).collect() }
     }
 
-    /// Reports each garbled name by row. Lost letters are reported once, because they come from how the table was
-    /// saved.
+    /// Reports each garbled name with its row. Missing Kyrgyz letters are reported only once, because they are caused
+    /// by the encoding in which the table was saved.
     fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
         let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
         for (line, name) in garbled {

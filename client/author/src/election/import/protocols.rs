@@ -21,7 +21,7 @@ use tamga_tables::read::{
 
 const STATION: usize = 0;
 const UNIT: usize = 1;
-/// The index of the first form-line column, after the two above.
+/// The index of the first column that holds a form line. It follows the station and unit columns.
 const LINES: usize = 2;
 /// How many rows are searched for candidates' names. No table has a longer heading.
 const HEAD_ROWS: usize = 50;
@@ -38,7 +38,7 @@ pub struct TypedProtocol {
     /// The form lines that the row has figures for, by code.
     pub lines: Vec<(String, u64)>,
     /// Counts by ballot position: candidates, against all, invalid. Empty if the row has none. `None` is a count that
-    /// cannot be read on a copy.
+    /// is illegible on an observer's copy.
     pub counts: Vec<Option<u64>>,
 }
 
@@ -47,7 +47,7 @@ pub struct TypedProtocol {
 pub struct TypedProtocols {
     /// The protocols, in row order.
     pub protocols: Vec<TypedProtocol>,
-    /// Figures that cannot be read on a copy, each with its row.
+    /// Figures that are illegible on an observer's copy of a protocol, each with its row.
     pub illegible: Vec<(u64, RowFault)>,
     /// Rows without any figure.
     pub blank: Vec<u64>,
@@ -66,7 +66,7 @@ pub fn protocols(table: Table<impl Read>, known: &Definition, form: &Form) -> Re
     read_protocols(table, known, form, false).map(|(typed, _)| typed)
 }
 
-/// Like [`protocols`], but for observers' copies, of which one unit may have several.
+/// Like [`protocols`], but for observers' copies of protocols. One unit may have several copies.
 ///
 /// # Errors
 /// Same as [`protocols`].
@@ -74,7 +74,8 @@ pub fn copies(table: Table<impl Read>, known: &Definition, form: &Form) -> Resul
     read_protocols(table, known, form, true).map(|(typed, _)| typed)
 }
 
-/// Like [`copies`] if `several` is true, and otherwise like [`protocols`]. Also returns what was left out.
+/// Like [`copies`] if `several` is true, and otherwise like [`protocols`]. Also returns the rows and columns that were
+/// skipped.
 ///
 /// # Errors
 /// Same as [`protocols`].

@@ -22,12 +22,12 @@ const CLOSES: usize = 5;
 const OFFSET: usize = 6;
 const UNITS: usize = 7;
 const MOBILE: usize = 8;
-/// This column and the later ones are only read under rules version 4.
+/// The index of the region column. It and the later columns are only read under rules version 4.
 const REGION: usize = 9;
 const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
 
-/// The accepted headings of each column, in the order of the index constants above.
+/// The accepted headings for each column of a table of stations, in the order of the column index constants.
 const COLUMNS: [Column<'static>; 12] = [
     Column::due(
         "station",
@@ -124,7 +124,8 @@ const COLUMNS: [Column<'static>; 12] = [
     Column::optional("scanner", &["АСУ", "Наличие АСУ", "Сканер", "АЭУ", "Scanner"]),
 ];
 
-/// Words in the heading of an unread column that could change a station's constituency, kind, hours or units.
+/// Heading words which suggest that a column the import does not read could affect a station's constituency, kind,
+/// hours or units.
 const SIGNIFICANT: &[&str] = &[
     "округ*",
     "вид",
@@ -199,7 +200,8 @@ pub fn stations(table: Table<impl Read>) -> Result<StationList, ImportError> {
     read_stations(table, &[]).map(|(list, _)| list)
 }
 
-/// Like [`stations`], and also returns what was left out. `ignored` has the unread columns that the user has confirmed.
+/// Like [`stations`], but also returns the rows and columns that were skipped. `ignored` lists the columns that the
+/// user has agreed to leave unread.
 ///
 /// # Errors
 /// Same as [`stations`].
@@ -209,8 +211,9 @@ pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(Sta
 
 /// Like [`read_stations`], for a particular definition. With a single constituency the table needs no column for it.
 ///
-/// Under rules version 4, the regions, territorial commissions and scanners are read too. The territories are returned
-/// if they replace those of the definition, which is also the case when only the definition has any.
+/// Under rules version 4, the regions, territorial commissions and scanners are read too. The table's territories are
+/// returned whenever they replace the definition's. That includes an empty list, if the definition has territories and
+/// the table has none.
 ///
 /// # Errors
 /// Same as [`stations`].

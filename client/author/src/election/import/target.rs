@@ -12,12 +12,14 @@ use tamga_tables::read::{Table, places_of};
 pub struct ImportTarget {
     pub(super) has_rules_4: bool,
     pub(super) has_one_constituency: bool,
-    /// The territories that it already has. An import keeps their translations and tiles.
+    /// The territories that the definition already has. An import keeps their translations and their positions on the
+    /// results map.
     pub(super) territories: Vec<Territory>,
 }
 
 impl ImportTarget {
-    /// Reads these facts from a definition's files. Unreadable entries are skipped.
+    /// Reads the rules version, the constituencies and the territories from a definition's files. Unreadable items are
+    /// skipped.
     #[must_use]
     pub fn from_files(files: &DefinitionFiles) -> Self {
         let tables: Vec<toml::Table> = files.values().filter_map(|text| text.parse().ok()).collect();

@@ -13,13 +13,14 @@ pub(super) struct TerritoryList<'a> {
 }
 
 impl<'a> TerritoryList<'a> {
-    /// Creates an empty list. A territory that is also in `known` keeps its translations and its tile.
+    /// Creates an empty list. A territory that is also in `known` keeps its translations and its position on the
+    /// results map.
     pub(super) const fn new(known: &'a [Territory]) -> Self {
         Self { known, list: Vec::new() }
     }
 
-    /// Returns the number of the innermost of these territories, adding those that are new. Either name may be empty. A
-    /// district without a region becomes a region itself.
+    /// Returns the territory number of `district`, or of `region` if there is no district, adding either if it is new.
+    /// Either name may be empty. A district without a region becomes a region itself.
     pub(super) fn find_or_add(&mut self, region: &str, district: &str) -> u32 {
         let mut parent = 0;
         let mut known_parent = Some(0);
@@ -56,7 +57,7 @@ impl<'a> TerritoryList<'a> {
         number
     }
 
-    /// Returns the numbers of regions and of districts.
+    /// Returns how many regions and how many districts there are.
     pub(super) fn counts(&self) -> (usize, usize) {
         let regions = self.list.iter().filter(|territory| territory.is_region()).count();
         (regions, self.list.len() - regions)

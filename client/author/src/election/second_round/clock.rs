@@ -23,7 +23,7 @@ pub(super) struct LocalHours {
     pub(super) closes: i64,
 }
 
-/// The days of both rounds, each stored as its midnight in UTC.
+/// Maps times from the first round's day to the second round's. Each day is stored as its midnight in UTC.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Clock {
     first_ms: i64,
@@ -33,7 +33,8 @@ pub(super) struct Clock {
 }
 
 impl Clock {
-    /// Creates the mapping. The first round's day is taken from the most common opening time.
+    /// Creates the mapping from the first round's day to `day`. The first round's day is taken from the stations' most
+    /// common opening time.
     pub(super) fn new(stations: &BTreeMap<u32, Station>, day: Date) -> Option<Self> {
         let mut common: BTreeMap<(u64, u64), usize> = BTreeMap::new();
         stations.values().for_each(|one| *common.entry((one.opens_ms, one.closes_ms)).or_default() += 1);

@@ -43,14 +43,14 @@ const CARRIED_KEYS_FILE: &str = "carried-keys.cbor";
 /// The name of the file with a human-readable summary of the first round's result.
 const RESULT_FILE: &str = "first-round.txt";
 
-/// The date of the second round and the act that calls it.
+/// The date of the second round and the legal act that calls it.
 #[derive(Debug, Clone)]
 pub struct SecondRoundDecree {
     /// The day of voting.
     pub day: Date,
-    /// The act's number.
+    /// The number of the legal act that calls the second round.
     pub number: String,
-    /// The act's date.
+    /// The date of the legal act that calls the second round.
     pub date: String,
     /// The name of the file with the act's text, next to the definition.
     pub file: String,
@@ -73,15 +73,15 @@ pub struct SecondRound {
     pub files: Vec<SecondRoundFile>,
     /// The first round and its result.
     pub follows: Follows,
-    /// Whether the first round's result is sealed: before that it may change.
+    /// Whether the first round's result is sealed. Until then it may change.
     pub sealed: bool,
     /// The first-round numbers of the constituencies that vote again.
     pub constituencies: Vec<u32>,
-    /// The Russian names of the candidates who advance.
+    /// The Russian names of the candidates who advance to the second round.
     pub candidates: Vec<String>,
     /// The number of stations that vote again.
     pub stations: usize,
-    /// The number of voters on their first-round rolls.
+    /// The number of voters on the first-round rolls of the stations that vote again.
     pub voters: u64,
     /// Whether some first-round stations do not vote again. Their voters must not be on any roll.
     pub fewer_stations: bool,
@@ -97,13 +97,13 @@ pub enum SecondRoundError {
     /// Every constituency has a winner, or no majority is required.
     #[error("no constituency of this election needs a second round")]
     NotNeeded,
-    /// The result is not known yet.
+    /// The first round's result in a constituency is not known yet.
     #[error("constituency {constituency}: counts are missing or may still change who goes on")]
     Open {
         /// The constituency's number.
         constituency: u32,
     },
-    /// A tie for advancing has not been decided by lot yet.
+    /// A tie for a place in the second round has not been decided by lot yet.
     #[error("constituency {constituency}: a lot decides who goes on; record it with `tamga act draft … lot` first")]
     Lot {
         /// The constituency's number.
@@ -126,7 +126,7 @@ pub enum SecondRoundError {
     /// The ledger contains something that a definition cannot express.
     #[error("the first round cannot be written as a definition: {0}")]
     Unwritable(&'static str),
-    /// The generated definition is invalid, because of the day or the act.
+    /// The generated definition is invalid, because of the day of voting or the legal act that the caller gave.
     #[error("{0}")]
     Unsound(Problems),
 }
@@ -199,7 +199,7 @@ pub fn second_round(
     })
 }
 
-/// Returns the reference to the first round at the state's size.
+/// Returns the second round's reference to the first round, whose audited state is `state`.
 fn follows_of(state: &State) -> Follows {
     let head = state.head();
     Follows {
@@ -214,8 +214,8 @@ fn read_plan(files: &[SecondRoundFile]) -> Result<ElectionPlan, SecondRoundError
     ElectionPlan::read(&GeneratedFiles(files), ELECTION_FILE).map_err(SecondRoundError::Unsound)
 }
 
-/// Adds the file of carried keys and returns their number. Which keys carry over depends on the new definition, so that
-/// is first read with an empty list.
+/// Adds the file of carried keys and returns how many keys it has. Which keys carry over depends on the new definition,
+/// so the definition is first read with an empty list of keys.
 fn add_carried_keys(
     state: &State,
     follows: &Follows,
@@ -253,7 +253,8 @@ fn advancing_candidates<'a>(
     if found.is_empty() { Err(SecondRoundError::NotNeeded) } else { Ok(found) }
 }
 
-/// Returns the stations whose constituency votes again, with its new number, plus all stations without a constituency.
+/// Returns the stations whose constituency votes again, each with the constituency's new number, plus all stations
+/// without a constituency.
 fn stations_voting_again<'a>(
     stations: impl Iterator<Item = &'a Station>,
     renumbered: &BTreeMap<u32, u32>,

@@ -14,16 +14,16 @@ use tamga_ledger::tally::tally;
 #[error_code("carried_keys")]
 #[non_exhaustive]
 pub enum Discrepancy {
-    /// `[follows]` or the list of keys names another checkpoint or result.
+    /// The `[follows]` section or the list of carried keys names another checkpoint or result than the first round's.
     #[error("the definition names a checkpoint or a result that the first round does not have")]
     Checkpoint,
     /// The ballots do not list exactly the candidates who advance.
     #[error("the candidates are not those who advance from the first round")]
     Candidates,
-    /// A key is carried over although it was not valid in the first round, or with other permissions.
+    /// A key is carried over although it was not valid in the first round, or had different permissions there.
     #[error("key {0} is carried over, but the first round had no such valid key with these permissions")]
     AddedKey(KeyId),
-    /// A valid key of the first round is missing from the list.
+    /// A valid key of the first round is missing from the list of carried keys.
     #[error("key {0} was valid in the first round but is not carried over")]
     MissingKey(KeyId),
     /// The list of revoked keys differs from the first round's.
@@ -31,7 +31,8 @@ pub enum Discrepancy {
     RevokedKeys,
 }
 
-/// Returns everything in which `plan` contradicts `first_round`, the audited state at the size that `[follows]` names.
+/// Lists the ways in which a second round's `plan` contradicts `first_round`, the state audited up to the checkpoint
+/// that `[follows]` names.
 #[must_use]
 pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
     let definition = plan.definition();
@@ -52,7 +53,7 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
     found
 }
 
-/// Returns the names in a fixed order, because the second round may draw its ballot positions again.
+/// Returns the candidates' names in sorted order, because the second round may assign new ballot positions by lot.
 fn sorted_names<'a>(candidates: impl Iterator<Item = &'a Candidate>) -> Vec<(&'a str, &'a str)> {
     let mut names: Vec<_> = candidates.map(|one| (one.name_ky.as_str(), one.name_ru.as_str())).collect();
     names.sort_unstable();

@@ -27,7 +27,7 @@ pub(in crate::election) fn title(title: &Title) -> String {
     format!("{{ ky = {}, ru = {}, en = {} }}", quoted(&title.ky), quoted(&title.ru), quoted(&title.en))
 }
 
-/// Formats the main file's settings.
+/// Formats the settings at the top of the second round's main definition file.
 pub(super) fn head(
     election: &Election,
     definition: &Definition,
@@ -99,7 +99,7 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
 }
 
 /// Writes a constituency with its new number and its advancing candidates. `registered` has the first round's ballot
-/// positions in order of registration, if that order decides ties.
+/// positions in the order in which the candidates were registered, if that order decides ties.
 pub(super) fn constituency(
     text: &mut String,
     number: u32,
@@ -132,18 +132,19 @@ struct StationGroup {
     title: String,
 }
 
-/// A station's rooms and mobile boxes, and which of them have scanners.
+/// A station's polling rooms and mobile boxes, and which of them have scanners.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct StationUnits {
     rooms: usize,
     boxes: usize,
-    /// Whether the rooms and the boxes have scanners, or `None` before rules version 4.
+    /// Whether the polling rooms and the mobile boxes have scanners, or `None` before rules version 4.
     scanners: Option<(bool, bool)>,
 }
 
 impl StationUnits {
-    /// Splits a station's units into rooms and boxes. The ledger does not tell them apart, so under version 4 the boxes
-    /// begin where the presence of scanners changes.
+    /// Splits a station's units into polling rooms and mobile boxes. The ledger does not tell them apart, so under
+    /// rules version 4 the boxes are taken to start at the first unit that differs from the previous one in having a
+    /// scanner.
     fn of_station(station: &Station, definition: &Definition, has_rules_4: bool) -> Result<Self, SecondRoundError> {
         let count = station.units.len();
         if count > 2 * HALL_UNITS_MAX || !station.units.iter().copied().eq(1..=count as u32) {

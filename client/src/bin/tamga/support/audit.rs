@@ -29,7 +29,7 @@ pub(crate) fn audit_headline(report: &Report, language: Language) -> &'static st
     language.say("NOT EVERYTHING COULD BE CHECKED")
 }
 
-/// Explains that a command shows nothing because the ledger failed its audit.
+/// Formats the message that a command prints instead of its output when the ledger fails its audit.
 fn format_failed_audit(report: &Report, language: Language) -> String {
     const LISTED: usize = 10;
     let what = language.say("nothing is shown: the audit found");

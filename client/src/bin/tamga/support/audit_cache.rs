@@ -23,13 +23,13 @@ use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 
 const CACHE_KEY_FILE: &str = "memory.key";
-/// The subfolder that caches the state at the most recently requested earlier size.
+/// The subfolder that caches the ledger's state at an earlier size, the one that the user most recently asked for.
 const EARLIER_FOLDER: &str = "earlier";
 
 /// An election's audit cache, locked for one process.
 struct LockedCache {
     memory: AuditCache,
-    /// The cache for the state at an earlier size.
+    /// The cache for the ledger's state at an earlier size than the latest checkpoint's.
     earlier: AuditCache,
     _lock: Option<LockGuard>,
 }
@@ -57,7 +57,7 @@ fn open_cache(cache: &AuditCacheArgs, election: &ElectionId) -> Option<LockedCac
     Some(LockedCache { memory: AuditCache::new(disk, &folder).sealed(key).at(now_ms), earlier, _lock: lock })
 }
 
-/// Returns this user's cache key, creating it on first use.
+/// Returns this user's secret key for the audit cache, creating it on first use.
 fn load_cache_key(disk: &dyn Disk) -> io::Result<[u8; 32]> {
     let folder = config_folder().ok_or(io::ErrorKind::NotFound)?;
     let path = folder.join(CACHE_KEY_FILE);

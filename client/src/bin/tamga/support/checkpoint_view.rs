@@ -18,7 +18,7 @@ pub(crate) struct CheckpointView {
     pub(crate) blake3: String,
     pub(crate) organisations: Vec<String>,
     pub(crate) organisations_of: usize,
-    /// The trust policy's epoch. The genesis record's policy is epoch 0.
+    /// The trust policy's version number (epoch). The policy in the genesis record is epoch 0.
     pub(crate) policy_epoch: usize,
     pub(crate) cosignatures: Vec<CosignatureView>,
     /// The earlier audit whose entries were not judged again, if any.

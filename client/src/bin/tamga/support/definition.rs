@@ -39,7 +39,8 @@ pub(crate) fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Ou
     })
 }
 
-/// Reads a definition from disk. An unreadable main file is the outer error; problems in the definition are the inner.
+/// Reads a definition from disk. The outer error means that the main file is unreadable, and the inner one lists
+/// problems in the definition.
 pub(crate) fn read_plan_file(path: &Path, disk: &dyn Disk) -> Result<Result<ElectionPlan, Problems>, Failure> {
     let (folder, name) = DefinitionFolder::from_main_file(disk, path);
     if let Err(error) = disk.read(path, DOCUMENT_BYTES_MAX) {

@@ -13,11 +13,11 @@ use tamga_ledger::state::RecordedAct;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::Language;
 
-/// The definition and the acts. They are read once, although one command may check a hundred records.
+/// The election's definition and legal acts. They are read only once, because one command may check a hundred records.
 static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
 
-/// Returns the current time. It uses the ledger's time too, in case the local clock is slow: the earliest cosignature
-/// will not be ahead of time.
+/// Returns the later of the local time and the checkpoint's earliest cosignature time. This corrects a slow local
+/// clock, and the earliest cosignature is not expected to be in the future.
 fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
     let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
     SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))

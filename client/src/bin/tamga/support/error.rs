@@ -30,7 +30,7 @@ pub(crate) enum Failure {
 /// An error's code, and its message in all three languages.
 pub(crate) struct LocalizedMessage {
     code: &'static str,
-    /// The English of the source code, which JSON carries as `error`.
+    /// The English message as written in the source code, which JSON output carries as `error`.
     source: String,
     ky: String,
     ru: String,
@@ -38,7 +38,7 @@ pub(crate) struct LocalizedMessage {
 }
 
 impl LocalizedMessage {
-    /// Returns a failure with the same code, whose message is `change` applied to this one.
+    /// Returns a failure with the same code, whose message in each language has been transformed by `change`.
     fn map(&self, change: impl Fn(&str, Language) -> String) -> Failure {
         let [ky, ru, en] = Language::ALL.map(|language| change(self.get(language), language));
         let source = source_english(|english| change(&self.source, english));
@@ -161,7 +161,8 @@ pub(crate) fn describe_verify_error(error: &VerifyError, language: Language) -> 
         .unwrap_or_else(|| language.translate_error(error))
 }
 
-/// Translates source errors whose English text is just a location and a cause, adding what is wrong with the location.
+/// Translates an error about an unreadable or damaged ledger source. Its own text is just a location and a cause, so
+/// this adds which of the two it is.
 fn describe_source_error(error: &VerifyError, language: Language) -> Option<String> {
     let (VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error))) = error else { return None };
     let (place, error) = match error {
@@ -316,7 +317,8 @@ fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) 
     })
 }
 
-/// Describes another ledger by its origin, which shows whether it is a rehearsal and the start of its election id.
+/// Describes another ledger by its origin (its name in checkpoints), which shows whether it is a rehearsal and how its
+/// election id starts.
 fn describe_other_ledger(origin: &KeyName, language: Language) -> String {
     let what = election_kind(origin.as_str().starts_with("rehearsal."), language);
     say!(language, "this belongs to another election: {origin}, {what}", origin, what)

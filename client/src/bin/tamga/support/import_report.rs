@@ -14,7 +14,8 @@ const ROWS_LISTED_MAX: usize = 100;
 /// The maximum number of invalid rows printed as text. JSON output has all of them.
 const ROW_ERRORS_SHOWN_MAX: usize = 100;
 
-/// The rows and columns that an import skipped, apart from totals, which each command reports under its own key.
+/// The rows and columns that an import skipped. Rows of totals are excluded, because each command reports them in a
+/// JSON field of its own.
 #[derive(Default, Serialize)]
 pub(crate) struct OmittedView {
     titles: Vec<u64>,
@@ -40,7 +41,7 @@ impl OmittedView {
         Self { unused_columns, ..self }
     }
 
-    /// Returns one line for each kind of omission.
+    /// Returns one line of text for each kind of skipped row or column.
     pub(crate) fn text(&self, language: Language) -> String {
         let mut lines = Vec::new();
         if !self.titles.is_empty() {
@@ -61,7 +62,7 @@ impl OmittedView {
     }
 }
 
-/// Lists row numbers for a sentence.
+/// Formats a list of row numbers for use in a sentence.
 fn list_rows(rows: &[u64]) -> String {
     let listed = rows.iter().take(ROWS_LISTED_MAX).map(u64::to_string);
     listed.chain((rows.len() > ROWS_LISTED_MAX).then(|| "…".to_owned())).collect::<Vec<_>>().join(", ")

@@ -19,7 +19,7 @@ pub(crate) const fn unit_status_label(status: UnitStatus, language: Language) ->
     }
 }
 
-/// Returns the label for a quantity that a balance compares.
+/// Returns the label for the quantity that one of a unit's reconciliation checks compares.
 pub(crate) const fn term_label(term: BalanceCheck, language: Language) -> &'static str {
     match term {
         BalanceCheck::Ballots => language.say("ballots issued"),
@@ -169,7 +169,8 @@ pub(crate) fn abbreviate_list<T: ToString>(items: &[T]) -> String {
     if items.len() > 10 { format!("{first}, … ({})", items.len()) } else { first }
 }
 
-/// Formats the warning about an act that is still in force although another copy was cancelled or suspended.
+/// Formats the warning about a legal act that was recorded twice, and is still in force because only one copy was
+/// cancelled or suspended.
 pub(crate) fn describe_surviving_copy(survivor: &SurvivingCopy, language: Language) -> String {
     let SurvivingCopy { number, leaf, record, set_aside_leaf, .. } = survivor;
     say!(

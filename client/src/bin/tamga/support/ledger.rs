@@ -46,8 +46,8 @@ pub(crate) struct AcceptedRecord {
     pub(crate) record: Record,
 }
 
-/// Reads the published records of one kind that were accepted. They are not verified: like a node's opinion of a draft,
-/// they only guard against mistakes. A node lists where they are; a copy or a mirror is read in full.
+/// Reads the published records of one kind that were accepted. They are not verified: like a node's preview of a
+/// draft's verdict, they only guard against mistakes. A node lists where they are; a copy or a mirror is read in full.
 pub(crate) fn read_accepted_records(
     opened: &VerifiedSource<'_>,
     kind: Kind,
@@ -144,7 +144,7 @@ pub(crate) fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
     ))
 }
 
-/// Fails for an election whose holders exchange files instead of shares.
+/// Fails for an election under rules versions 1 to 3, whose holders exchange files instead of receiving shares.
 pub(crate) fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
     if has_rules_4(opened) {
         return Ok(());
@@ -156,7 +156,8 @@ pub(crate) fn require_shares(opened: &VerifiedSource<'_>) -> CliResult {
     ))
 }
 
-/// Fails for an election that has shares instead of parts, and says which command to use.
+/// Fails for an election under rules version 4, whose holders receive shares instead of exchanging files, and says
+/// which command to use.
 pub(crate) fn require_parts(opened: &VerifiedSource<'_>) -> CliResult {
     if !has_rules_4(opened) {
         return Ok(());

@@ -59,7 +59,7 @@ pub(super) fn host_and_port(url: &str) -> Option<String> {
     Some(if has_port { host.to_owned() } else { format!("{host}:{default_port}") })
 }
 
-/// The error for a command that has to submit and knows only a mirror or a copy.
+/// Returns the error for a command that has to submit records, but was given only a mirror or a copy of the ledger.
 pub(crate) fn not_a_node_error() -> Failure {
     usage_error!("cli.source_not_a_node", "this is no node: say with --node N=HOST:PORT where to submit")
 }

@@ -15,7 +15,7 @@ pub(crate) struct Output {
 #[derive(Serialize)]
 struct JsonEnvelope<'a, T> {
     command: &'a str,
-    /// `verified`, `refuted` or `unchecked`.
+    /// The command's outcome, such as `verified`, `refuted` or `unchecked`.
     outcome: &'a str,
     #[serde(flatten)]
     content: T,

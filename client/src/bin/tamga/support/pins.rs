@@ -24,7 +24,7 @@ const FILE_BYTES_MAX: u64 = 1 << 20;
 const FILE_HEADER: &str = "# Elections that the program tamga trusts on this computer: tamga trust add NAME DIGEST URL.\n\
                     # `genesis` is the digest that is printed in the gazette; everything else is verified from it.\n\n";
 
-/// One pinned election.
+/// One pinned election: a genesis digest that the user has saved under a name, with the addresses to read it from.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Pin {
@@ -92,7 +92,7 @@ impl Pins {
         toml::from_str(&text).map_err(|error| invalid_file(&path, error.message()))
     }
 
-    /// Replaces the file atomically and returns its path.
+    /// Atomically replaces the file of pinned elections, and returns its path.
     pub(crate) fn write(&self, disk: &dyn Disk) -> Result<PathBuf, Failure> {
         let folder = config_folder().ok_or_else(|| {
             usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
@@ -120,7 +120,7 @@ pub(crate) fn pinned_name(election: &ElectionId, disk: &dyn Disk) -> Option<Stri
     pins.find(|(_, pin)| pin.genesis == *election && !pin.all_servers().is_empty()).map(|(name, _)| name)
 }
 
-/// Returns the first result of [`resolve_addresses`].
+/// Resolves a pinned election's name to the first address or folder that [`resolve_addresses`] returns.
 pub(crate) fn resolve_address(place: &str, disk: &dyn Disk) -> Result<String, String> {
     Ok(resolve_addresses(place, disk)?.into_iter().next().unwrap_or_default())
 }
@@ -157,7 +157,8 @@ impl PinnedServer {
         Self { address, node: None, read_only: false }
     }
 
-    /// Whether this is the source with that name, which has neither a `#KEY` nor a trailing slash.
+    /// Whether this server is the source called `name`. The name must have neither a `#KEY` suffix nor a trailing
+    /// slash.
     pub(crate) fn is_named(&self, name: &str) -> bool {
         let base = |address: &str| address.split('#').next().unwrap_or_default().trim_end_matches('/').to_owned();
         base(&self.address) == base(name)

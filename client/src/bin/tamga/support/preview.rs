@@ -52,7 +52,7 @@ impl DraftOutlook {
 }
 
 /// Assigns a sequence number to a draft and reports its expected verdict. `sequence` overrides the number, and `key`,
-/// if available, signs the request for one.
+/// if available, signs the request that reserves a number.
 ///
 /// Fails if the draft can never be accepted. A draft that would only be refused in the current state is returned with a
 /// warning, so that several records can be drafted ahead and then signed and submitted in order.
@@ -173,7 +173,8 @@ pub(super) fn builder_for_list(
     Ok(Ok(builder))
 }
 
-/// Asks a node about a draft, and silently returns `None` if none answers. `number_draft` warns in that case.
+/// Asks a node for a draft's expected verdict, and silently returns `None` if none answers. `number_draft` warns in
+/// that case.
 pub(crate) fn preview_quietly(
     opened: &VerifiedSource<'_>,
     draft: &Draft,
@@ -183,7 +184,7 @@ pub(crate) fn preview_quietly(
     request_preview(opened, draft.record(), numbers, None, language).ok()?
 }
 
-/// Asks a node about a record. Prints a warning and returns `None` if no node can be asked.
+/// Asks a node for a record's expected verdict. Prints a warning and returns `None` if no node can be asked.
 pub(crate) fn preview_or_warn(
     opened: &VerifiedSource<'_>,
     record: &Record,
@@ -202,8 +203,8 @@ pub(crate) fn preview_or_warn(
     Ok(None)
 }
 
-/// Asks a node about a record. Returns `None` if the source is not a node that supports this, and fails with
-/// [`Failure::Verify`] if the node does not answer.
+/// Asks a node for a record's expected verdict. Returns `None` if the source is not a node that supports this, and
+/// fails with [`Failure::Verify`] if the node does not answer.
 pub(crate) fn request_preview(
     opened: &VerifiedSource<'_>,
     record: &Record,
@@ -216,8 +217,8 @@ pub(crate) fn request_preview(
     preview_draft(opened, &request).map_err(draft_error)
 }
 
-/// Numbers a draft from the published entries. Concurrent drafts by one author get the same number, and one of them
-/// will be refused.
+/// Assigns a draft's sequence number based on the published entries. Concurrent drafts by one author get the same
+/// number, and one of them will be refused.
 fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
     let Some(author) = draft.record().author_key() else { return Ok(draft) };
     let next = next_published_sequence(opened, &author, output)?;
@@ -245,8 +246,8 @@ fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: 
     Ok(next)
 }
 
-/// Returns the message for an objection, falling back to the node's text if the code is unknown. For an invalid body,
-/// the node's text comes first, because it names the field.
+/// Returns the message for a refusal or flag that a node predicts, falling back to the node's text if the code is
+/// unknown. For an invalid body, the node's text is preferred, because it names the field.
 pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &str {
     let known = Refusal::from_number(objection.code).map(|refusal| language.localize(refusal.text()));
     let of_node = objection.text.as_deref();
@@ -278,7 +279,7 @@ fn format_expected_verdict(answer: &DraftAnswer) -> String {
     }
 }
 
-/// Fails if the refusal is permanent.
+/// Fails if the predicted refusal is permanent, which means that the ledger could never accept the record.
 fn ensure_not_permanent(refusal: &Objection) -> CliResult {
     if Refusal::from_number(refusal.code).is_some_and(is_permanent_refusal) {
         return Err(localized_error("cli.draft_would_be_rejected", |language| {

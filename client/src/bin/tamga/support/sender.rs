@@ -39,7 +39,7 @@ pub(crate) struct NodeVerdict {
 }
 
 impl NodeClient {
-    /// Creates a sender for the given nodes. If there are none, they are derived from `source`.
+    /// Creates a client for the given nodes. If none are given, they are derived from `source`.
     pub(crate) fn new(trust: Trust, nodes: &NodeArgs, source: &dyn Source) -> Result<Self, Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
         let client = runtime.block_on(async { connect_to_nodes(trust, nodes, source, DeviceOptions::default()) })?;

@@ -19,7 +19,8 @@ use tamga_platform::disk::Disk;
 /// The file extension of a key registration request.
 pub(crate) const REQUEST_EXTENSION: &str = "request";
 
-/// Resolves `who` as a literal public key, an organisation's current record key, or a person whose file is present.
+/// Resolves `who` to a public key. It may be the key itself, an organisation's name (for its current record key), or
+/// the name of a person whose registration request or key folder is on disk.
 pub(crate) fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
     if let Ok(key) = who.parse() {
         return Ok(key);
@@ -110,12 +111,12 @@ pub(crate) fn organisation_record_keys(
     names.iter().map(key).collect()
 }
 
-/// Returns the commission's name, as the list of one that [`organisation_record_keys`] takes.
+/// Returns the commission's name as a one-element list, for passing to [`organisation_record_keys`].
 pub(crate) fn commission_names(opened: &VerifiedSource<'_>) -> Vec<String> {
     opened.trust.election().organisations.first().map(|one| one.name.clone()).into_iter().collect()
 }
 
-/// Returns a display name for each signer: the label that the drafter used, its organisation, or its key id.
+/// Returns a display name for each signer: the name that the user typed when drafting, its organisation, or its key id.
 pub(crate) fn signer_names(opened: &VerifiedSource<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
     let name = |key: &KeyId| {
         let own = labels.iter().find(|(id, _)| id == key).map(|(_, name)| name.clone());

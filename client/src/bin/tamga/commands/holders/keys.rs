@@ -27,7 +27,7 @@ struct HolderRequestOutput {
     file: PathBuf,
 }
 
-/// Runs `tamga holders new`, which creates a holder's keys and writes its request.
+/// Runs `tamga holders new`, which creates a holder's keys and writes its request to be named as a holder.
 pub(super) fn create_holder(
     folder: &Path,
     request: &HolderRequestArgs,
@@ -41,7 +41,7 @@ pub(super) fn create_holder(
     write_request(&keys, folder, request, disk, output)
 }
 
-/// Runs `tamga holders request`, which writes the request again from existing keys.
+/// Runs `tamga holders request`, which uses existing keys to rewrite the request to be named as a holder.
 pub(super) fn renew_request(
     folder: &Path,
     request: &HolderRequestArgs,
@@ -78,7 +78,8 @@ struct DestroyedKey {
     file: PathBuf,
 }
 
-/// Destroys the share key, but only in the election that names it, and only after its Archive seal.
+/// Destroys the key that decrypts the holder's shares. The given election must name this holder and have its Archive
+/// seal.
 pub(super) fn destroy_key(arguments: &HolderArgs, yes: bool, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
     let folder = &arguments.folder;

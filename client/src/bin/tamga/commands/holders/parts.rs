@@ -30,9 +30,9 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_words::{Language, say};
 use zeroize::Zeroizing;
 
-/// The maximum size of a card, holder list or drill answer.
+/// The maximum size of a holder's card, a list of holders, or a holder's answer to a key drill.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// The maximum size of a contributions file, which fits one contribution for each of 50,000 units.
+/// The maximum size of a file with one holder's contributions to decryption. This is enough for 50,000 units.
 const CONTRIBUTIONS_BYTES_MAX: u64 = 64 << 20;
 
 pub(super) fn write_holder_card(
@@ -48,7 +48,8 @@ pub(super) fn write_holder_card(
     Ok(())
 }
 
-/// Writes the list of holders, with a fresh probe for each of them to decrypt.
+/// Starts a drill that tests the holders' keys: writes the list of holders, with a fresh random value for each to
+/// decrypt.
 pub(super) fn start_drill(cards: &[PathBuf], out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let cards = cards.iter().map(|path| read_json::<HolderCard>(path, disk)).collect::<Result<_, _>>()?;
     write_json(disk, out, &HolderList::make(cards, &OsEntropy).map_err(library_error)?)?;
@@ -107,13 +108,13 @@ fn load_signing_key(arguments: &HolderKeyArgs, disk: &Arc<dyn Disk>) -> Result<B
 
 #[derive(Serialize)]
 struct DrillOutput {
-    /// Holders whose keys passed the drill.
+    /// The holders who showed in the drill that their keys can decrypt.
     open: Vec<String>,
-    /// Holders who have not answered.
+    /// The holders who have not answered the key drill.
     missing: Vec<String>,
 }
 
-/// Runs `tamga holders check`, which reports whose keys have passed the drill.
+/// Runs `tamga holders check`, which reports which holders have shown that their keys can decrypt.
 pub(super) fn check_drill(holders: &Path, answers: &[PathBuf], disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let list = read_holders(holders, disk)?;
     let mut opened = [false; tamga_client::counting::HOLDERS];
@@ -148,7 +149,8 @@ fn read_encrypted_part(path: &Path, disk: &Arc<dyn Disk>) -> Result<SealedPart, 
     SealedPart::from_json(&read_file(disk, path, SEALED_BYTES_MAX as u64)?).map_err(|error| invalid_file(path, error))
 }
 
-/// Makes this holder's contribution, unless the file's embargo is still running.
+/// Returns this holder's contribution to decrypting a unit's counts, unless the embargo stated in the file has not
+/// ended.
 fn contribute(sealed: &SealedPart, key: &OpeningKey, path: &Path) -> Result<Contribution, Failure> {
     let contribution = sealed.contribute(key).map_err(|error| invalid_file(path, error))?;
     let Some(embargo_ms) = sealed.embargo_ms().filter(|embargo_ms| SystemClock.now_ms() < *embargo_ms) else {
@@ -190,11 +192,11 @@ pub(super) fn install(
 struct InspectionOutput {
     /// Units whose files are intact.
     intact: Vec<String>,
-    /// The other files, each with the reason.
+    /// The files that failed the check, each with the reason.
     closed: Vec<(String, String)>,
 }
 
-/// Checks with one holder's key that encrypted parts are intact, without revealing any counts.
+/// Checks with one holder's key that the units' encrypted counts are intact, without revealing them.
 pub(super) fn inspect(parts: &[PathBuf], key: &HolderKeyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let key = OpeningKey::from_record_key(&*load_signing_key(key, disk)?);
     let language = output.language();
@@ -228,11 +230,11 @@ pub(super) fn inspect(parts: &[PathBuf], key: &HolderKeyArgs, disk: &Arc<dyn Dis
 struct EncryptedPartOutput<'a> {
     file: &'a Path,
     unit: String,
-    /// The number of cells whose commitments in the ledger this part opens.
+    /// The number of cells in the ledger whose commitments match the unit's secret counts.
     cells: usize,
 }
 
-/// Runs `tamga holders seal`, which checks a unit's part against the ledger and encrypts it for the holders.
+/// Runs `tamga holders seal`, which checks a unit's secret counts against the ledger and encrypts them for the holders.
 pub(super) fn encrypt_part(
     (path, list_path, out): (&Path, &Path, &Path),
     place: &SourceArgs,
@@ -275,7 +277,7 @@ struct UnlockOutput<'a> {
     closed: Vec<(String, String)>,
 }
 
-/// Writes the first holder's contribution to decrypting each part.
+/// Writes this holder's contribution to decrypting each unit's counts. A second holder then completes the decryption.
 pub(super) fn unlock(
     parts: &[PathBuf],
     key: &HolderKeyArgs,
@@ -336,13 +338,14 @@ fn format_outcomes(closed: &[(String, String)], open: usize, language: Language)
 
 #[derive(Serialize)]
 struct DecryptionOutput {
-    /// Units whose parts were decrypted.
+    /// The units whose counts were decrypted.
     open: Vec<String>,
     /// Files that could not be decrypted, each with the reason.
     closed: Vec<(String, String)>,
 }
 
-/// Runs `tamga holders open`, which decrypts parts with this holder's key and the first holder's contributions.
+/// Runs `tamga holders open`, which decrypts the units' counts with this holder's key and another holder's
+/// contributions.
 pub(super) fn decrypt_parts(
     parts: &[PathBuf],
     key: &HolderKeyArgs,
@@ -393,7 +396,7 @@ pub(super) fn decrypt_parts(
     Err(Failure::Reported(FailureKind::Refuted))
 }
 
-/// Writes a decrypted part without overwriting a different one.
+/// Writes a unit's decrypted part (its secret counts) without overwriting a different one.
 ///
 /// A unit may have encrypted two different parts, for example if it was closed by mistake and voting continued. Only
 /// the ledger can tell which is right, so the second gets a separate file name.

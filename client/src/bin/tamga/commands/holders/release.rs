@@ -18,9 +18,10 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// How many rounds in a row may be rejected. Holders work at the same time, so a record can be out of date on arrival.
+/// How many times in a row this holder's records may be rejected. Holders work at the same time, so a record can be out
+/// of date on arrival.
 const REJECTED_ROUNDS_MAX: u32 = 5;
-/// How long a checkpoint that covers this holder's own record may take.
+/// How long to wait for a checkpoint that covers this holder's own record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(120);
 
 #[derive(Serialize)]
@@ -60,7 +61,8 @@ pub(super) fn run(
     Err(Failure::Reported(FailureKind::Unchecked))
 }
 
-/// Takes steps until there are none left, or the other holders have kept this one waiting for `timeout`.
+/// Submits this holder's records for opening the totals until none are left, or until it has waited `timeout` for the
+/// other holders.
 fn run_rounds(
     session: &mut HolderSession<'_>,
     yes: bool,
@@ -103,7 +105,8 @@ fn run_rounds(
     }
 }
 
-/// Submits a round's records, and audits up to a checkpoint that covers them. Returns the last rejection, if any.
+/// Submits the holder's next records, and audits up to a checkpoint that covers them. Returns the last rejection, if
+/// any.
 fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
     output.print_notice(&say!(output.language(), "Submitting this holder's next step. Constituencies: {count}", count));
@@ -136,13 +139,13 @@ fn ask_operator(concerns: &[Concern], yes: bool, output: &Output) -> bool {
     confirm(yes, effect, language).is_ok()
 }
 
-/// Formats a heading and the lists below it that are not empty.
+/// Formats a heading, followed by each of the labelled lists that is not empty.
 fn with_lists(heading: String, lists: &[(&str, String)]) -> String {
     let lists = lists.iter().filter(|(_, items)| !items.is_empty());
     lists.fold(heading, |text, (label, items)| format!("{text}\n  {label}: {items}"))
 }
 
-/// Lists every item, because the operator has to judge all of them.
+/// Joins all items without abbreviating the list, because the operator has to review each of them.
 fn join_all<T: ToString>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }

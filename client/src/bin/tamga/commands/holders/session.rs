@@ -96,7 +96,8 @@ impl<'a> HolderSession<'a> {
         Ok(Self { holder, builder, state, sender, source, arguments, disk, output })
     }
 
-    /// Audits the entries that were published since the last call, and checks the shares that are still wanted.
+    /// Audits the entries that were published since the last call, and checks the shares that the holder has not
+    /// checked yet.
     pub(super) fn refresh(&mut self) -> CliResult {
         let opened = VerifiedSource::open(&*self.source, &self.arguments.place.pinned.genesis)?;
         if opened.size() < self.state.size() {

@@ -73,7 +73,7 @@ fn format_download(content: &DownloadOutput<'_>, language: Language) -> String {
     )
 }
 
-/// Returns a line saying whether a copy includes the confidential bodies.
+/// Returns a line saying whether the downloaded copy of the ledger includes the confidential bodies.
 pub(super) fn describe_bodies(there: bool, language: Language) -> String {
     let what = language.say("confidential bodies");
     let standing =

@@ -39,7 +39,7 @@ pub(crate) fn run(arguments: &KeyCommand, disk: &Arc<dyn Disk>, output: &Output)
 /// The output of `tamga key` for one key.
 #[derive(Serialize)]
 struct KeyOutput {
-    /// The value to pass to `--by`.
+    /// The public key, in the form that `--by` accepts to name a signer.
     public_key: PublicKey,
     /// The key's id in the ledger.
     key: String,
@@ -152,7 +152,7 @@ impl RequestedGrant {
     }
 }
 
-/// Returns an error that explains which scopes are valid for this class of holder.
+/// Returns an error that explains which scopes are valid for this class of key.
 fn wrong_scope_error(class: ClassName) -> Failure {
     localized_error("cli.invalid_key_scope", |language| {
         let (options, why) = match class {

@@ -75,7 +75,7 @@ fn describe_act(scope: Scope, act: &LegalAct, language: Language) -> String {
     format!("{name} {number}, {date}, {issuer}{which}, {appeal}: {effect}\n  {paper} {document}")
 }
 
-/// Describes a case for its signer to read before signing.
+/// Describes a case (a complaint or incident) for its signer to read before signing.
 fn describe_case(scope: Scope, case: &Case, language: Language) -> String {
     let category = match case.category {
         1 => language.say("complaint"),
@@ -195,7 +195,7 @@ pub(crate) struct RecordSummary<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     decision: Option<String>,
     signers: Vec<String>,
-    /// The soft relations that do not hold, which members must see before they sign.
+    /// The soft (advisory) control relations that the protocol breaks, which members must see before they sign.
     #[serde(skip_serializing_if = "Option::is_none")]
     soft_relations_broken: Option<&'a [BrokenRelation]>,
     #[serde(flatten)]

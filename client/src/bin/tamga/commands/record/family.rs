@@ -1,6 +1,7 @@
 //! Distinguishes `tamga record` from its older names, whose JSON output differs.
 
-/// The name under which `tamga record` was invoked. The older names keep their original JSON fields.
+/// The name under which `tamga record` was invoked. Its older names, such as `tamga day`, keep their original JSON
+/// fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CommandFamily {
     Record,
@@ -21,8 +22,8 @@ impl CommandFamily {
         }
     }
 
-    /// Returns whether JSON output has a translated description with warnings for members, rather than an English
-    /// `decision`.
+    /// Returns whether this command's JSON output has a translated description with warnings for the members, instead
+    /// of the English `decision` field.
     pub(super) const fn has_translated_json(self) -> bool {
         matches!(self, Self::Record | Self::Day)
     }

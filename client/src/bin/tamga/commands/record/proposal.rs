@@ -19,11 +19,11 @@ pub(super) fn load_signing_keys(numbering: &NumberingArgs, disk: &Arc<dyn Disk>)
     numbering.submit_with.iter().map(|path| load_record_key(disk, path, &numbering.passphrase)).collect()
 }
 
-/// A draft that is to be numbered and written.
+/// A draft record that still has to be given a sequence number and written to a file.
 pub(crate) struct Proposal<'a> {
     pub(crate) draft: Draft,
     pub(crate) soft: &'a [BrokenRelation],
-    /// The signers' names as the drafter gave them.
+    /// The signers' names as the user typed them.
     pub(crate) labels: &'a [(KeyId, String)],
     pub(crate) sequence: Option<u64>,
     /// The key that signs the request for a sequence number, if one was given.

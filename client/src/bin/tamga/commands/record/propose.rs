@@ -41,7 +41,7 @@ pub(super) fn write_draft(
     propose(family, opened, proposal, out, disk, output)
 }
 
-/// Like [`write_draft`], but includes warnings for the members and takes keys that are already unlocked.
+/// Like [`write_draft`], but also prints warnings for the signing members, and takes keys that are already unlocked.
 pub(super) fn propose(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,

@@ -43,7 +43,8 @@ pub(crate) enum SetFile {
     Signed(SignedSet),
 }
 
-/// Reads a set. Returns `None` for any other file, and for one that cannot be read, which the caller then reports.
+/// Reads a file with several records. Returns `None` for any other file, or for an unreadable one, which the caller
+/// then reports.
 pub(super) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFile>, Failure> {
     let Ok(bytes) = disk.read(path, SET_BYTES_MAX as u64) else { return Ok(None) };
     let drafts = DraftSet::from_bytes(&bytes).map(|set| set.map(SetFile::Drafts));
@@ -51,7 +52,7 @@ pub(super) fn read_set(path: &Path, disk: &Arc<dyn Disk>) -> Result<Option<SetFi
     set.transpose().map_err(|error| invalid_file(path, error))
 }
 
-/// A description of a set, for text and JSON output.
+/// A description of a file with several records, for text and JSON output.
 #[derive(Serialize)]
 struct SetSummary {
     /// The id of the first record.
@@ -92,14 +93,15 @@ impl SetSummary {
     }
 }
 
-/// The records that are signed together with a proposal's draft.
+/// The cell proofs and the protocol notice that are signed together with a draft.
 pub(crate) struct FollowUpRecords<'a> {
     pub(crate) proofs: Vec<Draft>,
-    /// The signers of a notice, if the draft is a protocol that has to wait for the embargo.
+    /// The signers of a protocol notice, if the draft is a protocol that has to wait for the end of the embargo.
     pub(crate) notice_by: Option<&'a [PublicKey]>,
 }
 
-/// Numbers a draft and its followers, writes them to one file, and submits them if the signers' keys were given.
+/// Assigns sequence numbers to a draft and its follow-up records, writes them to one file, and submits them if the
+/// signers' keys were given.
 pub(super) fn propose_set(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,
@@ -189,7 +191,8 @@ pub(super) fn merge_set(
     Ok(())
 }
 
-/// Submits a set. Drafts are signed with the given keys, and the other signatures are taken from beside the file.
+/// Submits a file with several records. Drafts are signed with the given keys, and the other signatures are read from
+/// files next to it.
 pub(super) fn submit_set(
     family: CommandFamily,
     file: SetFile,
@@ -242,13 +245,13 @@ fn merge_signatures(set: DraftSet, signatures: &[Vec<Share>]) -> Result<SignedSe
     set.merge(signatures).map_err(library_error)
 }
 
-/// The outcome of submitting a set.
+/// The outcome of submitting a file with several records.
 #[derive(Serialize)]
 struct SetOutcome {
     records: Vec<RecordOutcome>,
     /// Whether every record is in the ledger.
     accepted: bool,
-    /// The size of a published checkpoint that covers the last recorded one.
+    /// The size of a published checkpoint that covers the last of these records to reach the ledger.
     published: Option<u64>,
 }
 
@@ -264,7 +267,8 @@ struct RecordOutcome {
     scope: Scope,
 }
 
-/// Submits the records in order. A rejected protocol only stops its own proofs. Running this again adds nothing twice.
+/// Submits the records in order. If a protocol is rejected, only its own cell proofs are skipped. Running this again
+/// creates no duplicates.
 fn send_set(
     family: CommandFamily,
     set: &SignedSet,
@@ -345,7 +349,8 @@ impl RecordOutcome {
 }
 
 impl SetOutcome {
-    /// Prints the summary. `held_until` is the end of the embargo, if a protocol has to wait for it.
+    /// Prints the outcome of submitting the records. `held_until` is the end of the embargo, if a protocol has to wait
+    /// for it.
     fn report(&self, family: CommandFamily, held_until: Option<u64>, output: &Output) -> CliResult {
         let language = output.language();
         let text = || match (held_until, self.published) {

@@ -42,7 +42,7 @@ struct SubmitOutput {
     accepted: bool,
     /// The size of a published checkpoint that covers the record, or `None` if none appeared in time.
     published: Option<u64>,
-    /// Organisations whose signature was missing when waiting ended.
+    /// The organisations whose cosignatures were still missing when the wait for a checkpoint ended.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     waits_for: Vec<String>,
 }
@@ -74,7 +74,7 @@ pub(super) fn submit_record(
     submit_to_nodes(family, &submission, &opened, &arguments.nodes, output)
 }
 
-/// Submits a record to the node that its draft was made with.
+/// Submits a record to the node that was consulted when it was drafted.
 pub(super) fn submit_to_source(
     family: CommandFamily,
     submission: &Submission,
@@ -192,8 +192,8 @@ fn format_publication(content: &SubmitOutput, language: Language) -> String {
     format!("  {text}")
 }
 
-/// Asks for confirmation before submitting an irreversible record. The older commands only ask about seals, because
-/// existing scripts submit the other kinds.
+/// Asks for confirmation before submitting an irreversible record. The older aliases of `tamga record` only ask about
+/// seals, because existing scripts submit the other kinds.
 pub(super) fn confirm_if_irreversible(
     family: CommandFamily,
     submission: &Submission,

@@ -54,7 +54,8 @@ fn parse_clear(path: &Path, text: &str) -> Result<KeyBytes, Failure> {
     Ok(key)
 }
 
-/// Reads one half. `option` is the name of the option that gave `passphrase_file`. Errors never include the key.
+/// Reads one half of the tag key: the registry's or the commission's. `option` names the command-line option that gave
+/// `passphrase_file`. Errors never include the key.
 fn read_key_half(
     disk: &dyn Disk,
     path: &Path,
@@ -83,7 +84,7 @@ fn read_key_half(
     decrypt_secret_key(text.trim(), &passphrase).map_err(|error| invalid_file(path, error))
 }
 
-/// Reads both halves of the tag key.
+/// Reads both halves of the key from which voter tags are derived: the registry's and the commission's.
 pub(super) fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Result<TagKeys, Failure> {
     let read =
         |path, passphrase: &Option<PathBuf>, option| read_key_half(disk, path, passphrase.as_deref(), option, output);
@@ -102,7 +103,7 @@ pub(super) fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output)
     Ok(TagKeys::new(keys.pinned.genesis, RegistryKey::new(*registry), CommissionKey::new(*commission)))
 }
 
-/// Fails unless both halves are encrypted.
+/// Fails unless the files with the registry's and the commission's halves of the tag key are both encrypted.
 pub(super) fn require_encrypted(disk: &dyn Disk, keys: &TagKeyArgs) -> CliResult {
     for path in [&keys.registry_key, &keys.commission_key] {
         if !is_encrypted(&read_key_text(disk, path)?) {
@@ -122,7 +123,7 @@ fn fingerprint_path(roll: &Path) -> PathBuf {
     path.into()
 }
 
-/// Records next to an imported roll which tag keys it was imported with.
+/// Writes a fingerprint of the tag keys next to an imported roll, to record which keys it was imported with.
 pub(super) fn write_fingerprint(disk: &dyn Disk, roll: &Path, keys: &TagKeys) -> CliResult {
     let path = fingerprint_path(roll);
     disk.replace(&path, format!("{}\n", keys.fingerprint()).as_bytes()).map_err(|error| write_error(&path, error))

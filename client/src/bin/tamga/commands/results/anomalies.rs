@@ -91,7 +91,8 @@ fn build_table(anomalies: &Anomalies, definition: &Definition, language: Languag
     sheet
 }
 
-/// Formats a finding's detail number. The ledger numbers relations from 0, while forms number them from R1.
+/// Formats the number that a finding carries as its detail. A control relation's index is shown as on the form, where
+/// the ledger's 0 is R1.
 fn format_detail(one: &AnomalyFinding) -> String {
     let relations = [FlagCode::HardRelationBroken, FlagCode::SoftRelationBroken].map(FlagCode::slug);
     match one.detail {

@@ -20,7 +20,7 @@ use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_words::{Language, say};
 
-/// The result of checking a territory's table against its sources.
+/// The result of checking a territory's summary table against the records that it adds up.
 #[derive(Serialize)]
 pub(crate) struct TerritorialReport {
     territory: u32,
@@ -35,7 +35,7 @@ impl TerritorialReport {
     }
 }
 
-/// Checks every territorial table in force.
+/// Checks every territory's summary table that is in force.
 fn territorial_reports(state: &State) -> Vec<TerritorialReport> {
     let legal = state.legal();
     let reports = state.territorial_tables().map(|in_force| {
@@ -77,8 +77,8 @@ pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output)
     Ok(())
 }
 
-/// Builds a table with a row for each wrong total, invalid source and missing unit. A correct summary table gets one
-/// row.
+/// Builds the report, with a row for each wrong total, invalid source record and missing unit in the summary tables. A
+/// correct summary table gets one row.
 fn build_table(content: &TablesOutput, language: Language) -> Table {
     let columns = [
         Column::from(language.say("Constituency")).name(),

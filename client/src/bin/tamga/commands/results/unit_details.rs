@@ -31,7 +31,7 @@ struct HiddenCellView {
 }
 
 impl UnitCountingDetails {
-    /// Returns `None` before rules version 4.
+    /// Collects a unit's scanner status, capacity and hidden cells. Returns `None` before rules version 4.
     pub(crate) fn from_state(state: &State, unit: UnitId) -> Option<Self> {
         let hidden_cells = state.definition().constituencies().iter().filter_map(|known| {
             let cell = state.hidden_cell_in_force(unit, known.number)?;

@@ -29,7 +29,7 @@ use tamga_words::say;
 use tokio::time::timeout;
 
 const NAME: &str = "station";
-/// How long startup waits for the unit's records that were submitted from elsewhere.
+/// How long startup waits to read this unit's records that were submitted from another machine.
 const READ_WITHIN: Duration = Duration::from_secs(3);
 /// The file from which an identification device on this machine reads its token.
 const DEVICE_TOKEN: &str = "device.token";

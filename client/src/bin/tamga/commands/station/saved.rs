@@ -21,7 +21,7 @@ pub(super) const SAVED_ELECTION_FILE: &str = "election";
 const HEADER: &[u8] = b"tamga station election v1\n";
 const BYTES_MAX: u64 = 64 << 20;
 
-/// The data that the station has read and verified at earlier starts.
+/// The data that the station read from the ledger and verified on earlier runs.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(super) struct SavedElection {
@@ -29,7 +29,7 @@ pub(super) struct SavedElection {
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub(super) genesis: Vec<u8>,
-    /// The organisations' decisions with their proofs.
+    /// The organisations' governance decisions, with their proofs.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub(super) history: Vec<u8>,
@@ -45,7 +45,8 @@ pub(super) struct SavedElection {
 }
 
 impl SavedElection {
-    /// Reads the file. A damaged file, or one of another device or election, gives [`io::ErrorKind::InvalidData`].
+    /// Reads the saved election from the station's folder. A damaged file, or one from another device or election,
+    /// gives [`io::ErrorKind::InvalidData`].
     pub(super) fn read(disk: &dyn Disk, folder: &Path, key: &SigningKey, election: &ElectionId) -> io::Result<Self> {
         let bytes = disk.read(&folder.join(SAVED_ELECTION_FILE), BYTES_MAX)?;
         let decode = || {
@@ -70,12 +71,13 @@ impl SavedElection {
         )
     }
 
-    /// Verifies the saved entries again, starting from the pinned digest.
+    /// Verifies the saved entries again, starting from the pinned genesis digest.
     pub(super) fn trust(&self, election: &ElectionId) -> Result<Trust, tamga_client::verify::VerifyError> {
         Ok(Trust::from_entry(&self.genesis, election)?.follow(&History::from_bytes(&self.history)?)?)
     }
 
-    /// Adopts this history unless the saved one is newer, which happens when a node lags or a copy is old.
+    /// Adopts this history of governance decisions unless the saved one is newer, which happens when a node lags or a
+    /// copy of the ledger is old.
     pub(super) fn update_history(&mut self, history: &History) {
         let last_leaf = |history: &History| history.steps.last().map(|step| step.leaf);
         if last_leaf(history) >= last_leaf(&History::from_bytes(&self.history).unwrap_or_default()) {

@@ -24,15 +24,15 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-/// How long a station that could start from its folder waits for the ledger. Voters may be queuing.
+/// How long a station waits for the ledger if it could start from its saved data instead. Voters may be queuing.
 const LEDGER_WITHIN: Duration = Duration::from_secs(5);
 
-/// Everything needed to open the desk.
+/// Everything that a station needs to start serving voters.
 pub(super) struct Startup {
     pub(super) trust: Trust,
     pub(super) nodes: Vec<NodeAddress>,
     pub(super) pack: Option<LoadedPack>,
-    /// The updated copy of the election. The caller saves it once it holds the folder's lock.
+    /// The station's updated copy of the election data. The caller saves it once it holds the folder's lock.
     pub(super) saved: SavedElection,
     /// Whether the ledger could not be read, so that everything comes from the station's folder.
     pub(super) from_folder: bool,
@@ -45,13 +45,13 @@ pub(super) struct LoadedPack {
     digest: Digest,
 }
 
-/// The data read from the ledger at this start.
+/// The data that the station read from the ledger during this startup.
 struct LedgerSnapshot {
     source: String,
     genesis: Vec<u8>,
     history: History,
     definition: Option<Definition>,
-    /// The source's node id, as it reports it.
+    /// The node id that the ledger's source reports for itself.
     node: Result<Option<u32>, SourceError>,
     /// Whether the new offline voter list was signed by a key that is not a valid registry key.
     rejects_signer: bool,
@@ -162,7 +162,7 @@ fn load_pack(
     Ok(LoadedPack { voters, signer: file.signer(), digest: Digest(*blake3::hash(&bytes).as_bytes()) })
 }
 
-/// Reads the ledger on another thread, which is abandoned if it is slow and the folder has everything that is needed.
+/// Reads the ledger on another thread. A slow read is abandoned if the station's folder has everything needed to start.
 fn read_ledger(
     arguments: &StationRunArgs,
     has_saved: bool,

@@ -33,7 +33,7 @@ struct AuditOutput {
     /// A sentence that explains why the audit cache was not used or not saved.
     #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
-    /// The program that each node claims to run (rules version 2).
+    /// The software that each node claims to run (from rules version 2).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     programs: Vec<Program>,
     /// Every entry that is dated before the previous one.

@@ -24,7 +24,7 @@ struct BundleOutput<'a> {
     file: &'a Path,
     bytes: usize,
     entries: usize,
-    /// Entries about the subject; the others are keys, the definition and seals.
+    /// The number of entries about the bundle's subject. The other entries are keys, the definition and stage seals.
     asked: usize,
     /// The number of confidential bodies included.
     bodies: usize,
@@ -127,7 +127,8 @@ struct BundleEntryView {
     first_checkpoint: u64,
 }
 
-/// Verifies a court bundle, prints its contents, and writes an HTML page if requested.
+/// Verifies a bundle of entries and proofs prepared for a court, prints its contents, and writes an HTML page if
+/// requested.
 pub(super) fn verify_bundle(
     command: &str,
     bundle: &CourtBundle,

@@ -17,7 +17,8 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// C2SP accepts a signature from any listed log key, but torchwood 0.9 requires all of them, and a node may be down.
+/// The comment at the top of a trust policy exported for other tools. The C2SP specification accepts a signature from
+/// any listed log key, but the torchwood 0.9 tool requires all of them, and a node may be down.
 const LOG_KEYS_COMMENT: &str = "\
 # Each node signs as the log with a key of its own, and any one of them is enough.
 # A tool that wants the signatures of all keys needs one of these lines only.
@@ -30,7 +31,7 @@ struct CheckpointOutput {
     checkpoint: CheckpointView,
     /// The checkpoint covers everything sequenced up to this time, in milliseconds.
     sequenced_ms: u64,
-    /// A sentence that gives that time and the number of cosigning organisations.
+    /// A sentence that gives the time in `sequenced_ms` and the number of cosigning organisations.
     confirmed: String,
     /// Seconds since the latest cosignature by this machine's clock, or `None` if it is dated in the future.
     age_s: Option<u64>,
@@ -88,8 +89,8 @@ pub(crate) fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn 
     Ok(())
 }
 
-/// Returns the trust policy in force at the checkpoint, with the log keys valid at that size. The nodes' own policy
-/// also lists the keys of former nodes.
+/// Formats the trust policy in force at the checkpoint for third-party tools. It lists only the log keys valid at that
+/// size, whereas the nodes' own policy also lists those of former nodes.
 fn policy_for_tools(opened: &VerifiedSource<'_>) -> String {
     let size = opened.size();
     let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));

@@ -106,7 +106,7 @@ pub(crate) fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output)
 
 #[derive(Serialize)]
 struct GenesisEntryOutput {
-    /// The digest that is printed in the official gazette.
+    /// The genesis digest, which is printed in the official gazette.
     election: ElectionId,
     rehearsal: bool,
     title: String,
@@ -179,8 +179,8 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
     Ok(())
 }
 
-/// Downgrades a refutation if the file's line endings had to be repaired. Such a file was altered in transit, so its
-/// failure proves nothing about the ledger.
+/// Downgrades a "refuted" error if the file's line endings had to be repaired. Such a file was altered in transit, so
+/// its failure proves nothing about the ledger.
 fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> VerifyError {
     if changes.contains(&TransitChange::LineEnds) && error.weight() == FailureKind::Refuted {
         return VerifyError::NoReceipt(NoReceipt::Other(error.to_string()));
@@ -188,7 +188,8 @@ fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> Verify
     error
 }
 
-/// Builds the trust from the given files or source, or else from the proof's companion files.
+/// Loads the election's trusted keys and policy from the given files or source, or else from the files next to the
+/// proof.
 fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
     let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());

@@ -60,7 +60,7 @@ fn format_digest(id: &ElectionId) -> String {
     digits.chunks(4).map(|group| group.iter().collect::<String>()).collect::<Vec<_>>().join(" ")
 }
 
-/// Splits the words into the digest, which may come in groups, and the addresses after it.
+/// Splits the arguments into the genesis digest, which may be typed in groups, and the addresses after it.
 fn split_digest(args: &[String]) -> Result<(ElectionId, &[String]), Failure> {
     let digits = |word: &&String| word.chars().all(|letter| letter.is_ascii_hexdigit() || letter.is_whitespace());
     let count = args.iter().take_while(digits).count();
@@ -143,7 +143,7 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     Ok(())
 }
 
-/// Asks each server which election and which node it is, and returns whether any of them answered.
+/// Asks each server for its election and its node id, and returns whether any of them answered.
 fn probe_all(
     servers: &mut [PinnedServer],
     pin: &mut Pin,
@@ -177,7 +177,8 @@ fn probe_all(
     Ok(true)
 }
 
-/// Reads the election's title, verified from the digest, and the server's node id. Returns the ids of the voting nodes.
+/// Reads the server's node id and the election's title, which is verified against the genesis digest. Returns the ids
+/// of the voting nodes.
 fn probe(server: &mut PinnedServer, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Result<Vec<u32>, VerifyError> {
     let source = open_source_without_waiting(&server.address, disk)?;
     let opened = VerifiedSource::open(&*source, &pin.genesis)?;

@@ -99,7 +99,7 @@ fn monitor_options(arguments: &WatchArgs, disk: &dyn Disk, language: Language) -
     })
 }
 
-/// Prints a round: one line of JSON, or one sentence per event.
+/// Prints the result of one polling round: one line of JSON, or one sentence per event.
 fn print_round(round: &Round, output: &Output, language: Language) {
     let mut out = std::io::stdout().lock();
     if output.is_json() {

@@ -21,7 +21,7 @@ const GENESIS_FILE: &str = "genesis.cbor";
 pub(super) const CARD_SUFFIX: &str = ".card.json";
 const SIGNATURE_SUFFIX: &str = ".share.json";
 
-/// The contents of a ceremony folder, recognised by file name.
+/// The files in the folder where the genesis record is drafted and signed, recognised by their names.
 pub(super) struct CeremonyFolder {
     pub(super) path: PathBuf,
     /// The definition's folder or main file.
@@ -96,8 +96,8 @@ impl CeremonyFolder {
         Ok(self.path.join(format!("{}{SIGNATURE_SUFFIX}", card.name)))
     }
 
-    /// Returns the organisations' own folders if they are all next to this one, as `tamga-node init --rehearsal`
-    /// creates them.
+    /// Returns the organisations' own folders if they are all next to the ceremony folder, where
+    /// `tamga-node init --rehearsal` creates them.
     pub(super) fn rehearsal_folders(&self) -> Option<Vec<PathBuf>> {
         let folders: Vec<PathBuf> = self.cards.iter().map(|(_, card)| self.path.with_file_name(&card.name)).collect();
         folders.iter().all(|folder| folder.join("node.toml").is_file()).then_some(folders)
@@ -120,7 +120,7 @@ impl CeremonyFolder {
         self.founded
     }
 
-    /// Returns the organisations that have a card here but have not signed this draft.
+    /// Returns the organisations that have a card in the ceremony folder but have not signed this genesis draft.
     pub(super) fn unsigned(&self, draft: &GenesisDraft) -> Vec<&str> {
         let signed = |card: &OrganisationCard| {
             let share = self.shares.iter().find(|(_, share)| share.key == card.record_key);

@@ -37,7 +37,7 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_words::{Language, say};
 
 const NAME: &str = "ceremony";
-/// The maximum size of a card or share file.
+/// The maximum size of a card or of an organisation's signature file.
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 pub(crate) fn run(arguments: &CeremonyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
@@ -143,7 +143,8 @@ fn print_review(output: &Output, review: &Review, next: &str, language: Language
     });
 }
 
-/// Reads and reviews the draft. Prints a refutation if it does not match the user's own copies of the inputs.
+/// Reads and reviews the genesis draft. Reports it as refuted if it does not match the user's own copies of the cards
+/// and the definition.
 fn read_and_review(
     disk: &Arc<dyn Disk>,
     files: &CeremonyFilesArgs,

@@ -22,15 +22,15 @@ use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::Disk;
 
-/// The maximum size of a plan file.
+/// The maximum size of the TOML file with the commission's settings for the genesis record.
 const PLAN_BYTES_MAX: u64 = 256 * 1024;
 /// The maximum size of a decree file.
 const DECREE_BYTES_MAX: u64 = 64 << 20;
-/// The file that `tamga election parts` writes next to the parts.
+/// The name of the settings file that `tamga election parts` writes next to the encoded definition parts.
 const SETTINGS_FILE: &str = "definition.json";
 
-/// The definition's settings that are not in its parts. They let an organisation that has only the parts check the rest
-/// of the draft too.
+/// The definition's settings that go into the genesis record rather than into its parts (the definition records). With
+/// them, an organisation that has only the parts can check the whole genesis draft.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SettingsFile {
     parts: Vec<Digest>,
@@ -46,7 +46,7 @@ impl SettingsFile {
         Ok((SETTINGS_FILE, text + "\n"))
     }
 
-    /// Returns the title of the election that a part belongs to, if `definition.json` is next to it.
+    /// Returns the title of the election that a definition part belongs to, if `definition.json` is next to it.
     pub(crate) fn title(disk: &dyn Disk, part: &Path) -> Option<String> {
         let bytes = disk.read(&part.with_file_name(SETTINGS_FILE), FILE_BYTES_MAX).ok()?;
         let settings: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
@@ -58,13 +58,13 @@ fn part_digests(parts: &[DefinitionPart]) -> Vec<Digest> {
     parts.iter().map(|part| part_digest(&part.to_bytes())).collect()
 }
 
-/// One participant's copies of the cards, parts and definition.
+/// One participant's own copies of the organisations' cards, the definition and its encoded parts.
 pub(super) struct CeremonyInputs {
     pub(super) cards: Vec<OrganisationCard>,
     pub(super) parts: Vec<DefinitionPart>,
-    /// The definition's settings outside its parts, or `None` if only the parts are available.
+    /// The genesis settings that the definition states, or `None` if only its encoded parts are available.
     stated: Option<GenesisValues>,
-    /// The plan derived from the definition, or `None` if only the parts are available.
+    /// The plan for the genesis record, derived from the definition, or `None` if only its encoded parts are available.
     plan: Option<GenesisPlan>,
 }
 
@@ -144,7 +144,7 @@ fn read_definition_part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionP
     })
 }
 
-/// Reads `definition.json` from the first part's folder, if it exists and belongs to these parts.
+/// Reads `definition.json` from the folder of the first definition part, if it exists and belongs to these parts.
 fn read_settings_file(
     disk: &Arc<dyn Disk>,
     paths: &[PathBuf],
@@ -224,7 +224,7 @@ impl PlanFile {
         self.official_hours.as_ref().map(|hours| hours.iter().map(hour).collect())
     }
 
-    /// Returns the complete plan, or the name of the first missing setting.
+    /// Returns the complete plan for the genesis record, or the name of the first missing setting.
     fn complete_plan(&self, decree: Option<Decree>) -> Result<GenesisPlan, &'static str> {
         Ok(GenesisPlan {
             real: self.real.ok_or("real")?,

@@ -19,7 +19,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_words::Language;
 
-/// The step that a ceremony has reached.
+/// The step that the drafting and signing of the genesis record has reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum CeremonyStage {
@@ -40,11 +40,11 @@ struct CeremonyStatus {
     missing: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     election_id: Option<String>,
-    /// The command that comes next.
+    /// The command to run next.
     next: String,
     #[serde(skip)]
     lines: Vec<String>,
-    /// The party that should run that command.
+    /// The party that should run the next command.
     #[serde(skip)]
     who: &'static str,
 }
@@ -91,7 +91,7 @@ impl CeremonyStatus {
         self.lines.push(format!("{mark} {item}{}{detail}", if detail.is_empty() { "" } else { ": " }));
     }
 
-    /// Lists the definition and the cards, and returns whether both are present.
+    /// Adds the definition and the cards to the status report, and returns whether both are present.
     fn check_inputs(
         &mut self,
         folder: &CeremonyFolder,
@@ -173,7 +173,7 @@ impl CeremonyStatus {
         Ok(Some(draft))
     }
 
-    /// Lists the signatures, and returns whether every organisation has signed.
+    /// Adds the signatures to the status report, and returns whether every organisation has signed.
     fn check_signatures(&mut self, folder: &CeremonyFolder, draft: &GenesisDraft, language: Language) -> bool {
         let missing = folder.unsigned(draft);
         for name in folder.cards.iter().map(|(_, card)| card.name.as_str()) {

@@ -22,7 +22,7 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::{Format, Table};
 use tamga_words::{Language, say};
 
-/// An imported list, with the rows and columns that were left out.
+/// An imported list of candidates or stations, with the table's rows and columns that were skipped.
 #[derive(Serialize)]
 struct ImportedList<T> {
     #[serde(flatten)]

@@ -69,7 +69,7 @@ pub(crate) fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Ou
 
 #[derive(Serialize)]
 struct PartsOutput {
-    /// Each part's path and its digest in the genesis record, in order.
+    /// The path of each definition part, with the digest that the genesis record lists for it, in order.
     parts: Vec<(String, Digest)>,
 }
 

@@ -33,7 +33,7 @@ struct RoundComparison {
     size: u64,
     carried_keys: usize,
     discrepancies: Vec<String>,
-    /// Carried keys that the first round has revoked since that checkpoint.
+    /// Carried keys that the first round has revoked since the checkpoint that the second round's definition names.
     revoked_since: Vec<KeyId>,
 }
 
@@ -111,7 +111,8 @@ struct UncopiedRevocation {
     leaf: u64,
 }
 
-/// Audits both rounds, then calls `then` with the first round, the second round and the uncopied revocations.
+/// Audits both rounds, then calls `then` with the first round, the second round and the key revocations that the second
+/// round lacks.
 fn with_uncopied(
     arguments: &BothRoundsArgs,
     disk: &Arc<dyn Disk>,
@@ -182,7 +183,7 @@ pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn D
     })
 }
 
-/// Builds the record that repeats the first round's revocation at `leaf` for these keys, which must be ascending.
+/// Builds the second round's copy of the first round's key revocation at `leaf`. The keys must be in ascending order.
 fn build_carried_revocation(
     first: &VerifiedSource<'_>,
     leaf: u64,

@@ -35,7 +35,7 @@ pub(super) struct DefinitionSummary<'a> {
     forms: usize,
     /// The number of records needed to submit the definition.
     parts: usize,
-    /// Whether a seat needs more than half of the votes of all who take part.
+    /// Whether a seat needs the votes of more than half of the voters who take part.
     majority: bool,
     /// The first round, if this election is a second round.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -150,7 +150,7 @@ impl<'a> DefinitionSummary<'a> {
     }
 }
 
-/// The full definition, except for the thousands of stations.
+/// All details of a definition for display, except the list of stations, which may have thousands of items.
 #[derive(Serialize)]
 pub(super) struct DefinitionDetails<'a> {
     #[serde(flatten)]
@@ -334,7 +334,8 @@ fn join_translations(names: [&str; 4]) -> String {
     distinct.collect::<Vec<_>>().join(" / ")
 }
 
-/// Counts the stations for each pair of opening and closing times, in order, so that a wrong time zone stands out.
+/// Counts the stations that share each pair of opening and closing times, sorted by time, so that a wrong time zone
+/// stands out.
 fn count_by_hours(stations: &[Station]) -> Vec<((u64, u64), usize)> {
     let mut hours: BTreeMap<(u64, u64), usize> = BTreeMap::new();
     stations.iter().for_each(|station| *hours.entry((station.opens_ms, station.closes_ms)).or_default() += 1);

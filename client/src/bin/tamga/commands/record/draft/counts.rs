@@ -38,7 +38,7 @@ struct SeedOutput<'a> {
     file: &'a Path,
 }
 
-/// Creates a unit's seed in a file that only its owner can read. An existing file is never overwritten.
+/// Creates a unit's secret seed in a file that only its owner can read. An existing file is never overwritten.
 pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let path = &arguments.out;
     if !create_seed_if_missing(path, disk)? {
@@ -53,7 +53,7 @@ pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Outp
     Ok(())
 }
 
-/// Creates a seed unless the file exists, and returns whether it did.
+/// Creates a unit's secret seed file unless it exists, and returns whether it was created.
 pub(crate) fn create_seed_if_missing(path: &Path, disk: &Arc<dyn Disk>) -> Result<bool, Failure> {
     if !matches!(disk.read(path, 80), Err(error) if error.kind() == ErrorKind::NotFound) {
         return Ok(false);
@@ -76,7 +76,7 @@ pub(super) fn read_seed(path: &Path, disk: &Arc<dyn Disk>) -> Result<UnitSeed, F
     Ok(UnitSeed::new(*bytes))
 }
 
-/// Reads a part file and checks that it belongs to this election.
+/// Reads a file with a unit's secret counts, and checks that it belongs to this election.
 fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> Result<Part, Failure> {
     let bytes = Zeroizing::new(read_file(disk, path, PART_BYTES_MAX as u64)?);
     let part = Part::from_json(&bytes).map_err(|error| invalid_file(path, error))?;
@@ -93,8 +93,8 @@ fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> 
     Ok(part)
 }
 
-/// Saves the part that opens a unit's cells. Call this before writing the draft, which could never be opened without
-/// it.
+/// Saves a unit's part: the secret counts that open its cells. Call this before writing the draft, whose commitments
+/// could never be opened without the part.
 ///
 /// A part of another unit, or of this unit's other count, is never overwritten, because the national totals cannot be
 /// opened without it.
@@ -114,14 +114,14 @@ pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliRe
     write_file(disk, path, part.to_json().as_bytes())
 }
 
-/// The input files for a batch.
+/// The input files from which a unit's ballot batch is drafted.
 pub(crate) struct BatchFiles<'a> {
     pub(crate) seed: &'a Path,
     pub(crate) counts: &'a Path,
     pub(crate) part: &'a Path,
 }
 
-/// Drafts a unit's next batch and saves the updated part.
+/// Drafts a unit's next ballot batch and saves its updated secret totals.
 pub(super) fn draft_batch(
     files: &BatchFiles<'_>,
     (number, last): (u32, bool),
@@ -175,8 +175,8 @@ pub(super) fn draft_batch(
 
 /// Stops a unit from starting with a seed that another unit uses, as recorded in a file next to the seed.
 ///
-/// Before rules version 3, two units with the same seed get the same blindings, and so do a rehearsal and the real
-/// election.
+/// Before rules version 3, two units with the same seed get the same blinding factors, and so do a rehearsal and the
+/// real election.
 fn claim_seed_for_unit(
     seed: &Path,
     (election, unit): (ElectionId, UnitId),
@@ -218,7 +218,7 @@ fn audit_after_embargo(opened: &VerifiedSource<'_>, scope: Scope, output: &Outpu
     Ok(state)
 }
 
-/// Opens a unit's own count.
+/// Builds the record body that reveals a unit's machine count for its own constituency.
 pub(super) fn open_own_count(
     path: &Path,
     scope: Scope,
@@ -240,7 +240,7 @@ pub(super) fn open_own_count(
     open_unit_count(&state, &part, &path).map_err(draft_error)
 }
 
-/// Opens the national total of a constituency's cells that are not shown individually.
+/// Builds the record body that reveals the national total of a constituency's hidden cells.
 pub(super) fn open_total(
     paths: &[PathBuf],
     side: TotalBasisName,
@@ -278,7 +278,8 @@ pub(super) fn open_total(
     Ok(body)
 }
 
-/// Adds the part files to a total. Reports every unusable or missing part at once, because each run needs an audit.
+/// Adds the units' files of secret counts to a national total. Reports every unusable or missing file at once, because
+/// each run needs an audit.
 fn add_parts(
     builder: &mut TotalBuilder<'_>,
     paths: &[PathBuf],

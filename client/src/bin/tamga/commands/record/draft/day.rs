@@ -39,7 +39,7 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
 
-/// Drafts a record of election day, together with any proofs and notice that must be signed with it.
+/// Drafts an election-day record, together with any cell proofs and protocol notice that must be signed with it.
 pub(crate) fn draft_day_record(
     family: CommandFamily,
     arguments: &DayCommonArgs,
@@ -85,15 +85,15 @@ pub(crate) fn draft_day_record(
 /// The by-products of drafting a protocol or its proofs.
 #[derive(Default)]
 struct DraftExtras {
-    /// The soft relations that the protocol breaks.
+    /// The soft (advisory) control relations that the protocol breaks.
     soft: Vec<BrokenRelation>,
-    /// The openings of the protocol's hidden cells, which still need proofs.
+    /// The counts and blinding factors of the protocol's hidden cells, which still need cell proofs.
     openings: Vec<Opening>,
     /// Proofs that are signed together with the draft.
     proofs: Vec<Draft>,
 }
 
-/// Builds an unnumbered draft for one scope and one list of signers.
+/// Builds a draft without a sequence number, for one scope and one list of signers.
 #[derive(Clone, Copy)]
 struct DayDrafter<'a> {
     opened: &'a VerifiedSource<'a>,
@@ -104,7 +104,8 @@ struct DayDrafter<'a> {
 }
 
 impl DayDrafter<'_> {
-    /// Builds the draft. `roles` are the members that a phase lists, and `key` signs a Voting seal's request to a node.
+    /// Builds the draft. `roles` are the members that a phase report lists as present. `key` signs the request that
+    /// drafting a Voting seal sends to a node.
     fn build(
         &self,
         kind: &DayRecord,
@@ -199,8 +200,8 @@ impl DayDrafter<'_> {
     }
 }
 
-/// Converts the lines of an observer's copy. An unknown line is an error, because the ledger would record it as it is,
-/// even during the embargo, and count it as a discrepancy.
+/// Converts the lines of an observer's copy of a protocol. An unknown line is an error, because the ledger would record
+/// it as it is, even during the embargo, and count it as a discrepancy.
 fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<LineValue>, Failure> {
     let exists = |code: &str| definition.forms().values().any(|form| form.lines.iter().any(|line| line.code == code));
     if let Some((code, _)) = lines.iter().find(|(code, _)| !exists(code)) {
@@ -302,7 +303,7 @@ const fn build_counters(arguments: &CountersArgs) -> Counters {
     }
 }
 
-/// Returns the body of a phase record, or `None` for any other kind of record.
+/// Returns the body of a unit's phase report, such as opening or closing, or `None` for any other kind of record.
 fn build_phase(what: &DayRecord) -> Option<StationPhase> {
     let with = |one: Phase, seals: &Vec<String>| StationPhase { seals: seals.clone(), ..phase(one) };
     Some(match what {

@@ -25,7 +25,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// Refusals caused by a single key rather than by the record as a whole.
+/// The refusal codes that are caused by a single key, rather than by the registration record as a whole.
 const GRANT_REFUSALS: [u16; 4] = [
     Refusal::ContentInvalid.number(),
     Refusal::KeyAlreadyRegistered.number(),

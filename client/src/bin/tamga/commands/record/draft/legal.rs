@@ -104,7 +104,8 @@ pub(crate) fn draft_act(
     propose_all(family, &opened, drafts, arguments, disk, output)
 }
 
-/// Numbers and writes the drafts that set aside all copies of an act, and submits them if the keys were given.
+/// Numbers and writes the drafts that cancel or suspend every recorded copy of a legal act, and submits them if the
+/// signers' keys were given.
 fn propose_all(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,

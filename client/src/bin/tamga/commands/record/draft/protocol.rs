@@ -60,7 +60,8 @@ fn lines_from_args(figures: &FiguresArgs, form: &Form) -> Result<Vec<LineValue>,
     order_lines(form, &figures.lines).map_err(draft_error)
 }
 
-/// Builds a protocol's body. Under rules version 4, it also returns the openings of the cells that need a proof.
+/// Builds a protocol's body. Under rules version 4, it also returns the counts and blinding factors of the cells that
+/// need a cell proof.
 pub(crate) fn build_protocol(
     arguments: &ProtocolArgs,
     scope: Scope,
@@ -124,7 +125,7 @@ pub(crate) fn build_protocol(
     Ok((body, openings))
 }
 
-/// Builds the body of a summary table over the given protocols or tables.
+/// Builds the body of a summary table, which adds up the given protocols or other summary tables.
 pub(super) fn build_summary_table(
     figures: &FiguresArgs,
     sources: &[RecordId],
@@ -144,7 +145,7 @@ pub(super) fn build_summary_table(
     })
 }
 
-/// Describes why a protocol fails its form, and names two lines if swapping them would fix it.
+/// Describes which checks of its form a protocol fails, and names two lines if swapping them would fix it.
 pub(crate) fn explain_broken_protocol(
     error: &AuthorError,
     form: &ProtocolForm,

@@ -9,7 +9,7 @@ use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
-/// Resolves the end of extended voting, which must be after the station's closing time by at most a week.
+/// Resolves the end of extended voting, which must be within a week after the station's closing time.
 pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
         return Err(usage_error!(

@@ -34,7 +34,7 @@ use tamga_ledger::tally::results_digest;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_words::{Language, say};
 
-/// How many seconds the draft of a Voting seal waits for the nodes' tables of admissions.
+/// How many seconds to wait for the nodes' admission tables when drafting a Voting seal.
 const ADMISSIONS_WAIT_S: u32 = 20;
 
 /// Drafts a stage's seal. Fails if the seal already exists or a prerequisite is missing.
@@ -133,7 +133,8 @@ fn build_voting_seal(
     draft.map_err(library_error)
 }
 
-/// Asks a node for the root over admitted voters. It is taken on trust: only nodes can compute it before the seal.
+/// Asks a node for the Merkle root of all admitted voters. It is taken on trust, because only nodes can compute it
+/// before the Voting seal.
 fn fetch_admitted_root(
     draft: &Draft,
     key: Option<&Key>,

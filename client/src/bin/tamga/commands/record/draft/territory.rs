@@ -12,7 +12,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::summary::{check_territorial_table, compute_territorial_table};
 use tamga_words::say;
 
-/// Drafts a territory's table from the protocols in the audited ledger. It replaces the table in force, if any.
+/// Drafts a territory's summary table from the protocols in the audited ledger. It replaces the table in force, if any.
 /// `scope` names the constituency, unless the election has only one.
 pub(super) fn draft_territory_table(
     (territory, form): (u32, Option<&str>),

@@ -21,7 +21,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// One voter in this many (0.5%) may be struck off a station's roll without confirmation.
+/// One voter in this many (0.5%) may be removed from a station's roll without the user's confirmation.
 const UNCONFIRMED_REMOVAL_RATIO: usize = 200;
 
 type RollChanges = BTreeMap<u32, RollChange>;

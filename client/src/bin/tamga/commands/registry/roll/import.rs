@@ -44,13 +44,13 @@ struct RollImportOutput {
 
 #[derive(Serialize)]
 struct TableSummary {
-    /// The number and heading of each of the two columns.
+    /// The number and heading of the column of personal numbers.
     pin_column: String,
     station_column: String,
-    /// The line numbers of the first and the last voter.
+    /// The line number of the first voter in the table.
     first_line: u64,
     last_line: u64,
-    /// The line numbers of the first few totals, which were skipped.
+    /// The line numbers of the first few rows of totals, which were skipped.
     sums: Vec<u64>,
     #[serde(flatten)]
     omitted: OmittedView,
@@ -119,7 +119,7 @@ struct RollErrorView {
     what: String,
 }
 
-/// Generates any missing tag keys. Only allowed for a rehearsal.
+/// Generates whichever of the two secret keys for voter tags are missing. Only allowed for a rehearsal.
 fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
     if !election.is_some_and(|election| election.rehearsal) {
         return Err(usage_error!(

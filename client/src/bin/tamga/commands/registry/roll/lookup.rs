@@ -51,7 +51,7 @@ struct InquiryOutput {
     /// Where and when the voter was identified, if that entry is published.
     #[serde(skip_serializing_if = "Option::is_none")]
     identified: Option<IdentificationView>,
-    /// The node that answered, and the ledger's size at that time.
+    /// The id of the node that answered.
     node: Option<u32>,
     size: Option<u64>,
 }

@@ -43,8 +43,8 @@ pub(crate) fn run(arguments: &RollCommand, disk: &Arc<dyn Disk>, output: &Output
     }
 }
 
-/// Returns the stations that may have their own voter roll: those whose voters' ballot is known. Where everybody gets
-/// the same ballot, this includes stations abroad, which can therefore keep a consular roll.
+/// Returns the stations that may have their own voter roll: those where it is known which ballot their voters get.
+/// Where everybody gets the same ballot, this includes stations abroad, which can therefore keep a consular roll.
 fn stations_with_ballot(definition: &Definition) -> BTreeSet<u32> {
     definition.stations().keys().copied().filter(|station| definition.shown_constituency(*station) != 0).collect()
 }

@@ -94,13 +94,14 @@ struct CheckOutput {
     accepted: u64,
     malformed: u64,
     skipped: u64,
-    /// Empty rows.
+    /// The number of empty rows in the table.
     empty: u64,
     /// Rows that are totals of other rows.
     sums: u64,
     broken_hard: u64,
     broken_soft_only: u64,
-    /// Malformed rows that also violate a relation. They count in `broken`, but not in the two fields above.
+    /// The number of malformed rows that also violate a control relation. They count in `broken`, but not in
+    /// `broken_hard` or `broken_soft_only`.
     malformed_and_broken: u64,
     /// The number of violating rows for each relation code. Relations that always hold are listed with zero.
     broken: BTreeMap<String, u64>,
@@ -110,7 +111,7 @@ struct CheckOutput {
     /// Warnings about figures that are possible but unlikely.
     notices: Vec<Notice>,
     unused_columns: Vec<String>,
-    /// Findings that are counted above but not listed, because of the `--list` limit.
+    /// The number of findings that are included in the counts but not listed, because of the `--list` limit.
     not_listed: u64,
 }
 
@@ -130,7 +131,7 @@ struct FindingCollector<'a> {
     broken: Vec<Vec<Broken>>,
     faults: Vec<RowFault>,
     out: FindingsFile,
-    /// The line of the last fault, until a broken relation is found in the same row.
+    /// The line of the latest malformed row. It is cleared once that row is also found to break a control relation.
     last_malformed: Option<u64>,
     malformed_and_broken: u64,
 }
@@ -140,7 +141,7 @@ enum FindingsFile {
     Nowhere,
     /// Machine-readable CSV, written as findings arrive.
     Plain(Box<csv::Writer<BufWriter<StagedFile>>>),
-    /// A workbook in the user's language.
+    /// A spreadsheet of the findings, in the user's language.
     Sheet(Table, Language),
 }
 

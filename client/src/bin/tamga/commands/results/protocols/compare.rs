@@ -34,15 +34,15 @@ const UNITS_SHOWN_MAX: usize = 20;
 #[derive(Serialize)]
 struct ComparisonOutput {
     checkpoint: CheckpointView,
-    /// The number of copies that were compared with a protocol.
+    /// The number of observers' copies that were compared with a protocol in the ledger.
     compared: usize,
     /// The number of compared copies that included votes. For the others, only the form's lines were compared.
     with_votes: usize,
     /// Illegible figures, each with its row. They were not compared.
     illegible: Vec<(u64, RowFault)>,
-    /// The copies that differ, largest vote difference first.
+    /// The observers' copies that differ from the ledger, largest vote difference first.
     differing: Vec<DifferingCopy>,
-    /// Copies of units whose protocol is not in the ledger.
+    /// The observers' copies for units whose protocol is not in the ledger.
     without_protocol: Vec<String>,
     #[serde(flatten)]
     left_out: SkippedRows,
@@ -57,7 +57,7 @@ struct DifferingCopy {
     /// The protocol's leaf in the ledger.
     leaf: u64,
     figures: Vec<FigureDifference>,
-    /// Another protocol of the unit that matches the copy: either a superseded one or the machine count.
+    /// Another protocol of the unit that matches the observer's copy: either a superseded one or the machine count.
     #[serde(skip_serializing_if = "Option::is_none")]
     same_as: Option<MatchingProtocol>,
 }
@@ -87,7 +87,8 @@ impl DifferingCopy {
 }
 
 impl MatchingProtocol {
-    /// Describes the matching protocol. Whether the change was justified is left to the reader.
+    /// Describes the unit's other protocol that matches an observer's copy. The text does not judge whether the
+    /// difference is justified.
     fn in_words(self, language: Language) -> String {
         let leaf = self.leaf;
         match self.basis {
@@ -158,7 +159,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
     done
 }
 
-/// Compares a copy with the protocol in force. Returns `None` if the unit has no protocol.
+/// Compares an observer's copy with the protocol in force. Returns `None` if the unit has no protocol.
 fn compare_copy(copy: &TypedProtocol, form: &Form, state: &State) -> Option<DifferingCopy> {
     let protocol = state.unit(copy.unit)?.protocol(Basis::Hand)?;
     let home = home_constituency(copy.unit, state);
@@ -174,7 +175,8 @@ fn home_constituency(unit: UnitId, state: &State) -> u32 {
     state.definition().station(unit.station).map_or(0, |station| station.constituency)
 }
 
-/// Returns the figures in which a copy differs from a protocol's lines, counts and home-constituency ballots.
+/// Returns the figures in which an observer's copy differs from a protocol's lines, counts and home-constituency
+/// ballots.
 ///
 /// When there are few ballots, the ledger shows only their number. In that case the copy's total is compared instead,
 /// and lines that show how ballots were filled in are skipped.
@@ -212,7 +214,8 @@ fn differing_figures(
     figures
 }
 
-/// Sets `same_as` if the entry is another protocol of a differing unit and matches all the figures of its copy.
+/// Sets `same_as` if the entry is another protocol of a unit whose observer's copy differs, and it matches all the
+/// figures of that copy.
 fn find_matching_protocol(
     differing: &mut [DifferingCopy],
     copies: &[TypedProtocol],

@@ -158,7 +158,8 @@ fn unit_file(folder: &Path, unit: UnitId, extension: &str) -> PathBuf {
     folder.join(format!("{}-{}.{extension}", unit.station, unit.unit))
 }
 
-/// Finds each unit's scan: `12-1.pdf`, or `12.pdf` for a station's first unit. Reports all missing scans together.
+/// Finds each unit's scanned protocol: `12-1.pdf`, or `12.pdf` for a station's first unit. Reports all missing scans
+/// together.
 fn find_scans(
     protocols: &[TypedProtocol],
     folder: &Path,
@@ -183,7 +184,8 @@ fn find_scans(
     Ok(if missing.list.is_empty() { Ok(found) } else { Err(ImportError::Rows(missing)) })
 }
 
-/// Builds one row's protocol, and returns it with the openings that need a proof.
+/// Builds the protocol for one row of the table. Also returns the counts and blinding factors of the cells that need a
+/// cell proof.
 fn transcribe(
     one: &TypedProtocol,
     scan: &Path,

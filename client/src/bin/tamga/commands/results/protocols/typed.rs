@@ -33,7 +33,7 @@ impl SkippedRows {
         Self { blank: typed.blank.clone(), sums: typed.totals.clone(), omitted }
     }
 
-    /// Returns one line for each kind of omission.
+    /// Returns one line of text for each kind of skipped row or column.
     pub(super) fn text(&self, language: Language) -> String {
         let mut text = String::new();
         let listed = |rows: &[u64]| rows.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");

@@ -77,7 +77,7 @@ impl ConstituencySection<'_> {
         lines
     }
 
-    /// Sorts the candidates' lines by votes, and draws the 50 % line below those who have more than half.
+    /// Sorts the candidates' lines by votes, and draws the 50 % line below those who have more than half of the votes.
     fn rank_around_half(&self, mut lines: Vec<String>) -> Vec<String> {
         let others = lines.split_off(self.known.candidates.len().min(lines.len()));
         let mut ranked: Vec<(u64, String)> = self.row.valid().into_iter().zip(lines).collect();
@@ -91,7 +91,8 @@ impl ConstituencySection<'_> {
         lines
     }
 
-    /// Formats the result under rules versions 1 to 3, followed by the advisory result.
+    /// Formats the result under rules versions 1 to 3, followed by the certain result, which is only advisory under
+    /// those versions.
     fn tally_lines(&self) -> Vec<String> {
         let Self { definition, known, row, view, certain, language } = *self;
         let (shares, base) = shares_with_base(row, view, definition, language);
@@ -229,8 +230,8 @@ fn format_closest_margin(view: &ConstituencyView, language: Language) -> String 
     )
 }
 
-/// Returns the shares to print, and a sentence that names their base. Where a majority is needed, these are the shares
-/// that decide: a candidate can have more than half of the valid votes and still miss the majority.
+/// Returns the vote shares to print, and a sentence that names their denominator. Where a majority is needed, these are
+/// the shares that decide the seat: a candidate can have more than half of the valid votes and still miss the majority.
 fn shares_with_base(
     row: &ConstituencyResult,
     view: &ConstituencyView,
@@ -248,7 +249,7 @@ fn shares_with_base(
     (view.shares.clone(), base)
 }
 
-/// Formats one share. Returns an empty string if there is none.
+/// Formats the vote share of one ballot position. Returns an empty string if there is none.
 pub(super) fn format_share(shares: &Shares, place: usize, language: Language) -> String {
     let Shares::Shown { hundredths } = shares else { return String::new() };
     hundredths.get(place).map_or_else(String::new, |share| language.share(*share))

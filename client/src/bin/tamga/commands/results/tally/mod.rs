@@ -38,18 +38,19 @@ struct ResultsOutput {
     results: ResultsView,
     /// The outcome that outstanding ballots cannot change. It is official from rules version 4, and advisory before.
     certain: CertainView,
-    /// The shares that decide each seat. Empty unless the election requires a majority.
+    /// The vote shares that decide each seat. Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     deciding_shares: Vec<DecidingShares>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     surviving_copies: Vec<SurvivingCopy>,
 }
 
-/// The shares that decide a seat that needs a majority.
+/// The vote shares that decide a seat for which a majority is required.
 #[derive(Serialize)]
 struct DecidingShares {
     constituency: u32,
-    /// The base of the shares: all ballots counted by hand, or from rules version 4 the base that the definition sets.
+    /// The denominator of the vote shares: all ballots counted by hand or, from rules version 4, the total that the
+    /// definition specifies.
     took_part: u64,
     shares: Shares,
 }
