@@ -25,23 +25,25 @@ pub enum Moment {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BalanceCheck {
-    /// Compares ballots printed minus spoiled (`reported`) with voters identified minus those who got no ballot
-    /// (`due`).
+    /// Compares ballots printed minus spoiled (the reported figure) with voters identified minus those who got no
+    /// ballot (the expected figure).
     Ballots,
-    /// Compares identification slips kept (`reported`) with voters identified (`due`). One slip may be missing for each
-    /// voter who got no ballot.
+    /// Compares identification slips kept (the reported figure) with voters identified (the expected figure). One slip
+    /// may be missing for each voter who got no ballot.
     Slips,
-    /// Checks that ballots scanned (`reported`) do not exceed voters identified minus those who got no ballot (`due`).
+    /// Checks that ballots scanned (the reported figure) do not exceed voters identified minus those who got no ballot
+    /// (the expected figure).
     Papers,
-    /// Compares voters identified for the station's own constituency (`reported`) with those that the ledger admitted
-    /// (`due`).
+    /// Compares the reported number of voters identified for the station's own constituency with the number that the
+    /// ledger admitted (`due`).
     IdentifiedLocal,
-    /// Compares voters identified for another constituency (`reported`) with those that the ledger admitted (`due`).
+    /// Compares the reported number of voters identified for other constituencies with the number that the ledger
+    /// admitted (`due`).
     IdentifiedRemote,
-    /// Compares ballots scanned (`reported`) with the ballots in the unit's ballot batches (`due`).
+    /// Compares the reported number of ballots scanned with the number in the unit's ballot batch records (`due`).
     Scanned,
-    /// Checks that no counter decreased. `reported` is the sum of those that did, and `due` is their sum in the
-    /// previous report.
+    /// Checks that none of the unit's counters decreased. In a discrepancy, `reported` is the sum of the counters that
+    /// did, and `due` is their sum in the previous report.
     Fell,
 }
 
@@ -65,7 +67,7 @@ pub struct Discrepancy {
     pub term: BalanceCheck,
     /// The figure that the station reported.
     pub reported: u64,
-    /// The expected figure, as defined by `term`.
+    /// The figure that the failed check expected instead of the reported one.
     pub due: u64,
 }
 
@@ -109,7 +111,8 @@ pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> V
 }
 
 impl UnitState {
-    /// Returns the discrepancies between the unit's latest balance or final report and the current ledger state.
+    /// Returns the discrepancies between the ledger's current figures and the counters in the unit's latest interim or
+    /// final report.
     #[must_use]
     pub fn reported_discrepancies(&self) -> Vec<Discrepancy> {
         let moment = if self.closing.is_some() { Moment::Close } else { Moment::Running };
@@ -147,8 +150,8 @@ impl State {
         self.collisions().iter().filter(elsewhere)
     }
 
-    /// Returns the leaves of the collisions that explain why a unit's reports or batches have this flag. The result is
-    /// empty if collisions do not fully explain it.
+    /// Returns the leaves of the duplicate identifications that explain why a unit's reports or ballot batches have
+    /// this flag. The result is empty if duplicates do not fully explain the flag.
     #[must_use]
     pub fn flag_explained_by_collisions(&self, id: UnitId, code: FlagCode) -> Vec<u64> {
         let Some(unit) = self.unit(id) else { return Vec::new() };
@@ -171,7 +174,7 @@ impl State {
 }
 
 impl Counters {
-    /// Returns all eight counters in the order of the wire format.
+    /// Returns the eight counters that a unit reports, in the order of the wire format.
     #[must_use]
     pub const fn each(&self) -> [u32; 8] {
         let Self {
@@ -188,7 +191,8 @@ impl Counters {
     }
 }
 
-/// Maximum number of collisions stored, since each takes space in every node's state. Further ones are only counted.
+/// Maximum number of collisions (voters identified twice) that are stored, since each takes space in every node's
+/// state. Further ones are only counted.
 const COLLISIONS_MAX: usize = 65_536;
 
 /// A voter who was identified twice.
@@ -201,7 +205,7 @@ pub struct Collision {
     /// The unit that made the second identification.
     #[n(1)]
     pub unit: UnitId,
-    /// Whether the voter got another constituency's ballot at the second unit.
+    /// Whether the voter was given another constituency's ballot at the unit that identified them the second time.
     #[n(2)]
     pub remote: bool,
     /// Leaf of the first identification, which admitted the voter.
@@ -214,13 +218,14 @@ pub struct Collision {
 }
 
 impl State {
-    /// Returns the collisions in the order they were recorded.
+    /// Returns the collisions (voters identified twice) in the order in which they were recorded.
     #[must_use]
     pub fn collisions(&self) -> &[Collision] {
         &self.collisions
     }
 
-    /// Returns the collisions in which this unit made either the first or the second identification.
+    /// Returns the collisions (voters identified twice) in which this unit made either the first or the second
+    /// identification.
     pub fn collisions_of(&self, unit: UnitId) -> impl Iterator<Item = &Collision> {
         self.collisions.iter().filter(move |one| one.unit == unit || one.first_unit == Some(unit))
     }

@@ -18,17 +18,17 @@ pub const BATCH_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX + crate::submission::SUB
 /// Maximum number of submissions in a batch.
 pub const BATCH_ITEMS_MAX: usize = 4_096;
 
-/// The contents of a batch, without its signature.
+/// A batch of submissions that the leader proposes to the cluster, without its signature.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Batch {
     /// Format version; always 1.
     #[n(0)]
     pub version: u64,
-    /// The election.
+    /// The id of the election.
     #[n(1)]
     pub election: ElectionId,
-    /// Cluster epoch (docs/design/nodes.md).
+    /// The cluster epoch, which increases each time the cluster is recovered (docs/design/nodes.md).
     #[n(2)]
     pub epoch: u32,
     /// The Raft term in which the proposer was leader.
@@ -37,13 +37,14 @@ pub struct Batch {
     /// The batch's sequence number within the term, starting at 1.
     #[n(4)]
     pub number: u64,
-    /// The proposer's clock, in milliseconds (UTC).
+    /// The time at which the batch was proposed, by the proposing node's clock, in milliseconds (UTC).
     #[n(5)]
     pub time_ms: u64,
-    /// Node id of the proposer.
+    /// The id of the node that proposed the batch.
     #[n(6)]
     pub proposer: u32,
-    /// 1 to cut a checkpoint after the items, otherwise 0. The leader sets this when no more submissions arrive.
+    /// 1 if a checkpoint is to be created after this batch, otherwise 0. The leader sets this when submissions stop
+    /// arriving.
     #[n(7)]
     pub cut: u8,
     /// Submissions, in order.
@@ -136,7 +137,8 @@ impl SignedBatch {
         Ok(Self { batch, bytes: bytes.to_vec() })
     }
 
-    /// Checks that the proposer is a member. `nodes` must be the node registry as of the start of the batch.
+    /// Checks that the proposer is a member of the cluster. `nodes` must be the node registry as of the start of the
+    /// batch.
     ///
     /// # Errors
     /// Returns [`BatchError::UnknownProposer`] or [`BatchError::RemovedProposer`] if it is not. The batch is then void
@@ -186,7 +188,7 @@ pub enum BatchError {
     /// The encoding is not canonical.
     #[error("the batch is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The version is unknown, `cut` is neither 0 nor 1, or there are too many items.
+    /// The batch's version is unknown, its `cut` field is neither 0 nor 1, or it has too many submissions.
     #[error("the batch has an unknown version or too many items")]
     Content,
     /// The batch belongs to another election.
@@ -198,9 +200,9 @@ pub enum BatchError {
     /// The proposer had already been removed from the cluster.
     #[error("node {node} was removed by leaf {leaf}; what it proposes after that is void")]
     RemovedProposer {
-        /// The proposer.
+        /// The id of the removed node that proposed the batch.
         node: u32,
-        /// The leaf of the decision that removed it.
+        /// The leaf index of the decision that removed the proposing node.
         leaf: u64,
     },
     /// The proposer's signature is invalid.

@@ -39,7 +39,7 @@ use std::iter::once;
 pub enum RandomnessSource {
     /// Derived only from the data being verified, so every verifier always gets the same values.
     Public,
-    /// Also derived from random bytes that only this process knows.
+    /// Derived from the data being verified and from random bytes that only this process knows.
     Secret([u8; 32]),
 }
 
@@ -70,7 +70,7 @@ impl RandomnessSource {
         }
     }
 
-    /// Returns the minimum group size. Smaller groups are faster to verify individually.
+    /// Returns the minimum number of signatures worth verifying as a batch. Fewer are faster to verify individually.
     pub(crate) const fn group_min(&self) -> usize {
         2 * self.choices()
     }
@@ -86,14 +86,14 @@ pub(crate) struct BatchVerifier {
     key_points: Vec<EdwardsPoint>,
     /// The key points that are not yet known to have prime order.
     unproven: Vec<EdwardsPoint>,
-    /// A running hash of all claims, from which the randomness is derived.
+    /// A running hash of all signatures added so far, from which the verifier's randomness is derived.
     hasher: Hasher,
 }
 
 /// A signature waiting to be verified.
 #[derive(Debug)]
 struct PendingSignature {
-    /// Index of A in `key_points`.
+    /// The index of the signer's public key in `key_points`.
     key: usize,
     r: CompressedEdwardsY,
     s: Scalar,
@@ -169,7 +169,8 @@ impl BatchVerifier {
     }
 }
 
-/// Tests whether the order of every point divides ℓ. If one does not, at least half of all subsets reveal it.
+/// Tests whether the order of every point divides the prime group order ℓ, by checking the sums of random subsets. If
+/// any point has a different order, at least half of all subsets reveal it.
 fn have_prime_order<'p>(
     points: impl Iterator<Item = &'p EdwardsPoint>,
     choices: usize,
@@ -189,7 +190,8 @@ fn have_prime_order<'p>(
     })
 }
 
-/// Computes up to eight subset sums. A point belongs to subset n if bit n of its pattern is set.
+/// Computes the sums of up to eight subsets of `points`. A point belongs to subset n if bit n of its byte in `patterns`
+/// is set.
 fn chosen_sums(points: &[&EdwardsPoint], patterns: &[u8], choices: usize) -> Vec<EdwardsPoint> {
     let add = |sum: &mut Option<EdwardsPoint>, point: &EdwardsPoint| *sum = Some(sum.map_or(*point, |sum| sum + point));
     // Points with the same pattern belong to the same subsets, so sum them only once.

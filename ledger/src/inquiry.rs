@@ -44,7 +44,7 @@ pub struct VoterPresence {
     /// The unit where the voter is present.
     #[n(0)]
     pub unit: UnitId,
-    /// How the voter was identified.
+    /// How the voter was identified, using the same codes as an identification record.
     #[n(1)]
     pub method: u8,
     /// The registry's attestation. An inquiry does not consume it.
@@ -52,23 +52,23 @@ pub struct VoterPresence {
     pub attestation: Attestation,
 }
 
-/// A request for one voter's admission status.
+/// A request that asks a node whether one voter has already been admitted.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Inquiry {
     /// Format version; always 1.
     #[n(0)]
     pub version: u64,
-    /// The election.
+    /// The id of the election.
     #[n(1)]
     pub election: ElectionId,
-    /// The node that is asked. Other nodes refuse the inquiry.
+    /// The id of the node that the inquiry is addressed to. Other nodes refuse it.
     #[n(2)]
     pub node: u32,
     /// The sender's key.
     #[n(3)]
     pub key: KeyId,
-    /// The sender's clock, in milliseconds (UTC).
+    /// The time of the inquiry by the sender's clock, in milliseconds (UTC).
     #[n(4)]
     pub at_ms: u64,
     /// Makes each inquiry, and therefore each answer, unique.
@@ -93,7 +93,7 @@ pub enum InquiryError {
     /// The encoding is not canonical.
     #[error("the inquiry is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The version is unknown, or `standing` has more than one element.
+    /// The inquiry's format version is unknown, or it has more than one proof of the voter's presence.
     #[error("the inquiry has an unknown version, or content that cannot be")]
     Content,
     /// The inquiry is addressed to another election or node.
@@ -104,7 +104,7 @@ pub enum InquiryError {
         "the inquiry's time is {off_ms} ms away from this node's clock; {INQUIRY_VALIDITY_MS} are allowed: check the clock and ask anew"
     )]
     Stale {
-        /// The difference from the node's clock, in milliseconds.
+        /// The difference between the inquiry's timestamp and the node's clock, in milliseconds.
         off_ms: u64,
     },
     /// The key is not authorised to make inquiries.
@@ -182,7 +182,7 @@ impl Inquiry {
             && registry.is_some_and(|key| sign::verify(&key.key, Domain::Attestation, &message, signature))
     }
 
-    /// Computes the answer from the judging state. The caller must bring `state` up to date first.
+    /// Computes the answer to this inquiry from the ledger's state. The caller must bring `state` up to date first.
     #[must_use]
     pub fn answer(&self, sent: &[u8], state: &State, now_ms: u64) -> Answer {
         let leaf: RollLeaf = self.tag.roll_leaf();
@@ -203,13 +203,13 @@ impl Inquiry {
 /// A node's answer about one voter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
-    /// The election.
+    /// The id of the election.
     pub election: ElectionId,
     /// The node that answers.
     pub node: u32,
     /// BLAKE3 digest of the inquiry as it was sent.
     pub inquiry: Digest,
-    /// The node's clock, in milliseconds (UTC).
+    /// The time of the answer by the node's clock, in milliseconds (UTC).
     pub at_ms: u64,
     /// The ledger size at the time of the answer. It includes everything committed before the inquiry was made.
     pub size: TreeSize,

@@ -27,13 +27,13 @@ pub use tamga_proof::genesis::{GenesisError, NodeRegistration, RULES_VERSION, ch
 /// A pending checkpoint: a point in the log at which all nodes create the same checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CandidateHead {
-    /// The tree size and roots at that point.
+    /// The tree size and roots of the pending checkpoint.
     pub head: TreeHead,
-    /// The sequenced time of the last leaf that it covers, in ms.
+    /// The time of the last entry that the pending checkpoint covers, in milliseconds.
     pub time_ms: u64,
 }
 
-/// The outcome of integrating a record.
+/// The outcome of judging a record and trying to append it to the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IntegrationOutcome {
     /// The record was appended as a new leaf.
@@ -65,8 +65,8 @@ pub struct NewLeaf {
 }
 
 impl State {
-    /// Returns a pending checkpoint if a multiple of the checkpoint interval lies between the last leaf and `time_ms`.
-    /// Call this with the batch's time before the first record of each batch.
+    /// Returns a pending checkpoint if a multiple of the checkpoint interval lies between the last leaf's time and
+    /// `time_ms`. Call this with the batch's time before the first record of each batch.
     pub fn advance_time(&mut self, time_ms: u64) -> Option<CandidateHead> {
         if self.crosses_interval(time_ms) { self.checkpoint_candidate() } else { None }
     }
@@ -76,7 +76,8 @@ impl State {
         self.sequenced_ms(time_ms) / interval_ms > self.time_ms / interval_ms
     }
 
-    /// Remembers the tree head before a leaf whose time crosses a checkpoint interval. A seal may refer to these heads.
+    /// Remembers the tree head before a leaf whose time crosses a checkpoint interval. A stage seal may refer to these
+    /// heads.
     ///
     /// This depends only on leaf times. A replay from entries must judge seals identically, and it cannot see
     /// checkpoints made while idle or batches that produced no leaf.
@@ -127,7 +128,8 @@ impl State {
         Ok(self.review(time_ms, &parse_unsigned(record, &self.election_id(), self)?))
     }
 
-    /// Returns the field at fault if this unsigned record would now be rejected with [`Refusal::ContentInvalid`].
+    /// Returns the name of the invalid field if this unsigned record would now be rejected with
+    /// [`Refusal::ContentInvalid`].
     #[must_use]
     pub fn invalid_field(&self, time_ms: u64, record: &[u8]) -> Option<&'static str> {
         let draft = parse_unsigned(record, &self.election_id(), self).ok()?;
@@ -158,7 +160,8 @@ impl State {
         self.append(entry.time_ms, authentic, Some(&entry.verdict), Some(bytes))
     }
 
-    /// Appends an entry whose record is hidden (a stub) or unreadable. The trees still need its bytes.
+    /// Appends an entry whose record is hidden (a stub) or unreadable. Its bytes must still be hashed into the Merkle
+    /// trees.
     pub fn replay_unread(&mut self, entry: Option<&Entry>, bytes: &[u8]) {
         if let Some(entry) = entry {
             self.advance_time(entry.time_ms);
@@ -239,8 +242,8 @@ impl State {
         }
     }
 
-    /// Returns whether the stated refusal depends on who was admitted, which an auditor without the confidential bodies
-    /// cannot know. Computing "accepted" in that case would accuse an honest ledger.
+    /// Returns whether the refusal stated in an entry depends on which voters were admitted, which an auditor without
+    /// the confidential bodies cannot know. Computing "accepted" in that case would accuse an honest ledger.
     fn is_about_unseen(&self, content: &Content, stated: &Verdict, decision: &Decision) -> bool {
         let possible = match (content, stated) {
             (Content::Seal(seal), Verdict::Refused(Refusal::SealRootMismatch)) => {
@@ -269,7 +272,7 @@ impl State {
         Ok((flags, effect))
     }
 
-    /// Updates the counters and sequence numbers, which every leaf does whatever its verdict.
+    /// Updates the state's counters and used sequence numbers. This happens for every leaf, whatever its verdict.
     fn count(&mut self, authentic: &Authentic, verdict: &Verdict) {
         let record = authentic.record();
         let counted = self.counts.by_kind.entry(authentic.content().kind()).or_default();

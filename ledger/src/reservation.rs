@@ -16,7 +16,7 @@ use crate::sign::{Domain, SignedMessage, Signer, SignerError};
 use crate::state::State;
 use minicbor::{Decode, Encode};
 
-/// The signed part of a reservation request.
+/// The signed part of a request to reserve sequence numbers for draft records.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 struct Message {
@@ -34,7 +34,8 @@ struct Message {
     numbers: u32,
 }
 
-/// Signs a request for `numbers` sequence numbers, the first of which is for `record`. `now_ms` is the caller's clock.
+/// Signs a request to reserve `numbers` sequence numbers, the first of which is for `record`. `now_ms` is the caller's
+/// clock.
 ///
 /// # Errors
 /// Returns [`SignerError`] if the signing device fails. An in-memory key never fails.
@@ -46,8 +47,9 @@ pub fn sign(record: &Record, numbers: u32, now_ms: u64, signer: &dyn Signer) -> 
     SignedMessage::seal_with(signer, Domain::Reservation, message)
 }
 
-/// Returns whether `bytes` is a valid request for `record` and `numbers`. Its timestamp must be within a minute of
-/// `now_ms`, and it must be signed with a currently valid key of one of the record's signers.
+/// Returns whether `bytes` is a valid request to reserve `numbers` sequence numbers, starting with `record`. Its
+/// timestamp must be within a minute of `now_ms`, and it must be signed with a currently valid key of one of the
+/// record's signers.
 #[must_use]
 pub fn verify(bytes: &[u8], record: &Record, numbers: u32, state: &State, now_ms: u64) -> bool {
     let Ok(signed) = codec::decode::<SignedMessage>(bytes, INQUIRY_BYTES_MAX) else { return false };

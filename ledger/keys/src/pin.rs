@@ -15,7 +15,8 @@ use crate::passphrase::Passphrase;
 use crate::pbes2;
 use crate::purpose::Purpose;
 
-/// Stores `pin` in the key file of `purpose`, encrypted with the passphrase. Returns false if the file names no device.
+/// Stores `pin` in the key file of `purpose`, encrypted with the passphrase. Returns `false` if the key is not held in
+/// a hardware device.
 ///
 /// # Errors
 /// [`KeyFileError::Device`] if the device does not accept the PIN; the file is then unchanged.

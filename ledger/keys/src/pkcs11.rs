@@ -32,7 +32,7 @@ pub struct DeviceKey {
     uri: TokenUri,
     pin: Passphrase,
     public: PublicKey,
-    /// `None` after a failure. The next signature reopens the session.
+    /// The session with the device, or `None` after a failure. The next signature then reopens the session.
     session: Mutex<Option<KeySession>>,
 }
 
@@ -181,8 +181,8 @@ pub fn make_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey, Si
     read_public_key(&session, public)
 }
 
-/// Returns the public key of a pair that is already in the device, such as one created with the vendor's tool. A test
-/// signature confirms that the private key matches.
+/// Returns the public key of a key pair that is already in the device, such as one created with the vendor's tool. A
+/// test signature confirms that the private key matches.
 ///
 /// # Errors
 /// [`SignerError`] if the device fails, or does not have exactly one matching pair.
@@ -207,7 +207,8 @@ pub fn existing_device_key(uri: &TokenUri, pin: &Passphrase) -> Result<PublicKey
     Ok(key)
 }
 
-/// Calls `make` with each encoding of the curve until the device accepts one. Other errors are returned at once.
+/// Calls `make` with each encoding of the Ed25519 curve until the device accepts one. Other errors are returned at
+/// once.
 fn try_curve_encodings<T>(mut make: impl FnMut(&[u8]) -> Result<T, Error>) -> Result<T, Error> {
     let [first, second] = CURVE_FORMS;
     match make(first) {

@@ -5,11 +5,11 @@
 pub enum Purpose {
     /// Cosigns checkpoints.
     Cosigner,
-    /// Signs published checkpoints as the log.
+    /// Signs published checkpoints on behalf of the log itself, rather than as a cosigner.
     Log,
     /// Signs promises and refusals.
     Promise,
-    /// Signs batches.
+    /// Signs the batches of submissions that a node proposes to the cluster.
     Batch,
     /// Signs an organisation's records.
     Record,
@@ -21,7 +21,7 @@ impl Purpose {
     /// All purposes.
     pub const ALL: [Self; 6] = [Self::Cosigner, Self::Log, Self::Promise, Self::Batch, Self::Record, Self::Standby];
 
-    /// Returns the name used in a key file and in its file name.
+    /// Returns the purpose's name, which appears in the key file and in its file name.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -14,7 +14,7 @@ use crate::file::{read_text, write_new};
 use crate::passphrase::{Passphrase, Passphrases};
 use crate::pbes2;
 
-/// The name of the file in a holder's folder.
+/// The name of the file that stores a holder's key for decrypting shares.
 pub const SHARE_KEY_FILE: &str = "share.key";
 
 const CLEAR: &str = "tamga-key/v1 share ";

@@ -20,7 +20,7 @@ pub struct UriError(&'static str);
 /// The location of a key on a device.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TokenUri {
-    /// Label of the token.
+    /// The label of the PKCS #11 token that holds the key.
     pub token: String,
     /// Label of the key pair.
     pub object: String,

@@ -46,7 +46,7 @@ pub enum Message {
 }
 
 impl Message {
-    /// Returns the code, or `None` for plain text.
+    /// Returns the message's stable error code, or `None` for plain text.
     #[must_use]
     pub const fn code(&self) -> Option<&'static str> {
         match self {

@@ -13,7 +13,7 @@ pub const BISHKEK_OFFSET_MS: u64 = BISHKEK_OFFSET_MINUTES as u64 * 60_000;
 /// After the year 9999, the date is a plain number of milliseconds, as in [`iso_utc`], and the time of day is empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BishkekTime {
-    /// The local time as [`iso_utc`] formats it. Its final `Z` is wrong here, and is never returned.
+    /// The local time as [`iso_utc`] formats it. The trailing `Z` would wrongly mean UTC, so no method returns it.
     iso: String,
 }
 

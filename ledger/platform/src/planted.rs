@@ -6,20 +6,21 @@
 #[cfg(feature = "planted-bugs")]
 static CHOSEN: std::sync::RwLock<Option<String>> = std::sync::RwLock::new(None);
 
-/// Enables one planted bug for this process, or none if `name` is `None`.
+/// Enables one planted bug (a deliberate bug that a simulation must find) for this process, or none if `name` is
+/// `None`.
 #[cfg(feature = "planted-bugs")]
 pub fn choose(name: Option<&str>) {
     *CHOSEN.write().unwrap_or_else(std::sync::PoisonError::into_inner) = name.map(str::to_owned);
 }
 
-/// Returns whether the planted bug `name` is enabled.
+/// Returns whether the deliberately planted bug `name` is enabled.
 #[cfg(feature = "planted-bugs")]
 #[must_use]
 pub fn is(name: &str) -> bool {
     CHOSEN.read().unwrap_or_else(std::sync::PoisonError::into_inner).as_deref() == Some(name)
 }
 
-/// Returns whether the planted bug `name` is enabled, which it never is in this build.
+/// Returns whether the deliberately planted bug `name` is enabled. Always `false` without the `planted-bugs` feature.
 #[cfg(not(feature = "planted-bugs"))]
 #[must_use]
 pub const fn is(_name: &str) -> bool {

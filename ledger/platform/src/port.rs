@@ -13,7 +13,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 pub struct ReservedPort {
     address: SocketAddr,
     /// Both ends of a connection to the port, which keeps it in use. Keeping a listener instead would block the server
-    /// too.
+    /// that the port is reserved for.
     _connection: [TcpStream; 2],
 }
 

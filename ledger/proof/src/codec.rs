@@ -27,7 +27,7 @@ pub enum CodecError {
     /// There is trailing data after the outermost item.
     #[error("bytes follow the item, from offset {0}")]
     Trailing(usize),
-    /// A CBOR type outside the subset.
+    /// The item has a CBOR type other than unsigned integer, byte string, text or array.
     #[error(
         "the item at offset {0} is of a CBOR type that is not allowed (only unsigned integers, byte strings, text, arrays)"
     )]
@@ -50,9 +50,9 @@ pub enum CodecError {
     /// The input exceeds the size limit for this structure.
     #[error("{actual} bytes, more than the {max} allowed")]
     TooLong {
-        /// Bytes received.
+        /// The input's length, in bytes.
         actual: usize,
-        /// Bytes allowed.
+        /// The size limit, in bytes.
         max: usize,
     },
 }

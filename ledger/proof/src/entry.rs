@@ -12,7 +12,8 @@ use minicbor::{Decode, Encode};
 pub const ENTRY_VERSION: u64 = 1;
 /// Maximum size of an entry, set by the `u16` length prefix in a C2SP entry bundle.
 pub const ENTRY_BYTES_MAX: usize = 65_535;
-/// Maximum number of flags on a verdict: a form has at most 32 relations, and no rule adds more than 16 other flags.
+/// Maximum number of flags on a verdict. A protocol can break at most 32 control relations, and no rule adds more than
+/// 16 other flags.
 pub const FLAGS_MAX: usize = 48;
 
 /// The wire format of a leaf.
@@ -36,10 +37,11 @@ struct EntryBytes {
     payload: Vec<u8>,
 }
 
-/// A record with its verdict and sequenced time.
+/// A record with its verdict and the time that the ledger assigned to it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The sequenced time in Unix milliseconds. It never decreases from one leaf to the next.
+    /// The time that the ledger assigned to the entry (its sequenced time), in Unix milliseconds. It never decreases
+    /// from one leaf to the next.
     pub time_ms: u64,
     /// The outcome of judging the record.
     pub verdict: Verdict,
@@ -60,10 +62,10 @@ pub enum Payload {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Stub {
-    /// The record's id.
+    /// The id of the refused record.
     #[n(0)]
     pub id: RecordId,
-    /// The number of the record's kind.
+    /// The record's kind, as a number.
     #[n(1)]
     pub kind: u16,
     /// The keys that signed the record.
@@ -141,7 +143,7 @@ pub enum EntryError {
     /// The verdict number, code and flags do not form a valid verdict.
     #[error("the verdict, its code and its flags do not fit together, or a code is not known here")]
     Verdict,
-    /// The payload form is unknown, or is not allowed with this verdict.
+    /// The payload type (full record or stub) is unknown, or is not allowed with the entry's verdict.
     #[error("form {0} does not exist or is not allowed with this verdict (a stub is always refused)")]
     Form(u8),
 }

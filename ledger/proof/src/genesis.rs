@@ -26,8 +26,8 @@ pub struct Election {
     /// Name of the election.
     #[n(1)]
     pub title: Title,
-    /// The start of the checkpoint origin, which continues with a slash and 16 hexadecimal digits of the election id.
-    /// The prefix starts with `rehearsal.` if and only if this is a rehearsal.
+    /// The prefix of the log's name in checkpoints (the origin). A slash and 16 hexadecimal digits of the election id
+    /// follow it. The prefix starts with `rehearsal.` if and only if this is a rehearsal.
     #[n(2)]
     pub origin_prefix: String,
     /// The legal act that calls the election.
@@ -45,16 +45,16 @@ pub struct Election {
     /// The trust policy, as C2SP tlog-policy text without `log` lines.
     #[n(7)]
     pub trust_policy: String,
-    /// The initial cluster epoch.
+    /// The initial cluster epoch, a number that increases each time the cluster is recovered.
     #[n(8)]
     pub cluster_epoch: u32,
-    /// Per-candidate counts must not appear in the clear before this sequenced time, in Unix milliseconds.
+    /// The end of the embargo, in Unix milliseconds. Entries dated earlier must not reveal per-candidate counts.
     #[n(9)]
     pub embargo_ms: u64,
     /// Times at which turnout is announced.
     #[n(10)]
     pub official_hours: Vec<OfficialHour>,
-    /// A checkpoint is cut whenever sequenced time crosses a multiple of this many milliseconds.
+    /// A checkpoint is created whenever the ledger's time crosses a multiple of this many milliseconds.
     #[n(11)]
     pub checkpoint_interval_ms: u64,
     /// The minimum number of ballots for which a distribution of votes may be shown.
@@ -66,7 +66,7 @@ pub struct Election {
     /// The number of a unit's members who must sign a protocol or a phase change.
     #[n(14)]
     pub member_quorum: u32,
-    /// The maximum number of identifications in one declared offline phase.
+    /// The maximum number of voters that a unit may identify during one declared offline period.
     #[n(15)]
     pub offline_identifications_max: u32,
     /// How many months confidential bodies are retained after the results seal.
@@ -112,7 +112,7 @@ pub struct OfficialHour {
     /// The display label, for example `10:00`.
     #[n(0)]
     pub label: String,
-    /// The time, in Unix milliseconds.
+    /// The time of the turnout announcement, in Unix milliseconds.
     #[n(1)]
     pub at_ms: u64,
 }
@@ -142,7 +142,7 @@ pub struct Organisation {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct NodeKeys {
-    /// Node id, never reused.
+    /// The node's id, which is never reused.
     #[n(0)]
     pub id: u32,
     /// The name of the node's cosigner, which is a C2SP key name.
@@ -151,13 +151,13 @@ pub struct NodeKeys {
     /// The key that cosigns checkpoints (signature type 0x04).
     #[n(2)]
     pub cosigner_key: PublicKey,
-    /// The key that signs published checkpoints under the origin's name (signature type 0x01).
+    /// The key that signs published checkpoints on behalf of the log itself (C2SP signature type 0x01).
     #[n(3)]
     pub log_key: PublicKey,
     /// The key that signs promises and refusals.
     #[n(4)]
     pub promise_key: PublicKey,
-    /// The key that signs the batches which the node proposes.
+    /// The key that signs the batches of submissions that the node proposes.
     #[n(5)]
     pub batch_key: PublicKey,
     /// The SHA-256 hash of the `SubjectPublicKeyInfo` in the node's TLS certificate.
@@ -175,7 +175,7 @@ pub struct NodeRegistration {
 }
 
 impl NodeRegistration {
-    /// Returns the verifier key for the node's log signatures.
+    /// Returns the public key with which the node signs checkpoints on behalf of the log named `origin`.
     #[must_use]
     pub fn log_vkey(&self, origin: &KeyName) -> Option<VerifierKey> {
         VerifierKey::new(origin.clone(), KeyRole::Log, &self.keys.log_key.0).ok()
@@ -190,7 +190,7 @@ pub enum GenesisError {
     /// This software does not support the rules version.
     #[error("rules version {0} is not known here; this software has versions 1 to {RULES_VERSION}")]
     RulesVersion(u32),
-    /// The origin prefix is invalid, or would let a rehearsal be mistaken for a real election or vice versa.
+    /// The prefix of the log's name is invalid, or would let a rehearsal be mistaken for a real election or vice versa.
     #[error("origin prefix {0:?}: a rehearsal's starts with \"rehearsal.\" and a real election's does not")]
     Origin(String),
     /// There are no organisations or too many, or one of them has no nodes.

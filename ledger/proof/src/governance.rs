@@ -57,7 +57,7 @@ pub enum Governance {
     #[n(4)]
     #[cbor(array)]
     NodeRotateKeys {
-        /// The full set of keys, including unchanged ones. Its id identifies the node.
+        /// The node's full set of keys, including unchanged ones. `keys.id` identifies the node.
         #[n(0)]
         keys: NodeKeys,
         /// The [`RotationReason`], as a number.
@@ -76,7 +76,7 @@ pub enum Governance {
         #[n(1)]
         record_key: PublicKey,
         /// The spare cosigner key, for use if a node's own key is lost. It may be unchanged. A new key only counts once
-        /// a policy epoch lists it.
+        /// a new trust policy lists it.
         #[n(2)]
         standby_cosigner_key: PublicKey,
         /// Proof of possession: the record key's signature over `tamga_ledger::kinds::KeyGrant::possession_message`,
@@ -92,14 +92,15 @@ pub enum Governance {
     #[n(16)]
     #[cbor(array)]
     PolicyEpoch {
-        /// The epoch number, which is 1 for the first change of policy.
+        /// The sequence number of this policy change, starting at 1.
         #[n(0)]
         number: u32,
-        /// C2SP tlog-policy text without `log` lines.
+        /// The new trust policy, as C2SP tlog-policy text without `log` lines.
         #[n(1)]
         policy: String,
     },
-    /// Restarts the cluster from its last published size, because the nodes have lost or disagree about later entries.
+    /// Restarts the cluster from its last published checkpoint, because the nodes have lost or disagree about later
+    /// entries.
     ///
     /// This record must be at the leaf whose index equals that size, so a recovery can neither roll back published
     /// entries nor skip any. Nodes that are not listed are removed permanently: either their disks are lost, or they
@@ -107,27 +108,27 @@ pub enum Governance {
     #[n(18)]
     #[cbor(array)]
     ClusterEpoch {
-        /// The previous epoch number plus one.
+        /// The number of the new cluster epoch, which is the previous number plus one.
         #[n(0)]
         number: u32,
-        /// The published size, which is also this record's leaf index.
+        /// The size of the last published checkpoint, which is also this record's leaf index.
         #[n(1)]
         size: u64,
-        /// The root of the SHA-256 (RFC 6962) tree at that size.
+        /// The SHA-256 (RFC 6962) root of the checkpoint that the cluster restarts from.
         #[n(2)]
         sha256: Digest,
-        /// The root of the BLAKE3 tree at that size.
+        /// The BLAKE3 root of the checkpoint that the cluster restarts from.
         #[n(3)]
         blake3: Digest,
-        /// The ids of the nodes that continue as voters, in ascending order.
+        /// The ids of the nodes that continue and vote in consensus, in ascending order.
         #[n(4)]
         voters: Vec<u32>,
-        /// The ids of the nodes that continue as learners, in ascending order.
+        /// The ids of the nodes that continue as learners, without a vote in consensus, in ascending order.
         #[n(5)]
         learners: Vec<u32>,
     },
-    /// Names the software release that nodes should run. What nodes report about their own software is compared with
-    /// it. Requires rules version 2.
+    /// Names the software release that nodes should run. The software that each node reports running is compared with
+    /// this release. Requires rules version 2.
     #[n(19)]
     #[cbor(array)]
     Release {
@@ -138,12 +139,12 @@ pub enum Governance {
         #[n(1)]
         digests: Vec<Digest>,
     },
-    /// Confirms that the latest step back in the ledger's time corrected a clock that was ahead. Until then, voting
-    /// hours are judged by the highest time seen. Requires rules version 4.
+    /// Confirms that the latest backward jump in the ledger's time corrected a clock that was running ahead. Without
+    /// this confirmation, voting hours are judged by the highest time seen. Requires rules version 4.
     #[n(20)]
     #[cbor(array)]
     ClockCorrection {
-        /// The leaf of the entry that stepped back.
+        /// The leaf index of the entry at which the ledger's time jumped backwards.
         #[n(0)]
         leaf: u64,
     },
@@ -175,9 +176,9 @@ crate::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum NodeRole: u8 {
-        /// Stores every record, judges and cosigns, but does not vote in consensus.
+        /// The node stores and judges every record and cosigns checkpoints, but does not vote in consensus.
         Learner = 1,
-        /// Does everything that a learner does, and also votes in consensus.
+        /// The node stores and judges every record, cosigns checkpoints and votes in consensus.
         Voter = 2,
     }
 }
@@ -208,7 +209,7 @@ crate::numbered! {
         /// A planned rotation. A node's old TLS key is accepted until the next rotation, so the node can restart at any
         /// time.
         Routine = 1,
-        /// The secret key, or a cosigner's last-signed state, was lost.
+        /// The secret key was lost, or a cosigner lost its record of the last checkpoint that it signed.
         Lost = 2,
         /// Someone else may have the secret key.
         Compromised = 3,

@@ -21,9 +21,9 @@ use crate::tree::TwinProofError;
 use crate::trust::{Trust, TrustError};
 use minicbor::{Decode, Encode};
 
-/// Maximum size of an encoded history.
+/// Maximum size of an encoded governance history, in bytes.
 pub const HISTORY_BYTES_MAX: usize = 8 << 20;
-/// Maximum number of steps in a history.
+/// Maximum number of decisions in a governance history.
 pub const HISTORY_STEPS_MAX: usize = 4_096;
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -46,12 +46,12 @@ struct StepBytes(
 /// An unverified list of receipts for governance decisions, in ascending leaf order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
-    /// The receipts. Each uses the first published checkpoint that covers its decision, or a later one with no further
-    /// decision in between.
+    /// One receipt per governance decision. Each uses the first published checkpoint that covers its decision, or a
+    /// later checkpoint with no further decision in between.
     pub steps: Vec<Receipt>,
 }
 
-/// An error from decoding or verifying a history.
+/// An error from decoding or verifying a governance history.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("history")]
 #[non_exhaustive]
@@ -59,60 +59,61 @@ pub enum HistoryError {
     /// The encoding is not canonical.
     #[error("the history is not canonical: {0}")]
     Codec(#[from] CodecError),
-    /// The version is unknown, or there are too many steps.
+    /// The history's format version is unknown, or it has too many receipts.
     #[error("the history has an unknown version or too many steps")]
     Content,
     /// One of the receipts is malformed.
     #[error("a step of the history: {0}")]
     Receipt(#[from] ReceiptError),
-    /// A step is out of order, is not an accepted decision, or changes nothing.
+    /// A receipt in the history is out of order, is not for an accepted governance decision, or changes nothing.
     #[error("leaf {leaf} of the history is not the next accepted decision")]
     NotNext {
-        /// The step's leaf index.
+        /// The leaf index of the offending receipt.
         leaf: u64,
     },
-    /// A step's checkpoint does not satisfy a policy.
+    /// The checkpoint in a decision's receipt does not satisfy the trust policy before or after the decision.
     #[error("the checkpoint that covers the decision at leaf {leaf}, by the policy {which}: {error}")]
     Checkpoint {
-        /// The decision's leaf.
+        /// The leaf index of the governance decision.
         leaf: u64,
-        /// Which policy failed: `before it` or `that it puts in force`.
+        /// Which trust policy was not satisfied, worded for the error message: `before it` for the policy before the
+        /// decision, or `that it puts in force` for the new one.
         which: &'static str,
         /// Why verification failed.
         error: CheckpointVerifyError,
     },
-    /// A step's inclusion proof is invalid.
+    /// The inclusion proof in one of the history's receipts is invalid.
     #[error("the decision at leaf {leaf}: {error}")]
     Proof {
-        /// The step's leaf index.
+        /// The leaf index of the receipt whose proof is invalid.
         leaf: u64,
         /// Why the proof is invalid.
         error: TwinProofError,
     },
-    /// A step's entry cannot be decoded.
+    /// The entry in one of the history's receipts cannot be decoded.
     #[error("the decision at leaf {leaf}: {error}")]
     Entry {
-        /// The step's leaf index.
+        /// The leaf index of the entry that cannot be decoded.
         leaf: u64,
         /// The decoding error.
         error: EntryError,
     },
-    /// A step contains a policy that the rules would have refused.
+    /// A decision in the history sets a trust policy that the rules would have refused.
     #[error("the policy of leaf {leaf}: {error}")]
     Policy {
-        /// The step's leaf index.
+        /// The leaf index of the decision with the invalid policy.
         leaf: u64,
-        /// The parse error.
+        /// The error from parsing the trust policy.
         error: PolicyError,
     },
-    /// No valid policy can be built from the resulting node registry.
+    /// No valid trust policy can be built from the nodes and keys that the history produces.
     #[error("{0}")]
     Trust(#[from] TrustError),
 }
 
 impl History {
-    /// Builds a history from receipts for the decisions that a registry knows ([`Nodes::leaves`]), in ascending leaf
-    /// order.
+    /// Builds a history from receipts for the governance decisions behind a node registry ([`Nodes::leaves`]), in
+    /// ascending leaf order.
     ///
     /// The registry only remembers a node's last role change. If that change restores the node's original role, it has
     /// no effect on replay. Such a step would make the history invalid (FORMAT.md §8), so it is omitted.
@@ -129,13 +130,13 @@ impl History {
         Self { steps: receipts }
     }
 
-    /// Returns whether the history has no steps.
+    /// Returns whether the history contains no governance decisions.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.steps.is_empty()
     }
 
-    /// Encodes each step separately, as an evidence file stores them.
+    /// Encodes each receipt separately, as an evidence file stores them.
     #[must_use]
     pub fn receipts(&self) -> Vec<Vec<u8>> {
         self.steps.iter().map(Receipt::to_bytes).collect()
@@ -168,8 +169,8 @@ impl History {
 }
 
 impl Trust {
-    /// Replays a history from the genesis record and returns the resulting trust state. Anything that `self` has
-    /// learned since genesis is ignored.
+    /// Replays a history from the genesis record and returns the resulting nodes, keys and trust policies. Anything
+    /// that `self` has learned since genesis is ignored.
     ///
     /// # Errors
     /// A [`HistoryError`] naming the leaf of the invalid step. No part of such a history may be trusted.
@@ -187,7 +188,8 @@ impl Trust {
         Ok(self.with_nodes(&registry)?)
     }
 
-    /// Applies one step of a history. Returns `None` if the receipt is not for an accepted decision or changes nothing.
+    /// Applies one receipt of a governance history. Returns `None` if it is not for an accepted decision or changes
+    /// nothing.
     ///
     /// # Errors
     /// A [`HistoryError`] if the step's checkpoint or proof is invalid.
@@ -196,7 +198,8 @@ impl Trust {
         if self.take(step, &mut registry)? { Ok(Some(self.with_nodes(&registry)?)) } else { Ok(None) }
     }
 
-    /// Verifies a step against the registry's current policy and applies it. Returns whether the registry changed.
+    /// Verifies a decision's receipt against the current trust policy, and applies the decision to the node registry.
+    /// Returns whether the registry changed.
     fn take(&self, step: &Receipt, registry: &mut Nodes) -> Result<bool, HistoryError> {
         let leaf = step.leaf.get();
         let entry = Entry::from_bytes(&step.entry).map_err(|error| HistoryError::Entry { leaf, error })?;

@@ -21,7 +21,7 @@ macro_rules! byte_id {
         pub struct $name(pub [u8; $len]);
 
         impl $name {
-            /// Length in bytes.
+            /// The identifier's length, in bytes.
             pub const LEN: usize = $len;
         }
 
@@ -117,14 +117,14 @@ byte_id!(
     Digest, 32);
 byte_id!(
     /// A voter tag: a keyed hash of the voter's personal number (docs/design/how-it-works.md). It is opaque to this
-    /// crate and belongs to confidentiality class V.
+    /// crate and is confidential until the Voting seal (class V).
     Tag, 32);
 byte_id!(
     /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag, with context
     /// `tamga 2025 roll leaf v1`. Anyone who knows a tag can compute its roll leaf, but not the other way round.
     RollLeaf, 16);
 byte_id!(
-    /// 16 bytes chosen by the author so that ids cannot be guessed.
+    /// 16 bytes that a record's author chooses so that the record's id cannot be guessed.
     Nonce, 16);
 
 const ELECTION_ID: &str = "tamga 2025 election id v1";
@@ -139,7 +139,8 @@ fn derive<const N: usize>(context: &str, bytes: &[u8]) -> [u8; N] {
 }
 
 impl ElectionId {
-    /// The placeholder used in an empty state, and in the genesis record, which cannot contain its own id.
+    /// The all-zero election id. It is the placeholder in an empty state, and in the genesis record, which cannot
+    /// contain its own id.
     pub const ZERO: Self = Self([0; 32]);
 
     /// Computes the election id from the bytes of the genesis record.
@@ -156,7 +157,7 @@ impl RecordId {
         Self(derive(RECORD_ID, record))
     }
 
-    /// Returns the first half of the id, which is all that the judging state keeps in memory.
+    /// Returns the first half of the id, which is all that a node keeps in memory for judging records.
     #[must_use]
     pub fn short(&self) -> [u8; 16] {
         let mut short = [0; 16];
@@ -174,7 +175,7 @@ impl PublicKey {
 }
 
 impl Tag {
-    /// Computes the roll leaf for this tag.
+    /// Computes the value that represents this tag's voter on the roll.
     #[must_use]
     pub fn roll_leaf(&self) -> RollLeaf {
         RollLeaf(derive(ROLL_LEAF, &self.0))

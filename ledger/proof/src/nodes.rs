@@ -28,7 +28,7 @@ pub const NODES_MAX: usize = crate::policy::LOGS_MAX;
 /// Maximum number of key rotations for one node or one organisation.
 pub const ROTATIONS_MAX: usize = 64;
 
-/// A node's entry in the registry.
+/// One node's organisation, keys and role, as recorded in the node registry.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct NodeEntry {
@@ -41,13 +41,13 @@ pub struct NodeEntry {
     /// The node's current role, or its last role if it was removed.
     #[n(2)]
     pub role: NodeRole,
-    /// The leaf that added the node; 0 is the genesis record.
+    /// The leaf index of the record that added the node, or 0 for the genesis record.
     #[n(3)]
     pub since_leaf: u64,
-    /// The leaf that assigned the node's role.
+    /// The leaf index of the record that assigned the node's role.
     #[n(4)]
     pub role_leaf: u64,
-    /// The leaf that removed the node, if any.
+    /// The leaf index of the record that removed the node, if any.
     #[n(5)]
     pub removed: Option<u64>,
     /// The node's previous keys, oldest first.
@@ -59,10 +59,10 @@ pub struct NodeEntry {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RetiredKeys {
-    /// The full set. Some of the keys may be unchanged in the next set.
+    /// The node's full set of keys before the rotation. Some of them may still be in use afterwards.
     #[n(0)]
     pub keys: NodeKeys,
-    /// The leaf that replaced them.
+    /// The leaf index of the record that replaced these keys.
     #[n(1)]
     pub leaf: u64,
     /// The [`RotationReason`], as a number.
@@ -71,7 +71,7 @@ pub struct RetiredKeys {
 }
 
 impl NodeEntry {
-    /// Creates the entry for a node added at `leaf`.
+    /// Creates the registry entry for a node that was added by the record at `leaf`.
     #[must_use]
     pub const fn new(organisation: String, keys: NodeKeys, role: NodeRole, leaf: u64) -> Self {
         Self { organisation, keys, role, since_leaf: leaf, role_leaf: leaf, removed: None, retired: Vec::new() }
@@ -109,27 +109,29 @@ pub struct OrganisationEntry {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct PolicyEpoch {
-    /// The leaf of the decision. The policy applies to every tree size greater than this index.
+    /// The leaf index of the decision that changed the policy. The new policy applies to every tree size greater than
+    /// this index.
     #[n(0)]
     pub leaf: u64,
-    /// C2SP tlog-policy text without `log` lines.
+    /// The new trust policy, as C2SP tlog-policy text without `log` lines.
     #[n(1)]
     pub policy: String,
 }
 
-/// A restart of the cluster from a published size.
+/// A recovery in which the cluster restarted from a published checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClusterEpoch {
-    /// The leaf of the decision, which is also the size that the cluster restarted from.
+    /// The leaf index of the restart decision, which is also the ledger size that the cluster restarted from.
     #[n(0)]
     pub leaf: u64,
-    /// The epoch number, which every batch carries.
+    /// The number of the cluster epoch that the restart began. Every batch of submissions carries it.
     #[n(1)]
     pub number: u32,
 }
 
-/// The registry of nodes (by id), organisations (by name), and policy and cluster epochs since genesis.
+/// The node registry: all nodes (by id), organisations (by name), trust policy changes and cluster restarts since
+/// genesis.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Nodes {
@@ -141,13 +143,13 @@ pub struct Nodes {
     epochs: Vec<PolicyEpoch>,
     #[n(3)]
     cluster_epochs: Vec<ClusterEpoch>,
-    /// The genesis record's cluster epoch.
+    /// The cluster epoch number that the genesis record states.
     #[n(4)]
     cluster_epoch_first: u32,
 }
 
 impl Nodes {
-    /// Creates the registry defined by the genesis record. All initial nodes are voters.
+    /// Creates the node registry defined by the genesis record. All initial nodes vote in consensus.
     #[must_use]
     pub fn of_genesis(election: &Election) -> Self {
         let nodes = election.organisations.iter().flat_map(|organisation| {
@@ -207,7 +209,7 @@ impl Nodes {
         self.get(id).filter(|node| node.removed.is_none())
     }
 
-    /// Iterates over the members that vote in consensus, in order of id.
+    /// Iterates over the current nodes that vote in consensus, in order of id.
     pub fn voters(&self) -> impl Iterator<Item = (u32, &NodeEntry)> {
         self.members().filter(|(_, node)| node.role == NodeRole::Voter)
     }
@@ -235,7 +237,7 @@ impl Nodes {
         &self.cluster_epochs
     }
 
-    /// Returns the current cluster epoch, for which batches are signed.
+    /// Returns the current cluster epoch, which increases with each recovery. Batches are signed for one epoch.
     #[must_use]
     pub fn cluster_epoch(&self) -> u32 {
         self.cluster_epochs.last().map_or(self.cluster_epoch_first, |epoch| epoch.number)
@@ -247,8 +249,9 @@ impl Nodes {
         self.epochs.last().map_or(&election.trust_policy, |epoch| &epoch.policy)
     }
 
-    /// Returns a node's batch key, which never changes. Removed nodes are included: whether the proposer was a member
-    /// at the batch's position is checked separately, by `tamga_ledger::batch::SignedBatch::check_member`.
+    /// Returns the key with which a node signs batches, which never changes. Removed nodes are included: whether the
+    /// proposer was a member at the batch's position is checked separately, by
+    /// `tamga_ledger::batch::SignedBatch::check_member`.
     #[must_use]
     pub fn batch_key(&self, id: u32) -> Option<PublicKey> {
         self.get(id).map(|node| node.keys.batch_key)
@@ -260,15 +263,15 @@ impl Nodes {
         self.get(id).into_iter().flat_map(NodeEntry::all_keys).map(|keys| keys.promise_key)
     }
 
-    /// Returns every past and present log key, without duplicates.
+    /// Returns every past and present key with which nodes sign checkpoints on behalf of the log, without duplicates.
     pub fn log_keys(&self) -> impl Iterator<Item = PublicKey> {
         let mut seen = std::collections::BTreeSet::new();
         let all = self.nodes.values().flat_map(NodeEntry::all_keys).map(|keys| keys.log_key);
         all.filter(move |key| seen.insert(*key))
     }
 
-    /// Returns the leaf that registered a log key (0 for genesis), or `None` if it was never a log key. A reader whose
-    /// copy of the ledger ends before that leaf does not know the key.
+    /// Returns the leaf that registered a node's log-signing key (0 for genesis), or `None` if it was never a log key.
+    /// A reader whose copy of the ledger ends before that leaf does not know the key.
     #[must_use]
     pub fn log_key_since(&self, key: &PublicKey) -> Option<u64> {
         let since = |node: &NodeEntry| {
@@ -295,7 +298,7 @@ impl Nodes {
         retired.map(|one| one.leaf).chain(before.map(|(.., leaf)| *leaf)).max()
     }
 
-    /// Finds the member whose TLS certificate has this `SubjectPublicKeyInfo` digest.
+    /// Finds the current node whose TLS certificate has this `SubjectPublicKeyInfo` digest.
     #[must_use]
     pub fn by_spki(&self, digest: &Digest) -> Option<u32> {
         self.members().find(|(_, node)| node.pins().any(|pin| pin == *digest)).map(|(id, _)| id)
@@ -324,14 +327,14 @@ impl Nodes {
         self.nodes.values().flat_map(NodeEntry::all_keys).any(|keys| keys.tls_spki_sha256 == *digest)
     }
 
-    /// Returns the leaf of the last record that changed this registry, or 0 for genesis. Of two registries for the same
-    /// ledger, the one with the larger value is more recent.
+    /// Returns the leaf of the last record that changed this node registry, or 0 for genesis. Of two registries for the
+    /// same ledger, the one with the larger value is more recent.
     #[must_use]
     pub fn last_leaf(&self) -> u64 {
         self.leaves().last().copied().unwrap_or(0)
     }
 
-    /// Returns the leaves of the records that produced this registry, in ascending order and excluding genesis.
+    /// Returns the leaves of the records that produced this node registry, in ascending order and excluding genesis.
     #[must_use]
     pub fn leaves(&self) -> Vec<u64> {
         let nodes = self.nodes.values().flat_map(|node| {

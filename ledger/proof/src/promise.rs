@@ -54,7 +54,7 @@ struct JudgementBytes {
 pub struct Promise {
     /// The id of the election.
     pub election: ElectionId,
-    /// The record.
+    /// The id of the record that the promise is about.
     pub record: RecordId,
     /// The id of the node that makes the promise.
     pub node: u32,
@@ -69,7 +69,7 @@ pub struct Promise {
 pub struct Judgement {
     /// The record's leaf index.
     pub leaf: LeafIndex,
-    /// The sequenced time, in Unix milliseconds.
+    /// The time that the ledger assigned to the record, in Unix milliseconds.
     pub time_ms: u64,
     /// The outcome of judging the record.
     pub verdict: Verdict,
@@ -85,19 +85,19 @@ pub struct NodeRefusal {
     /// The id of the election.
     #[n(1)]
     pub election: ElectionId,
-    /// BLAKE3 of the bytes as submitted.
+    /// The BLAKE3 hash of the refused submission's bytes.
     #[n(2)]
     pub submission: Digest,
     /// The id of the refusing node.
     #[n(3)]
     pub node: u32,
-    /// The time by the node's clock, in Unix milliseconds.
+    /// The time of the refusal by the node's clock, in Unix milliseconds.
     #[n(4)]
     pub time_ms: u64,
     /// A machine-readable error code.
     #[n(5)]
     pub code: String,
-    /// A human-readable explanation of what the author can do.
+    /// A human-readable explanation of what the author can do about the refusal.
     #[n(6)]
     pub text: String,
 }

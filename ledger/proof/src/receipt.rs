@@ -11,7 +11,7 @@ use crate::tree::{
 use crate::trust::Trust;
 use minicbor::{Decode, Encode};
 
-/// Maximum size of an encoded receipt, which holds an entry, two proofs and a note.
+/// Maximum size of an encoded receipt, which holds an entry, two proofs and a signed checkpoint.
 pub const RECEIPT_BYTES_MAX: usize = 1 << 18;
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -43,7 +43,7 @@ pub struct Receipt {
     pub leaf: LeafIndex,
     /// The entry's bytes.
     pub entry: Vec<u8>,
-    /// The inclusion proofs for both of the checkpoint's trees.
+    /// The entry's inclusion proofs in the SHA-256 and BLAKE3 trees.
     pub proof: TwinInclusionProof,
     /// The published checkpoint, as a signed note.
     pub checkpoint: String,
@@ -119,7 +119,7 @@ impl VerifiedReceipt {
         self.leaf
     }
 
-    /// The entry.
+    /// Returns the entry that the receipt proves to be in the ledger.
     #[must_use]
     pub const fn entry(&self) -> &Entry {
         &self.entry
@@ -204,7 +204,7 @@ pub struct ReceiptVerifier<'a> {
 }
 
 impl<'a> ReceiptVerifier<'a> {
-    /// Creates a verifier for the pinned election.
+    /// Creates a receipt verifier for the election that `trust` describes.
     #[must_use]
     pub const fn new(trust: &'a Trust) -> Self {
         Self { trust, last: None }

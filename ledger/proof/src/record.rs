@@ -16,8 +16,8 @@ use minicbor::{Decode, Encode};
 
 /// The header version that this code reads and writes.
 pub const RECORD_FORMAT: u64 = 1;
-/// Maximum size of a record. With 32 signatures and the entry's own fields, it still fits the 65,535-byte limit of a
-/// bundle's length prefix (57,344 + 32 × 66 + 9, plus 900 for the time, verdict and flags).
+/// Maximum size of a record. With 32 signatures and the entry's own fields, it still fits the 65,535-byte limit of the
+/// length prefix in a C2SP entry bundle (57,344 + 32 × 66 + 9, plus 900 for the time, verdict and flags).
 pub const RECORD_BYTES_MAX: usize = 56 * 1024;
 /// Maximum number of signers of one record.
 pub const SIGNERS_MAX: usize = 32;
@@ -132,7 +132,7 @@ pub struct Record {
     /// The record's [`Kind`], as a number.
     #[n(2)]
     pub kind: u16,
-    /// Version of the kind's body.
+    /// The format version of the body, which is numbered separately for each record kind.
     #[n(3)]
     pub kind_version: u16,
     /// The part of the election that the record concerns.
@@ -147,7 +147,8 @@ pub struct Record {
     /// The author's sequence number for this record. Each number may be used only once.
     #[n(7)]
     pub sequence: u64,
-    /// The record is refused after this sequenced time, in milliseconds. Zero means that it never expires.
+    /// The record is refused if the ledger's time is later than this, in milliseconds. Zero means that it never
+    /// expires.
     #[n(8)]
     pub not_after_ms: u64,
     /// The record that this one corrects, if any.
@@ -156,7 +157,7 @@ pub struct Record {
     /// A random value that makes the record's id unguessable.
     #[n(10)]
     pub nonce: Nonce,
-    /// Canonical bytes of the kind's public body.
+    /// The canonical encoding of the record's public body.
     #[n(11)]
     #[cbor(with = "minicbor::bytes")]
     pub body: Vec<u8>,
@@ -166,7 +167,7 @@ pub struct Record {
 }
 
 impl Record {
-    /// Returns the author's key, to which the sequence number belongs.
+    /// Returns the id of the author's key. Sequence numbers are counted per author key.
     #[must_use]
     pub fn author_key(&self) -> Option<KeyId> {
         self.signers.get(usize::try_from(self.author).ok()?).copied()
@@ -217,7 +218,8 @@ impl Record {
         }
     }
 
-    /// Encodes the record canonically. These bytes are signed (after the domain line) and hashed to produce the id.
+    /// Encodes the record canonically. These bytes are signed (with a domain separation prefix) and hashed to produce
+    /// the id.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         codec::encode(self)

@@ -17,7 +17,8 @@ use sha2::{Digest as _, Sha512};
 #[doc(hidden)]
 pub use crate::compat::sign::*;
 
-/// The purpose of a signature. The signed bytes are the domain's line followed by the message.
+/// The purpose of a signature, for domain separation. Each domain has its own line of text, which is prepended to the
+/// message before signing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Domain {
     /// A record (FORMAT.md §3).
@@ -28,13 +29,13 @@ pub enum Domain {
     Attestation,
     /// A node's promise about one record.
     Promise,
-    /// A node's refusal of one submission at admission.
+    /// A node's refusal to admit one submission to the ledger.
     Refusal,
     /// A batch of submissions, signed by the node that proposes it.
     Batch,
-    /// An inquiry to one node about one voter.
+    /// An inquiry that asks a node whether a voter has already been admitted.
     Inquiry,
-    /// A node's answer to an inquiry.
+    /// A node's answer to an inquiry about a voter.
     Answer,
     /// A key card, which proves possession of keys before the election exists.
     Card,
@@ -43,7 +44,7 @@ pub enum Domain {
 }
 
 impl Domain {
-    /// Returns the line that is prepended to the message.
+    /// Returns the domain separation line that is prepended to a message before signing.
     #[must_use]
     pub const fn line(self) -> &'static [u8] {
         match self {
@@ -139,7 +140,7 @@ pub struct SignedMessage {
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub message: Vec<u8>,
-    /// The signature over the message, in the domain for its type.
+    /// The signature over the message, with the domain separation prefix for the message's type.
     #[n(1)]
     pub signature: Signature,
 }
@@ -183,7 +184,7 @@ pub struct VerificationKey {
 }
 
 impl VerificationKey {
-    /// Decompresses the key. If it is not [acceptable](is_acceptable), every verification with it fails.
+    /// Decompresses a public key. If the key is not [acceptable](is_acceptable), every verification with it fails.
     #[must_use]
     pub fn new(key: &PublicKey) -> Self {
         Self { point: acceptable_point(key), has_prime_order: false }
@@ -195,7 +196,7 @@ impl VerificationKey {
         Self { has_prime_order: self.point.is_some_and(|point| point.to_edwards().is_torsion_free()), ..self }
     }
 
-    /// Returns the decompressed point, or `None` if the key is not acceptable.
+    /// Returns the decompressed point, or `None` if the key is not canonical, not on the curve or of small order.
     #[must_use]
     pub const fn point(&self) -> Option<&VerifyingKey> {
         self.point.as_ref()
@@ -274,7 +275,7 @@ const SMALL_ORDER: [[u8; 32]; 8] = {
     ]
 };
 
-/// The two points of order eight, out of four, whose x coordinate is even.
+/// The encodings of the two points of order eight whose x coordinate is even. The other two are their negations.
 const ORDER_EIGHT: [[u8; 32]; 2] = [
     [
         0x26, 0xe8, 0x95, 0x8f, 0xc2, 0xb2, 0x27, 0xb0, 0x45, 0xc3, 0xf4, 0x89, 0xf2, 0xef, 0x98, 0xf0, 0xd5, 0xdf,
@@ -304,8 +305,8 @@ pub fn is_acceptable(key: &PublicKey) -> bool {
     acceptable_point(key).is_some()
 }
 
-/// Decompresses a key if it is acceptable. The library also accepts unreduced field elements and hands back the
-/// original bytes, so the only way to detect them is to re-encode the point.
+/// Decompresses a key if it is canonical, on the curve and not of small order. The library also accepts unreduced field
+/// elements and hands back the original bytes, so the only way to detect them is to re-encode the point.
 fn acceptable_point(key: &PublicKey) -> Option<VerifyingKey> {
     let point = VerifyingKey::from_bytes(&key.0).ok()?;
     let canonical = point.to_edwards().compress().to_bytes() == key.0;

@@ -10,7 +10,7 @@ use minicbor::{Decode, Encode};
 
 /// Maximum size of a submission of any kind except [`Kind::CellProof`].
 pub const SUBMISSION_BYTES_MAX: usize = SIGNED_RECORD_BYTES_MAX + CONFIDENTIAL_BYTES_MAX + 16;
-/// Maximum size of a confidential body of class S.
+/// Maximum size of a confidential body that holds encrypted shares (class S).
 pub const SHARES_BYTES_MAX: usize = 192 * 1024;
 /// Maximum size of a submission of [`Kind::CellProof`], and so of any submission.
 pub const LARGE_SUBMISSION_BYTES_MAX: usize = SIGNED_RECORD_BYTES_MAX + SHARES_BYTES_MAX + 16;
@@ -19,7 +19,7 @@ pub const LARGE_SUBMISSION_BYTES_MAX: usize = SIGNED_RECORD_BYTES_MAX + SHARES_B
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Submission {
-    /// The record.
+    /// The submitted record with its signatures.
     #[n(0)]
     pub signed: SignedRecord,
     /// The canonically encoded confidential body, or empty if there is none.
@@ -81,7 +81,7 @@ pub fn submission_digest(bytes: &[u8]) -> Digest {
 #[error_code("rejection")]
 #[non_exhaustive]
 pub enum Rejection {
-    /// The submission itself is not canonical.
+    /// The submission's outer encoding is not canonical.
     #[error("the submission is not canonical: {0}")]
     Submission(CodecError),
     /// The record is malformed or not authentic.
@@ -96,9 +96,9 @@ pub enum Rejection {
     /// This software does not support this version of the record's kind.
     #[error("version {version} of record kind {kind} is not known here")]
     UnknownKindVersion {
-        /// The kind's number.
+        /// The record's kind, as a number.
         kind: u16,
-        /// The body version in the record.
+        /// The unsupported body version that the record states.
         version: u16,
     },
     /// The public body is not valid for the record's kind.

@@ -24,7 +24,7 @@ pub struct Trust {
     nodes: Vec<NodeRegistration>,
 }
 
-/// The reason why a genesis record is invalid or is not the pinned one.
+/// The reason why a genesis record is invalid or does not match the trusted genesis digest.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("trust")]
 #[non_exhaustive]
@@ -32,9 +32,9 @@ pub enum TrustError {
     /// The record belongs to a different election.
     #[error("the genesis record's digest is {found}, but {pinned} was pinned: this is another election")]
     OtherElection {
-        /// The id that the caller pinned.
+        /// The election id (genesis digest) that the caller trusts.
         pinned: ElectionId,
-        /// The id computed from the record.
+        /// The election id computed from the supplied genesis record.
         found: ElectionId,
     },
     /// Entry 0 cannot be decoded.
@@ -101,9 +101,9 @@ impl Trust {
         Ok(Self { id, election, origin, policies, registry, nodes })
     }
 
-    /// Returns the trust state for the same election with a different node registry. Nodes added by governance records
-    /// become known, along with their log keys, and each policy epoch applies from its leaf. The registry can come from
-    /// the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history
+    /// Returns the trust anchor for the same election with a different node registry. Nodes added by governance records
+    /// become known, along with their log keys, and each change of trust policy applies from its leaf. The registry can
+    /// come from the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history
     /// ([`Trust::follow`]).
     ///
     /// # Errors
@@ -119,7 +119,7 @@ impl Trust {
         &self.registry
     }
 
-    /// Returns the pinned election id.
+    /// Returns the election id, which is the trusted genesis digest.
     #[must_use]
     pub const fn election_id(&self) -> &ElectionId {
         &self.id
@@ -131,7 +131,7 @@ impl Trust {
         &self.election
     }
 
-    /// Returns the origin that this election's checkpoints must have.
+    /// Returns the origin (log name) that this election's checkpoints must state.
     #[must_use]
     pub const fn origin(&self) -> &KeyName {
         &self.origin
@@ -143,13 +143,15 @@ impl Trust {
         self.policy_of(self.policies.len())
     }
 
-    /// Returns the policy for a checkpoint of the given size, which is that of the last epoch whose record it covers.
+    /// Returns the trust policy for a checkpoint of the given size. This is the latest policy whose record the
+    /// checkpoint covers.
     #[must_use]
     pub fn policy_at(&self, size: TreeSize) -> &Policy {
         self.policy_of(self.epoch_at(size))
     }
 
-    /// Returns the number of the policy epoch in force at the given size. Epoch 0 is the genesis policy.
+    /// Returns how many changes of trust policy have taken effect at the given size. 0 means that the genesis policy
+    /// applies.
     #[must_use]
     pub fn epoch_at(&self, size: TreeSize) -> usize {
         self.registry.epochs().partition_point(|epoch| epoch.leaf < size.get())
@@ -173,8 +175,9 @@ impl Trust {
         keys
     }
 
-    /// Returns each member's log key, if a ledger of the given size has registered it. When all nodes are up, each of
-    /// them signs every checkpoint, so a client that knows any one of these keys can verify.
+    /// Returns the log-signing key of each current node, omitting keys that were not yet registered at the given size.
+    /// When all nodes are up, each of them signs every checkpoint, so a client that knows any one of these keys can
+    /// verify it.
     #[must_use]
     pub fn log_keys_at(&self, size: TreeSize) -> Vec<VerifierKey> {
         let known = |key: &PublicKey| self.registry.log_key_since(key).is_some_and(|leaf| leaf < size.get());
@@ -208,20 +211,20 @@ impl Trust {
         self.verify_checkpoint(note)
     }
 
-    /// Returns the current members in order of id. These are the genesis nodes unless a later registry has been
-    /// applied.
+    /// Returns the cluster's current nodes in order of id. These are the genesis nodes unless later governance
+    /// decisions have been applied.
     #[must_use]
     pub fn nodes(&self) -> &[NodeRegistration] {
         &self.nodes
     }
 
-    /// Looks up a current member by id.
+    /// Looks up a current node of the cluster by id.
     #[must_use]
     pub fn node(&self, id: u32) -> Option<&NodeRegistration> {
         self.nodes.iter().find(|node| node.keys.id == id)
     }
 
-    /// Verifies a checkpoint note under the policy in force at its size.
+    /// Verifies a signed checkpoint under the trust policy in force at its size.
     ///
     /// # Errors
     /// A [`CheckpointVerifyError`] if the note is malformed or does not satisfy the policy.
@@ -230,9 +233,9 @@ impl Trust {
         self.verify_by(self.policy_at(unverified.claimed().size), unverified)
     }
 
-    /// Verifies a note under `policy`, ignoring invalid signatures that name a log key registered after the checkpoint.
-    /// Such lines were ignored while the key was unknown, and registering it must not invalidate the checkpoint
-    /// retroactively.
+    /// Verifies a signed checkpoint under `policy`, ignoring invalid signatures that name a log key registered after
+    /// the checkpoint. Such signatures were ignored while the key was unknown, and registering it must not invalidate
+    /// the checkpoint retroactively.
     fn verify_by(
         &self,
         policy: &Policy,

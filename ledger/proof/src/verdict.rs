@@ -221,7 +221,7 @@ codes! {
     }
 }
 
-/// A rule violation, with one number of additional detail.
+/// A flag: a rule that an accepted record breaks, with one number that gives further detail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(array)]
 pub struct Flag {

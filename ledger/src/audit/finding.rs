@@ -3,19 +3,19 @@
 use crate::record::Scope;
 use serde::{Deserialize, Serialize};
 
-/// The kind of guarantee that a finding violates.
+/// The kind of guarantee that an audit finding violates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Class {
-    /// Something published is missing.
+    /// Data that was published is missing from the audited copy of the ledger.
     Completeness,
-    /// Something lacks the signatures that it requires.
+    /// A record or checkpoint lacks the signatures that it requires.
     Authenticity,
-    /// Parts contradict each other or the rules.
+    /// Parts of the ledger contradict each other or the rules.
     Consistency,
     /// Bytes are damaged or do not match their hash.
     Integrity,
-    /// One key signed two things that cannot both be true.
+    /// One key signed two statements that cannot both be true.
     Evidence,
 }
 
@@ -34,7 +34,7 @@ pub enum Check {
     Duplicate = 104,
     /// 105: an entry's verdict or bytes differ from what the rules produce.
     VerdictDiffers = 105,
-    /// 106: an entry is dated well before a checkpoint that was cosigned without it.
+    /// 106: an entry is backdated. Its time is well before the cosigning of a checkpoint that does not include it.
     Backdated = 106,
     /// 201: a checkpoint does not satisfy the trust policy.
     CheckpointInvalid = 201,
@@ -42,23 +42,23 @@ pub enum Check {
     RootDiffers = 202,
     /// 203: two published checkpoints contradict each other.
     SplitView = 203,
-    /// 204: no checkpoint was given.
+    /// 204: the audit was given no checkpoint to compare the entries with.
     NoCheckpoint = 204,
     /// 205: entries that a checkpoint covers are missing.
     EntriesMissing = 205,
-    /// 206: the copy does not start with the genesis record of the expected election.
+    /// 206: the audited copy does not start with the genesis record of the expected election.
     OtherElection = 206,
     /// 207: the checkpoints were verified with trust policies other than those that the ledger put in force.
     PolicyDiffers = 207,
-    /// 208: a published checkpoint is missing from the copy's archive.
+    /// 208: a published checkpoint is missing from the audited copy's checkpoint archive.
     CheckpointMissing = 208,
-    /// 209: the copy has confidential bodies, but not all of them.
+    /// 209: the audited copy has some confidential bodies, but not all of them.
     BodyMissing = 209,
-    /// 301: a tile differs from the one computed from the entries.
+    /// 301: a Merkle tree tile differs from the one computed from the entries.
     TileDiffers = 301,
-    /// 302: an entry does not match its leaf hash in the tiles.
+    /// 302: an entry does not match the leaf hash that the Merkle tree tiles store for it.
     LeafDiffers = 302,
-    /// 303: a file of entries or bodies contains more than its name indicates.
+    /// 303: a file of entries or confidential bodies contains more items than its name indicates.
     BundleLong = 303,
 }
 
@@ -91,8 +91,8 @@ impl Check {
         self as u16
     }
 
-    /// Returns whether a finding of this check contradicts a signature. The other checks report missing data, or extra
-    /// data that nobody has signed.
+    /// Returns whether a failure of this check contradicts something that was signed. The other checks report missing
+    /// data, or extra data that nobody has signed.
     #[must_use]
     pub const fn refutes(self) -> bool {
         !matches!(
@@ -101,8 +101,8 @@ impl Check {
         )
     }
 
-    /// Returns whether a finding of this check concerns only the files of one copy, so that another copy of the same
-    /// ledger may be free of it.
+    /// Returns whether a failure of this check concerns only the files of the audited copy, so that another copy of the
+    /// same ledger may pass.
     #[must_use]
     pub const fn is_of_copy(self) -> bool {
         let of_files = matches!(self, Self::TileDiffers | Self::LeafDiffers | Self::RootDiffers | Self::OtherElection);
@@ -139,9 +139,9 @@ pub struct Finding {
     pub class: Class,
     /// The index of the affected leaf, if any.
     pub leaf: Option<u64>,
-    /// The station named by the entry at that leaf.
+    /// The station that the affected entry concerns, if any.
     pub station: Option<u32>,
-    /// The unit named by that entry.
+    /// The number of the unit that the affected entry concerns, if any.
     pub unit: Option<u32>,
     /// A description of the problem.
     pub text: String,
@@ -184,10 +184,11 @@ pub enum NotProven {
     Withheld,
     /// The audit cannot prove that records whose content is hidden were refused correctly.
     Stubs,
-    /// The copy has no checkpoint archive, so the audit cannot prove that earlier checkpoints were properly published.
+    /// The audited copy has no checkpoint archive, so the audit cannot prove that earlier checkpoints were properly
+    /// published.
     Archive,
-    /// The first entries were only read by an earlier run, so the audit cannot prove that they are unchanged in this
-    /// copy.
+    /// Only an earlier audit run read the first entries, so this run cannot prove that they are unchanged in the
+    /// audited copy.
     EarlierRun,
     /// The audit proves nothing about the entries after the last published checkpoint.
     Unpublished,

@@ -42,8 +42,8 @@ use tamga_platform::disk::DiskFile;
 /// The maximum number of findings that are kept. Further ones are only counted, except that the first finding of each
 /// check is always kept.
 pub const FINDINGS_MAX: usize = 1_000;
-/// Bounds on the number of entries whose signatures are verified as one batch on one core. Larger batches are faster
-/// per entry but keep fewer cores busy.
+/// The minimum number of entries whose signatures are verified as one batch on one core. Larger batches are faster per
+/// entry but keep fewer cores busy.
 const GROUP_MIN: usize = 128;
 const GROUP_MAX: usize = 1_024;
 
@@ -52,9 +52,9 @@ const GROUP_MAX: usize = 1_024;
 pub struct Auditor {
     trust: Trust,
     state: State,
-    /// The published tree heads by size, excluding those from earlier runs.
+    /// The tree heads of published checkpoints by size, excluding those that earlier audit runs checked.
     checkpoints: BTreeMap<u64, TreeHead>,
-    /// When each of these checkpoints was cosigned, ms UTC.
+    /// The time at which each published checkpoint was cosigned, in Unix milliseconds, by checkpoint size.
     cosigned_ms: BTreeMap<u64, u64>,
     confirmed_time: ConfirmedTime,
     bodies: BodyCount,
@@ -69,7 +69,7 @@ pub struct Auditor {
     has_diverged: bool,
 }
 
-/// How many of the identifications in this run came with their confidential body.
+/// How many of the identifications in this audit run came with their confidential body.
 #[derive(Debug, Clone, Copy, Default)]
 struct BodyCount {
     present: u64,
@@ -77,18 +77,19 @@ struct BodyCount {
     first_missing: Option<u64>,
 }
 
-/// A run of consecutive entries with their accompanying data.
+/// Consecutive entries to audit, with their confidential bodies and stored leaf hashes.
 #[derive(Debug, Clone, Default)]
 pub struct Chunk {
     /// The encoded entries, in leaf order.
     pub entries: Vec<Vec<u8>>,
     /// The confidential body of each entry, empty if it has none or it is withheld. May be shorter than `entries`.
     pub confidential: Vec<Vec<u8>>,
-    /// The leaf hashes from the copy's own tiles, as far as those are intact. May be shorter than `entries`.
+    /// The leaf hashes from the audited copy's Merkle tree tiles, as far as the tiles are intact. May be shorter than
+    /// `entries`.
     pub hashes: Vec<LeafHashes>,
 }
 
-/// A chunk and the results of checking its entries in parallel.
+/// A chunk of consecutive entries, and the results of checking them in parallel.
 struct CheckedChunk {
     chunk: Chunk,
     checked: Vec<CheckedEntry>,
@@ -139,13 +140,13 @@ impl Chunk {
 struct CheckedEntry {
     entry: Result<Entry, EntryError>,
     authentic: Option<Result<Authentic, Rejection>>,
-    /// Whether the entry's hash differs from the one in the copy's tiles.
+    /// Whether the entry's hash differs from the leaf hash stored in the audited copy's tiles.
     differs: bool,
 }
 
 impl CheckedEntry {
-    /// Returns the record if it is a CellProof whose stated verdict depends on its proof. If that verdict is false,
-    /// judging verifies the proof itself, so this only affects speed.
+    /// Returns the record if it is a cell proof whose stated verdict depends on verifying the proof. This only affects
+    /// speed: if the stated verdict is wrong, the proof is verified when the record is judged.
     fn proof_to_verify(&self) -> Option<&Authentic> {
         let authentic = self.authentic.as_ref()?.as_ref().ok()?;
         let stated = &self.entry.as_ref().ok()?.verdict;
@@ -183,14 +184,15 @@ impl Auditor {
         Self { state, progress, ..Self::new(trust) }
     }
 
-    /// The time that the checkpoints so far confirm. Save it with the state, and give it to a resumed audit with
-    /// [`with_confirmed_time`](Self::with_confirmed_time).
+    /// Returns the latest time on which the ledger and a cosigner's clock have agreed. Save it with the state, and give
+    /// it to a resumed audit with [`with_confirmed_time`](Self::with_confirmed_time).
     #[must_use]
     pub const fn confirmed_time(&self) -> ConfirmedTime {
         self.confirmed_time
     }
 
-    /// Sets the time that an earlier run had confirmed, so that a backdated entry at the start of this run is found.
+    /// Restores the confirmed time that an earlier audit run saved, so that a backdated entry at the start of this run
+    /// is detected.
     #[must_use]
     pub const fn with_confirmed_time(mut self, time: ConfirmedTime) -> Self {
         self.confirmed_time = time;
@@ -208,13 +210,13 @@ impl Auditor {
         &self.progress
     }
 
-    /// Requests a copy of the state at `size`, to show what the ledger said before some event.
+    /// Asks the auditor to keep a snapshot of the state at `size`, to show what the ledger said before some event.
     pub fn keep_state_at(&mut self, size: TreeSize) {
         self.keep_at = Some(size.get());
         self.keep();
     }
 
-    /// Takes the requested copy of the state, once the audit has reached its size.
+    /// Takes the snapshot that `keep_state_at` requested, once the audit has reached its size.
     pub fn take_kept(&mut self) -> Option<State> {
         self.kept.take().map(|state| *state)
     }
@@ -264,7 +266,8 @@ impl Auditor {
     }
 
     /// Like [`checkpoint`](Self::checkpoint), for a checkpoint from a complete archive. `before` is the size of the
-    /// previous one. The first checkpoint that covers a policy epoch must satisfy both the old and the new policy.
+    /// previous checkpoint. The first checkpoint that covers a change of trust policy must satisfy both the old and the
+    /// new policy.
     pub fn add_archived(&mut self, before: TreeSize, note: &[u8]) -> Option<VerifiedCheckpoint> {
         self.record_verification(self.trust.verify_due(before, note))
     }
@@ -368,8 +371,8 @@ impl Auditor {
         self.add_with_hashes(entries, confidential, &[]);
     }
 
-    /// Like [`add`](Self::add), but also compares the entries with the leaf hashes from the copy's own tiles. Entries
-    /// without a hash are not compared.
+    /// Like [`add`](Self::add), but also compares the entries with the leaf hashes from the audited copy's Merkle tree
+    /// tiles. Entries without a hash are not compared.
     ///
     /// This locates changes that the rules cannot detect, such as a time shifted by a millisecond. If the tiles hash to
     /// the published root but an entry does not match its tile, then the entry was altered.
@@ -509,8 +512,9 @@ impl Auditor {
         }
     }
 
-    /// Bodies become public together at the Voting seal, and may be erased after the Archive seal. A copy that leaves
-    /// out some of them in between could be hiding a false admission, and switches off the check of the admitted root.
+    /// Reports a copy of the ledger that has only some of the confidential bodies. Bodies become public together at the
+    /// Voting seal, and may be erased after the Archive seal. Omitting some in between could hide a false admission,
+    /// and disables the check of the root hash of admitted voters.
     fn check_bodies_complete(&mut self) {
         let BodyCount { present, missing, first_missing } = self.bodies;
         let are_due = self.state.seal(Stage::Voting).is_some() && self.state.seal(Stage::Archive).is_none();
@@ -521,7 +525,8 @@ impl Auditor {
         }
     }
 
-    /// If the entry just added sets the time back, compares it with the cosignatures before and after it.
+    /// If the entry just added moves the ledger's time backwards, checks the cosignature times around it for
+    /// backdating.
     fn check_step_back(&mut self, bytes: &[u8]) {
         let size = self.state.size().get();
         let Some(step) = self.state.steps_back().last().copied().filter(|step| step.leaf + 1 == size) else { return };
@@ -605,7 +610,7 @@ impl Auditor {
         });
     }
 
-    /// Checks that the policies used to verify checkpoints are those that the entries put in force.
+    /// Checks that the trust policies used to verify checkpoints match the policies recorded in the ledger.
     fn compare_policies(&mut self) {
         let covered = self.progress.confirmed;
         let of = |nodes: &crate::nodes::Nodes| {
@@ -622,7 +627,7 @@ impl Auditor {
         }
     }
 
-    /// Finishes the audit, checking that the copy contains everything that was published.
+    /// Finishes the audit, checking that the audited copy contains everything that was published.
     #[must_use]
     pub fn finish(mut self) -> (Report, State) {
         let entries = self.state.size().get();

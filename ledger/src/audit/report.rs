@@ -18,11 +18,13 @@ pub struct Progress {
     pub checkpoints: u64,
     /// The number of archived checkpoints that were examined.
     pub archived: u64,
-    /// The number of identifications whose stated verdict was used because their body is withheld.
+    /// The number of identifications whose stated verdict was taken on trust because their confidential body is
+    /// withheld.
     pub withheld: u64,
     /// The number of refused records of which only a stub is public.
     pub stubs: u64,
-    /// The findings in order of discovery: the first of each check, and others up to [`FINDINGS_MAX`].
+    /// The findings in order of discovery. The first finding of each check is always kept, and others up to
+    /// [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,
     /// The number of findings for each check number.
     pub counts: BTreeMap<u16, u64>,
@@ -48,8 +50,8 @@ impl Progress {
         self.counts.values().sum()
     }
 
-    /// Returns this progress without the findings about one copy's files. They say nothing about the ledger itself, and
-    /// the next run may read a different copy.
+    /// Returns this progress without the findings that concern only the files of the audited copy. They say nothing
+    /// about the ledger itself, and the next run may read a different copy.
     #[must_use]
     pub fn of_ledger(&self) -> Self {
         let mut kept = self.clone();
@@ -66,11 +68,11 @@ impl Progress {
 pub struct CheckCount {
     /// The check's number.
     pub number: u16,
-    /// The check.
+    /// The audit check whose failures are counted.
     pub check: Check,
-    /// The guarantee that it tests.
+    /// The guarantee that the check tests.
     pub class: Class,
-    /// The number of findings.
+    /// The number of times that the check failed.
     pub findings: u64,
 }
 
@@ -81,7 +83,7 @@ pub struct Report {
     pub ok: bool,
     /// The number of entries audited, including those from earlier runs.
     pub entries: u64,
-    /// The number of entries that an earlier run read and this run did not read again.
+    /// The number of entries that were skipped because an earlier audit run had already read them.
     pub entries_before: u64,
     /// The size and roots computed from the entries.
     pub head: TreeHead,
@@ -92,14 +94,14 @@ pub struct Report {
     pub checkpoints_archived: u64,
     /// The number of entries after the last confirmed checkpoint. They were read but are not published yet.
     pub entries_unconfirmed: u64,
-    /// The number of identifications whose stated verdict was used because their confidential body is not yet, or no
-    /// longer, public.
+    /// The number of identifications whose stated verdict was taken on trust because their confidential body is not
+    /// yet, or no longer, public.
     pub verdicts_not_rederived: u64,
     /// The number of refused records of which only a stub is public.
     pub stubs: u64,
     /// Every check that was performed, in ascending order of number.
     pub checks: Vec<CheckCount>,
-    /// The findings in leaf order: the first of each check, and others up to [`FINDINGS_MAX`].
+    /// The findings in leaf order. The first finding of each check is always listed, and others up to [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,
     /// The total number of findings, including those not listed.
     pub findings_total: u64,

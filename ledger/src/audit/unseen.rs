@@ -77,8 +77,8 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
     }
 }
 
-/// Whether an identification's verdict refers to an earlier admission. If the auditor has not seen that admission's
-/// body, it would compute another verdict and accuse an honest ledger.
+/// Returns whether an identification's verdict depends on an earlier admission of the voter. An auditor who has not
+/// seen that admission's confidential body would compute a different verdict and accuse an honest ledger.
 pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
     matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
         || verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision as u16)

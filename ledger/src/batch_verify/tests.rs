@@ -38,7 +38,7 @@ impl SignedSample {
     }
 }
 
-/// Returns enough valid signatures to form a group, made with a few keys.
+/// Returns enough valid signatures for batch verification, made with a few keys.
 fn honest() -> Vec<SignedSample> {
     let keys: Vec<SigningKey> = (1..=5).map(|seed| SigningKey::from_bytes(&[seed; 32])).collect();
     let sign = |number: usize| {
@@ -50,14 +50,14 @@ fn honest() -> Vec<SignedSample> {
     (0..RandomnessSource::Public.group_min()).map(sign).collect()
 }
 
-/// Adds the signatures to a new group. Returns `None` if one is rejected immediately.
+/// Adds the signatures to a new batch verifier. Returns `None` if one is rejected immediately.
 fn group<'s>(all: impl IntoIterator<Item = &'s SignedSample>) -> Option<BatchVerifier> {
     let mut verifier = BatchVerifier::new(RandomnessSource::Public);
     let noted = all.into_iter().all(|one| verifier.add(&one.key, Domain::Record, &one.message, &one.signature));
     noted.then_some(verifier)
 }
 
-/// Verifies the group with both public and secret randomness, and asserts that the results agree.
+/// Verifies the signatures as a batch, with both public and secret randomness, and asserts that the results agree.
 fn verify_group<'s>(all: impl IntoIterator<Item = &'s SignedSample>) -> bool {
     let Some(verifier) = group(all) else { return false };
     let publicly = verifier.verify();
@@ -181,7 +181,8 @@ fn chosen_sums_are_the_plain_sums() {
     }
 }
 
-/// The security bound assumes that every subset is tested and that each uses independent random bits.
+/// The security bound of the prime-order test assumes that every random subset is tested, each with independent random
+/// bits.
 #[test]
 fn a_point_of_another_order_escapes_each_choice_half_of_the_time() {
     let mut random = Hasher::new().finalize_xof();

@@ -20,9 +20,9 @@ pub enum BlindingError {
 /// their difference would reveal the difference of their counts. Every new use therefore needs a new variant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum BlindingPurpose {
-    /// A cell of a ballot batch; `number` is the scanner's batch number.
+    /// The blinding factor is for a cell of a ballot batch, and is derived from the scanner's batch number.
     BallotBatch,
-    /// A committed cell of a protocol; `number` is the protocol's own sequence number.
+    /// The blinding factor is for a hidden cell of a protocol, and is derived from the protocol's own sequence number.
     Protocol,
 }
 
@@ -70,7 +70,7 @@ impl Blinding {
         scalar.map(Self).ok_or(BlindingError::NotCanonical)
     }
 
-    /// Reveals the secret as 32 canonical bytes, for use in an opening.
+    /// Reveals the blinding factor as 32 canonical bytes, so that its commitment can be opened.
     #[must_use]
     pub fn reveal(&self) -> [u8; 32] {
         self.0.to_bytes()

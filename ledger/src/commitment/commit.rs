@@ -19,14 +19,14 @@ pub enum CommitmentError {
     NotCanonical,
 }
 
-/// Why an opening is refused.
+/// The reason why counts and a blinding factor do not open a commitment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("opening")]
 pub enum OpeningError {
     /// The blinding factor is malformed.
     #[error(transparent)]
     Blinding(#[from] BlindingError),
-    /// The counts or the blinding factor do not match the commitment, whose encoding is included.
+    /// The counts or the blinding factor do not match the commitment. The field holds the encoded commitment.
     #[error("the counts and the blinding do not open the commitment {}", hex::encode(.0))]
     DoesNotOpen([u8; 32]),
 }
@@ -116,8 +116,8 @@ pub fn sum(commitments: &[Commitment]) -> Commitment {
     Commitment::from_point(commitments.iter().fold(RistrettoPoint::identity(), |sum, one| sum + one.point()))
 }
 
-/// Adds openings, giving the opening of the sum of their commitments. Returns `None` for an empty slice, because the
-/// number of positions is unknown.
+/// Adds openings (counts with their blinding factor), giving the opening of the sum of their commitments. Returns
+/// `None` for an empty slice, because the number of ballot positions is unknown.
 ///
 /// # Errors
 /// A [`CountsError`] if the counts have different lengths or a sum is too large.
@@ -128,7 +128,8 @@ pub fn sum_openings(openings: &[(Counts, Blinding)]) -> Result<Option<(Counts, B
     Ok(Some((counts, blinding)))
 }
 
-/// Verifies a published opening. This is not constant-time, because the values are public.
+/// Verifies that published counts and their blinding factor open a commitment. This is not constant-time, because the
+/// values are public.
 ///
 /// # Errors
 /// An [`OpeningError`] if the blinding factor is malformed or the opening does not match.

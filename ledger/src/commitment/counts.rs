@@ -9,15 +9,15 @@ pub const COUNT_MAX: u64 = 1 << 32;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("counts")]
 pub enum CountsError {
-    /// There are more than [`POSITIONS_MAX`] positions.
+    /// There are more than [`POSITIONS_MAX`] ballot positions.
     #[error("{0} positions; at most 64 can be committed to")]
     TooManyPositions(usize),
     /// A count exceeds [`COUNT_MAX`].
     #[error("the count {count} of position {position} is above the limit of 2^32")]
     TooLarge {
-        /// The zero-based position.
+        /// The zero-based ballot position of the count that is too large.
         position: usize,
-        /// The count at that position.
+        /// The count that exceeds the limit.
         count: u64,
     },
     /// The two vectors have different lengths, so they belong to different constituencies.
@@ -61,7 +61,7 @@ impl Counts {
         Ok(Self(vec![0; positions]))
     }
 
-    /// The counts by position.
+    /// Returns the vote counts, by ballot position.
     #[must_use]
     pub fn as_slice(&self) -> &[u64] {
         &self.0
@@ -73,7 +73,7 @@ impl Counts {
         self.0.iter().all(|count| *count == 0)
     }
 
-    /// The sum over all positions: at most 64 · 2³², so it fits.
+    /// Returns the sum of all counts. It is at most 64 · 2³², so it cannot overflow.
     #[must_use]
     pub fn total(&self) -> u64 {
         self.0.iter().sum()

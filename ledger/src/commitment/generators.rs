@@ -21,7 +21,8 @@ static G: LazyLock<Vec<RistrettoPoint>> = LazyLock::new(|| {
         .collect()
 });
 
-/// A precomputed table for H. Every commitment needs one multiplication by H, and most cells need nothing else.
+/// A precomputed table for the blinding generator H. Every commitment needs one multiplication by H, and most cells
+/// need nothing else.
 static H: LazyLock<RistrettoBasepointTable> = LazyLock::new(|| RistrettoBasepointTable::create(&hash_to_group(b"H")));
 
 pub(crate) fn hash_to_group(label: &[u8]) -> RistrettoPoint {
@@ -30,8 +31,8 @@ pub(crate) fn hash_to_group(label: &[u8]) -> RistrettoPoint {
     RistrettoPoint::from_uniform_bytes(&uniform)
 }
 
-/// Returns the encoded generator G for a position, or `None` if the position is 64 or more. This is exposed for
-/// independent verifiers.
+/// Returns the encoded commitment generator G for a ballot position, or `None` if the position is 64 or more. This is
+/// exposed for independent verifiers.
 #[must_use]
 pub fn generator(position: usize) -> Option<[u8; 32]> {
     G.get(position).map(|point| point.compress().to_bytes())

@@ -8,15 +8,16 @@ use crate::tree::{
 };
 use minicbor::{Decode, Encode};
 
-/// Maximum file size. It is twice what a constituency of 100,000 voters needs, including confidential bodies.
+/// Maximum size of a court bundle, in bytes. It is twice what a constituency of 100,000 voters needs, including
+/// confidential bodies.
 pub const COURT_BYTES_MAX: usize = 256 << 20;
-/// Maximum number of checkpoints in a bundle.
+/// Maximum number of checkpoints in a court bundle.
 pub const LINKS_MAX: usize = 256;
-/// Maximum length of the `tool` and `order` fields.
+/// Maximum length of a court bundle's `tool` and `order` fields, in bytes.
 pub const TEXT_BYTES_MAX: usize = 1_024;
 const FORMAT: &str = "tamga/court/v1";
 
-/// The subject of a bundle.
+/// The part of the election that a court bundle (an extract of the ledger for a court) is about.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Subject {
@@ -31,18 +32,19 @@ pub enum Subject {
 /// A published checkpoint, with the proof that it extends the previous one. The first checkpoint's proof is empty.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
-    /// The signed note.
+    /// The checkpoint, as a signed note.
     pub note: String,
-    /// The consistency proofs for both trees.
+    /// The proofs, for the SHA-256 and BLAKE3 trees, that this checkpoint extends the previous one.
     pub proof: TwinConsistencyProof,
 }
 
-/// A ledger entry in a bundle.
+/// A ledger entry in a court bundle.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CourtItem {
     /// The entry's leaf index.
     pub leaf: LeafIndex,
-    /// Whether the entry concerns the subject. Other entries are included only to verify or interpret those that do.
+    /// Whether the entry concerns the bundle's subject. Other entries are included only to verify or interpret those
+    /// that do.
     pub asked: bool,
     /// The entry's bytes.
     pub entry: Vec<u8>,
@@ -50,16 +52,17 @@ pub struct CourtItem {
     pub body: Vec<u8>,
 }
 
-/// An unverified court bundle.
+/// An unverified court bundle: an extract of the ledger with the proofs needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CourtBundle {
     /// The name and version of the program that created the bundle.
     pub tool: String,
-    /// The bundle's subject.
+    /// The station, constituency or records that the bundle is about.
     pub subject: Subject,
-    /// The court order under which confidential bodies are included. If it is empty, there must be none.
+    /// The court order under which confidential bodies are included. If this is empty, the bundle must contain no
+    /// confidential bodies.
     pub order: String,
-    /// The organisations' decisions with their proofs.
+    /// The organisations' governance decisions, with their proofs.
     pub history: History,
     /// Published checkpoints, in ascending order of size. All entries are proven against the last one.
     pub checkpoints: Vec<Link>,
@@ -160,8 +163,8 @@ fn hashes(digests: &[Digest]) -> Vec<Hash> {
 }
 
 impl Subject {
-    /// Returns whether the subject lists this record by id. This uses binary search, because a file may list millions
-    /// of ids and every entry is looked up.
+    /// Returns whether the bundle's subject lists this record by id. This uses binary search, because a file may list
+    /// millions of ids and every entry is looked up.
     #[must_use]
     pub fn names(&self, id: &RecordId) -> bool {
         matches!(self, Self::Records(ids) if ids.binary_search(id).is_ok())

@@ -20,7 +20,8 @@ use std::collections::BTreeSet;
 /// The verified contents of a court bundle.
 #[derive(Debug, Clone)]
 pub struct VerifiedCourt {
-    /// The trust state obtained by replaying the history from the pinned digest.
+    /// The election's nodes, keys and trust policies, obtained by replaying the bundle's governance history from the
+    /// genesis digest.
     pub trust: Trust,
     /// The checkpoints, each of which extends the previous one. Never empty.
     pub checkpoints: Vec<VerifiedCheckpoint>,
@@ -35,9 +36,9 @@ pub struct VerifiedCourt {
 pub struct VerifiedItem {
     /// The entry's leaf index.
     pub leaf: LeafIndex,
-    /// Whether the entry concerns the subject.
+    /// Whether the entry concerns the station, constituency or records that the bundle is about.
     pub asked: bool,
-    /// The entry.
+    /// The decoded ledger entry.
     pub entry: Entry,
     /// The record, or `None` if the entry is a stub.
     pub record: Option<Record>,
@@ -105,10 +106,11 @@ pub enum CourtError {
     /// A confidential body is included without a court order.
     #[error("entry {0} comes with its confidential body, but the bundle names no court's order for it")]
     NoOrder(u64),
-    /// An entry is wrongly marked as concerning, or not concerning, the subject.
+    /// An entry is wrongly marked as concerning, or not concerning, the bundle's subject.
     #[error("entry {0} is said to be about the bundle's subject and is not, or the other way round")]
     OtherSubject(u64),
-    /// An entry outside the subject is not of a supporting kind, or includes its confidential body.
+    /// An entry that does not concern the bundle's subject is of a kind not allowed as context, or includes its
+    /// confidential body.
     #[error(
         "entry {0} is not about the bundle's subject and has no place in it: beside the subject a bundle has keys, definition, equipment, decisions and seals, and no bodies"
     )]
@@ -247,8 +249,8 @@ impl CourtBundle {
     }
 }
 
-/// Returns whether a record may be included as context. Identifications, ballots and protocols from outside the subject
-/// may not, because a court order only covers the subject.
+/// Returns whether a record may be included in a court bundle as context. Identifications, ballots and protocols from
+/// outside the bundle's subject may not, because a court order only covers the subject.
 fn is_context(record: &Record) -> bool {
     Kind::from_number(record.kind).is_some_and(is_background)
 }
@@ -282,7 +284,8 @@ fn authenticate_item(
         .map_err(|error| CourtError::Record { leaf, error })
 }
 
-/// Returns whether a record concerns a subject. Legal acts and cases about a constituency also concern its stations.
+/// Returns whether a record concerns a court bundle's subject. Legal acts and cases about a constituency also concern
+/// its stations.
 #[must_use]
 pub fn concerns(subject: &Subject, record: &Record, id: &RecordId, definition: &Definition) -> bool {
     let station = |number: u32| match subject {

@@ -9,13 +9,13 @@ use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
-/// The rows of [`State::admitted`], stored in an unlinked file that disappears when this value is dropped or the
-/// process exits.
+/// The list of admitted voters ([`State::admitted`]), stored in an unlinked file that disappears when this value is
+/// dropped or the process exits.
 #[derive(Debug)]
 pub struct AdmittedList(IndexTable<20>);
 
 impl AdmittedList {
-    /// Writes the list for a state whose on-disk index is in `folder`.
+    /// Writes the list of admitted voters for a state whose on-disk index is in `folder`.
     ///
     /// # Errors
     /// Fails on a disk error, or if the folder has recorded a [`StateFolder::failure`].
@@ -40,7 +40,8 @@ impl AdmittedList {
         self.0.label().rows
     }
 
-    /// Reads the rows in a range of positions. Returns `None` unless all of them exist and are readable.
+    /// Reads the admitted voters at the given positions in the list. Returns `None` unless all of them exist and are
+    /// readable.
     #[must_use]
     pub fn rows(&self, places: Range<u64>) -> Option<Vec<(RollLeaf, u64)>> {
         let due = places.end.checked_sub(places.start)?;

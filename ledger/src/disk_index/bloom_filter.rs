@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 const KIND: &str = "filter";
 
-/// The filter's words, in memory and in their table on disk.
+/// A Bloom filter. Its bits are kept as 64-bit words, both in memory and in a table on disk.
 #[derive(Debug)]
 pub(super) struct BloomFilter {
     words: Vec<u64>,
@@ -18,7 +18,8 @@ pub(super) struct BloomFilter {
 }
 
 impl BloomFilter {
-    /// Writes a filter with `keys` added to `before`, or to a new filter of `words` words if `before` is `None`.
+    /// Writes a Bloom filter that contains `keys`. It extends the filter `before`, or starts with `words` empty 64-bit
+    /// words if `before` is `None`.
     pub(super) fn write(
         context: WriteContext<'_>,
         before: Option<&Self>,
@@ -56,8 +57,8 @@ impl BloomFilter {
     }
 }
 
-/// Returns a key's word index and bit mask. Keys are digests, so their own bytes serve as the hash. Other keys would
-/// only make lookups slower.
+/// Returns the index of the filter word that a key maps to, and the key's bit mask. Keys are digests, so their own
+/// bytes serve as the hash. Keys that are not uniformly distributed would only make lookups slower.
 fn bits_of(key: &[u8; 16], words: usize) -> (usize, u64) {
     let [.., one, two, three, a, b, c, d] = *key;
     let place = (u128::from(u32::from_le_bytes([a, b, c, d])) * words as u128) >> 32;

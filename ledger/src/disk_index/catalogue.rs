@@ -29,7 +29,8 @@ pub(crate) struct Catalogue {
     rolls: Vec<TableLabel>,
     #[n(6)]
     filter: TableLabel,
-    /// For each station: its number, the generation of the table that holds its roll, and the roll's first row.
+    /// For each station: its number, the index generation that wrote its roll, and the roll's first row in that
+    /// generation's table.
     #[n(7)]
     stations: Vec<(u32, u32, u64)>,
 }
@@ -51,7 +52,7 @@ impl Catalogue {
         })
     }
 
-    /// Opens the index files and attaches them to a state whose journal has not been loaded yet.
+    /// Opens the index files and attaches them to a saved state, before the state's journal of later changes is loaded.
     pub(crate) fn open(&self, folder: &Arc<StateFolder>, state: &mut State) -> Result<(), String> {
         let disk_index = Arc::new(DiskIndex {
             number: self.number,

@@ -15,8 +15,8 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// Scales the flush threshold: for each entry that a state may hold in memory, it may hold this many roll voters, and
-/// the Bloom filter gets this many words.
+/// Scales the flush threshold: for each entry that a state may hold in memory, it may also hold this many voters on
+/// rolls, and the Bloom filter gets this many 64-bit words.
 const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.
@@ -28,15 +28,15 @@ pub struct PendingFlush {
     filter_words: usize,
     ids: Vec<[u8; 20]>,
     units: Vec<[u8; 12]>,
-    /// Admission marks for rolls that are in memory.
+    /// The rows that mark voters as admitted, for the rolls that are still in memory.
     marks: Vec<[u8; 24]>,
-    /// Admission marks for rolls that are on disk. Only the positions are known, so the voters must be read from the
-    /// roll.
+    /// The marks of admitted voters for rolls that are already on disk. Only the voters' positions are known, so the
+    /// voters themselves must be read from the roll.
     marks_by_place: Vec<MarksByPlace>,
     rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,
 }
 
-/// A station, its roll, and a list of (position, mark) pairs.
+/// A station, its on-disk roll, and the position and admission mark of each newly admitted voter on that roll.
 type MarksByPlace = (u32, DiskRoll, Vec<(u32, u32)>);
 
 #[derive(Debug)]
@@ -50,20 +50,22 @@ struct FlushedRoll<Leaves> {
 /// A new generation of the on-disk index whose files are durable, ready to attach to the state that it came from.
 #[derive(Debug)]
 pub struct CompletedFlush {
-    /// The number of the previous generation.
+    /// The number of the index generation that this one follows.
     after: u32,
     disk_index: Arc<DiskIndex>,
     rolls: Vec<FlushedRoll<DiskRoll>>,
 }
 
-/// Returns a roll's leaves if it is complete and in memory. Incomplete rolls are not flushed, because they still grow.
+/// Returns the voters on a station's roll if the roll is complete and in memory. Incomplete rolls are not flushed,
+/// because they still grow.
 fn complete_roll_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
     roll.voters.in_memory().filter(|leaves| roll.is_complete() && !leaves.is_empty())
 }
 
 impl State {
-    /// Copies the data to flush, once the state holds `entries` entries in memory or four times that many roll voters.
-    /// Returns `None` until then. This reads no files. Rolls beyond that number of voters are left for the next flush.
+    /// Copies the data to flush to the on-disk index, once memory holds `entries` entries or four times as many voters
+    /// on rolls. Returns `None` until then. This reads no files. Rolls beyond that number of voters are left for the
+    /// next flush.
     #[must_use]
     pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
         let first = self.ids.first();
@@ -135,7 +137,7 @@ impl State {
         self.disk_index.is_some()
     }
 
-    /// Returns the index generation, or 0 if there is no on-disk index.
+    /// Returns the generation number of the on-disk index, which increases with each flush, or 0 if there is no index.
     pub(crate) fn index_generation(&self) -> u32 {
         self.disk_index.as_ref().map_or(0, |disk_index| disk_index.number)
     }
@@ -146,7 +148,8 @@ impl State {
         super::journal_name(self.index_generation())
     }
 
-    /// Returns the files that a head saved now would refer to. [`StateFolder::sweep`] must keep them.
+    /// Returns the names of the files that the state would depend on if it were saved now. [`StateFolder::sweep`] must
+    /// keep them.
     #[must_use]
     pub fn files(&self) -> Vec<String> {
         self.disk_index.iter().flat_map(|disk_index| disk_index.files()).chain([self.journal_name()]).collect()
@@ -215,7 +218,7 @@ impl PendingFlush {
     }
 }
 
-/// Writes all rolls consecutively into one table.
+/// Writes the stations' voter rolls one after another into a single table on disk.
 fn write_rolls(
     context: WriteContext<'_>,
     rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,

@@ -36,7 +36,7 @@ impl StateFolder {
         &self.path
     }
 
-    /// Returns the path of the saved state's head file.
+    /// Returns the path of the saved state's head file, which lists the state's other files.
     #[must_use]
     pub fn head(&self) -> PathBuf {
         self.path.join(HEAD)
@@ -49,7 +49,8 @@ impl StateFolder {
         self.failure.get().map(String::as_str)
     }
 
-    /// Records a failed read and removes the head, so that no later start relies on the same file.
+    /// Records a failed read and deletes the saved state's head file, so that a restart does not rely on the damaged
+    /// file.
     pub(super) fn fail(&self, name: &str, what: &str) {
         if self.failure.set(format!("{} {what}", self.path.join(name).display())).is_ok() {
             // If the removal fails, the same read will fail after the next start and we will try again.
@@ -76,7 +77,8 @@ impl StateFolder {
     }
 }
 
-/// Returns the name of the journal that follows this index generation. Generation 0 means no index.
+/// Returns the file name of the journal of changes made since this index generation was flushed. Generation 0 means
+/// that there is no index.
 pub(crate) fn journal_name(generation: u32) -> String {
     if generation == 0 { JOURNAL.to_owned() } else { format!("{JOURNAL}-{generation}") }
 }

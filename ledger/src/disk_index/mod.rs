@@ -62,19 +62,20 @@ use runs::SortedRuns;
 use std::sync::Arc;
 use table::IndexTable;
 
-/// One generation of the on-disk index, holding a state's data up to one size. It is immutable: each flush creates a
-/// new one.
+/// One generation of the on-disk index, holding a state's data up to a certain ledger size. It is immutable: each flush
+/// creates a new one.
 pub(crate) struct DiskIndex {
     /// The generation number. It increases with each flush, and appears in the names of the files that the flush wrote.
     pub(crate) number: u32,
-    /// The index holds the ids and admissions of exactly the leaves below this size.
+    /// The ledger size that the index covers. It holds the record ids and admissions of exactly the leaves below this
+    /// size.
     pub(crate) size: u32,
     ids: SortedRuns<20>,
     marks: SortedRuns<24>,
     units: SortedRuns<12>,
     /// The tables that held at least one station's roll when this generation was written.
     rolls: Vec<Arc<IndexTable<16>>>,
-    /// A Bloom filter over the keys of `ids` and `marks`.
+    /// A Bloom filter over the record ids and admitted voters in the index.
     filter: BloomFilter,
 }
 
@@ -101,7 +102,7 @@ impl DiskIndex {
         self.ids.with_prefix(id).map(|row| number(&row, 16)).max()
     }
 
-    /// Returns a voter's mark on a station's roll, which is the leaf of their admission + 1.
+    /// Returns the admission mark of a voter on a station's roll: the leaf index of their admission, plus 1.
     pub(crate) fn mark_of(&self, station: u32, voter: &RollLeaf) -> Option<u32> {
         if !self.filter.may_have(&voter.0) {
             return None;
@@ -109,7 +110,7 @@ impl DiskIndex {
         self.marks.with_prefix(&voter.0).find(|row| number(row, 20) == station).map(|row| number(&row, 16))
     }
 
-    /// Returns the unit at which this leaf admitted a voter.
+    /// Returns the unit that admitted a voter in the entry at `leaf`.
     pub(crate) fn unit_of(&self, leaf: u32) -> Option<UnitId> {
         let row = self.units.with_prefix(&leaf.to_be_bytes()).next()?;
         Some(UnitId { station: number(&row, 4), unit: number(&row, 8) })
@@ -134,7 +135,7 @@ impl DiskIndex {
     }
 }
 
-/// One station's roll in a table of rolls.
+/// The location of one station's roll in an on-disk table that holds several rolls.
 #[derive(Debug, Clone)]
 pub(crate) struct DiskRoll {
     table: Arc<IndexTable<16>>,
@@ -159,22 +160,23 @@ impl DiskRoll {
         self.first..self.first + u64::from(self.count)
     }
 
-    /// Finds the first roll leaf that is not less than `bytes`. Returns its position on the roll and an iterator that
-    /// starts there.
+    /// Finds the first voter whose roll leaf (a hash of their tag) is not less than `bytes`. Returns their position on
+    /// the roll and an iterator that starts there.
     pub(crate) fn leaves_from(&self, bytes: &[u8]) -> (usize, impl Iterator<Item = RollLeaf> + use<'_>) {
         let rows = self.table.seek(self.rows(), bytes);
         // The position is at most `count`, which is a `u32`.
         ((rows.place() - self.first) as usize, rows.map(RollLeaf))
     }
 
-    /// Reads the roll leaves at the given positions, which should be in ascending order.
+    /// Reads the voters at the given positions on the roll. The positions should be in ascending order.
     pub(crate) fn leaves_at<T>(&self, places: impl Iterator<Item = (u32, T)>) -> impl Iterator<Item = (RollLeaf, T)> {
         let mut rows = self.table.read(self.rows());
         places.filter_map(move |(place, beside)| Some((RollLeaf(rows.at(self.first + u64::from(place))?), beside)))
     }
 }
 
-/// Builds a row from leading bytes followed by numbers. The numbers are big-endian so that rows sort bytewise.
+/// Builds a table row from the bytes `start` followed by `numbers`. The numbers are big-endian so that rows sort
+/// bytewise.
 fn row<const WIDTH: usize>(start: &[u8], numbers: &[u32]) -> [u8; WIDTH] {
     let mut row = [0; WIDTH];
     let bytes = start.iter().copied().chain(numbers.iter().flat_map(|number| number.to_be_bytes()));
@@ -186,7 +188,7 @@ fn number(row: &[u8], at: usize) -> u32 {
     row.get(at..).and_then(<[u8]>::first_chunk).map_or(0, |bytes| u32::from_be_bytes(*bytes))
 }
 
-/// Returns the record id or roll leaf at the start of a row.
+/// Returns the 16-byte key at the start of a row, which identifies a record or a voter.
 fn key(row: &[u8]) -> [u8; 16] {
     row.first_chunk().copied().unwrap_or_default()
 }

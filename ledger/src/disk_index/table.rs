@@ -13,17 +13,17 @@ use tamga_platform::disk::{DiskFile, Open};
 const PAGE: usize = 4_096;
 /// The usable bytes in a page, before its checksum.
 const PAGE_PAYLOAD: usize = PAGE - 4;
-/// The size of each write.
+/// The number of bytes written to a table's file at a time.
 const WRITE_BYTES: usize = 64 * PAGE;
-/// The number of interpolation steps in a search. It then falls back to bisection, in case the keys are not uniformly
-/// distributed.
+/// The number of interpolation steps in a search. The search then falls back to bisection, in case the keys are not
+/// uniformly distributed.
 const GUESSES: usize = 4;
 
-/// The metadata for a table that is stored in a saved state.
+/// The metadata that a saved state stores about one table of the on-disk index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(super) struct TableLabel {
-    /// The index generation that wrote the table.
+    /// The generation number of the on-disk index when this table was written.
     #[n(0)]
     pub(super) number: u32,
     #[n(1)]
@@ -37,12 +37,12 @@ pub(super) struct TableLabel {
 pub(super) struct WriteContext<'a> {
     pub(super) folder: &'a Arc<StateFolder>,
     pub(super) number: u32,
-    /// The ledger's root. It salts the checksums, to distinguish these tables from another ledger's files with the same
-    /// names.
+    /// The ledger's Merkle root. It salts the checksums, to distinguish these tables from another ledger's files with
+    /// the same names.
     pub(super) root: [u8; 32],
 }
 
-/// An open table.
+/// An open table of the on-disk index: a file of fixed-width rows in checksummed pages.
 pub(super) struct IndexTable<const WIDTH: usize> {
     file: Box<dyn DiskFile>,
     folder: Arc<StateFolder>,

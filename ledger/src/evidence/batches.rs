@@ -98,8 +98,8 @@ pub(super) fn verify_item(
     Ok(VerifiedEvidence::new(EvidenceKind::UnauthenticItem, statements, consequence, true))
 }
 
-/// Explains why a rejection proves nothing, if it depends on more than the item's bytes: on the registered keys, the
-/// position in the ledger or the software version.
+/// Explains why a batch item's rejection proves no misbehaviour, if the rejection depends on the registered keys, the
+/// position in the ledger or the software version. Returns `None` if it depends only on the item's bytes.
 fn why_undecidable(rejection: &Rejection) -> Option<String> {
     match rejection {
         Rejection::Record(RecordError::UnknownKey(key)) => {

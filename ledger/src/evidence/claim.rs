@@ -12,10 +12,11 @@ use minicbor::{Decode, Encode};
 
 /// Maximum size of an evidence file.
 pub const EVIDENCE_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of receipts in a file. It allows a full history, because the verifier starts from the genesis record.
-/// Version 0.1.0 of the software reads at most 64.
+/// Maximum number of receipts in an evidence file. It allows a full governance history, because the verifier starts
+/// from the genesis record. Version 0.1.0 of the software reads at most 64.
 pub const RECEIPTS_MAX: usize = HISTORY_STEPS_MAX;
-/// Maximum total size of the entries embedded in a file. For a larger ledger, the file refers to a separate copy.
+/// Maximum total size of the entries embedded in an evidence file. For a larger ledger, the file refers to a separate
+/// copy.
 pub const INLINE_BYTES_MAX: usize = 8 << 20;
 /// Maximum number of keys in a claim about a batch item, since a record has at most 32 signers.
 const KEYS_MAX: usize = crate::record::SIGNERS_MAX;
@@ -32,9 +33,10 @@ pub enum Claim {
     Notes {
         /// The signed note of the smaller checkpoint, or of either one if the sizes are equal.
         first: String,
-        /// The signed note of the other checkpoint.
+        /// The signed note of the larger checkpoint, or of the second one if the sizes are equal.
         second: String,
-        /// If the sizes differ, a proof that the larger tree does not start with the smaller one.
+        /// If the two checkpoints have different sizes, a proof that the larger tree does not start with the smaller
+        /// one.
         link: Option<Link>,
     },
     /// Kind 2: two different signed batches for the same epoch, term and batch number.
@@ -48,7 +50,7 @@ pub enum Claim {
     Item {
         /// Canonical bytes of the signed batch.
         batch: Vec<u8>,
-        /// The item's zero-based index.
+        /// The zero-based index of the offending submission in the batch.
         item: u64,
         /// The public keys of the item's required signers. No proof of registration is needed, because a key id is the
         /// hash of the key.
@@ -58,16 +60,17 @@ pub enum Claim {
     Promise {
         /// The signed promise.
         promise: Vec<u8>,
-        /// The published checkpoint.
+        /// A checkpoint that was published after the promise's deadline.
         checkpoint: String,
         /// All the entries that the checkpoint covers.
         entries: Entries,
     },
-    /// Kind 5: a promise that states a leaf and a verdict, and proof that the ledger has something else there.
+    /// Kind 5: a promise that states a leaf index and a verdict, and proof that the ledger has something else at that
+    /// index.
     PromisedLeaf {
         /// The signed promise.
         promise: Vec<u8>,
-        /// A receipt for that leaf.
+        /// A receipt for the entry at the promised leaf index.
         receipt: Vec<u8>,
     },
     /// Kind 6: two records by one author with the same sequence number.
@@ -81,16 +84,17 @@ pub enum Claim {
     },
     /// Kind 7: a signature made for a purpose that the key is not meant for.
     Misuse {
-        /// The key.
+        /// The key that was allegedly misused.
         key: PublicKey,
-        /// The signed bytes, including the domain line.
+        /// The signed bytes, including the domain separation prefix that states their purpose.
         message: Vec<u8>,
-        /// The signature.
+        /// The misused key's signature over the message.
         signature: Signature,
     },
 }
 
-/// Selects the tree that a proof uses. One tree is enough, because an honest signer never signs a fork in either.
+/// Selects the Merkle tree that a proof uses. One tree is enough, because an honest signer never signs a fork in
+/// either.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhichTree {
     /// The SHA-256 tree (RFC 6962).
@@ -102,9 +106,9 @@ pub enum WhichTree {
 /// A *valid* consistency proof showing that the larger tree's prefix has a different root from the smaller checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
-    /// The tree that the proof uses.
+    /// Which of the two Merkle trees, SHA-256 or BLAKE3, the proof uses.
     pub tree: WhichTree,
-    /// The root that the larger tree has at the smaller size.
+    /// The root of the larger checkpoint's tree when it is truncated to the smaller checkpoint's size.
     pub root: Hash,
     /// Proof from `root` to the larger checkpoint's root (RFC 9162 §2.1.4.1).
     pub path: Vec<Hash>,

@@ -18,29 +18,29 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyUse {
-    /// Cosigning checkpoints.
+    /// The key cosigns checkpoints.
     Cosigner,
-    /// Cosigning checkpoints if a node's own cosigner key is lost.
+    /// The key cosigns checkpoints if a node's own cosigner key is lost.
     Standby,
-    /// A node's signature as the log.
+    /// The key signs checkpoints on behalf of the log itself.
     Log,
-    /// A node's promises, refusals and answers.
+    /// The key signs a node's promises, refusals and answers to inquiries.
     Promise,
-    /// A node's batches.
+    /// The key signs the batches that a node proposes.
     Batch,
-    /// An organisation's records.
+    /// The key signs an organisation's records.
     Record,
-    /// The registry's records, attestations and inquiries.
+    /// The key signs the registry's records, attestations and inquiries.
     Registry,
-    /// A device's records and inquiries.
+    /// The key signs an identification device's records and inquiries.
     Device,
-    /// A scanner's records.
+    /// The key signs a scanner's records.
     Scanner,
-    /// A commission member's records.
+    /// The key signs a commission member's records.
     Member,
-    /// An observer's records.
+    /// The key signs an observer's records.
     Observer,
-    /// The records of a person who is responsible for equipment.
+    /// The key signs the records of a person who is responsible for equipment.
     Custodian,
     /// The evidence file does not identify the key's holder.
     Unknown,
@@ -58,7 +58,8 @@ pub struct KeyHolder {
     pub organisation: Option<String>,
     /// The node that the key belongs to, if any.
     pub node: Option<u32>,
-    /// A human-readable description of a registered key's scope. It is empty for other keys.
+    /// A human-readable description of where the key may sign, if a Key record registered it. It is empty for other
+    /// keys.
     pub place: String,
 }
 
@@ -66,7 +67,7 @@ pub struct KeyHolder {
 pub(super) struct KeyHolders(BTreeMap<PublicKey, KeyHolder>);
 
 impl KeyHolders {
-    /// Collects the holders from the trust state and from `receipts`, which are verified here.
+    /// Collects the owners of all keys from `trust` and from `receipts`. The receipts are verified here.
     pub(super) fn new(trust: &Trust, receipts: &[Vec<u8>]) -> Result<Self, EvidenceError> {
         let mut known = Self(BTreeMap::new());
         for policy in trust.policies() {
@@ -97,8 +98,8 @@ impl KeyHolders {
         Ok(known)
     }
 
-    /// Adds a holder, replacing any earlier one for the key. Later sources are more specific: for example, a node
-    /// rather than a name in the policy.
+    /// Records the owner of a key, replacing any earlier one. Later sources are more specific: for example, they name a
+    /// node rather than a witness in the trust policy.
     fn add(&mut self, key: PublicKey, key_use: KeyUse, organisation: Option<String>, node: Option<u32>, place: String) {
         self.0.insert(key, KeyHolder { key: key.id(), key_use, organisation, node, place });
     }
@@ -135,8 +136,8 @@ impl KeyHolders {
         Ok(())
     }
 
-    /// Reports whether a node or organisation has replaced this key. The reason is read from the decision's receipt in
-    /// the file.
+    /// Reports whether a node or organisation has replaced this key. The reason is read from the receipt for the
+    /// governance decision in the evidence file.
     pub(super) fn replaced(&self, id: &KeyId, trust: &Trust, receipts: &[Vec<u8>]) -> Option<ReplacedKey> {
         let (key, _) = self.0.iter().find(|(_, holder)| holder.key == *id)?;
         let leaf = trust.registry().replaced_at(key)?;
@@ -152,12 +153,12 @@ impl KeyHolders {
         Some(ReplacedKey { key: *id, leaf, reason })
     }
 
-    /// Looks up a key's holder.
+    /// Looks up the party responsible for a key.
     pub(super) fn find(&self, key: &PublicKey) -> Option<&KeyHolder> {
         self.0.get(key)
     }
 
-    /// Looks up a key's holder, falling back to an unknown holder with only the key id.
+    /// Looks up the party responsible for a key. For an unknown key, the result has only the key id.
     pub(super) fn name(&self, key: &PublicKey) -> KeyHolder {
         self.find(key).cloned().unwrap_or_else(|| KeyHolder {
             key: key.id(),
@@ -179,7 +180,7 @@ fn place(scope: Scope) -> String {
 }
 
 impl KeyUse {
-    /// Returns whether a key with this purpose may make note signatures of the given type.
+    /// Returns whether a key with this purpose may sign checkpoints in the given role.
     pub(super) const fn of_note(self, role: KeyRole) -> bool {
         match role {
             KeyRole::Log => matches!(self, Self::Log),

@@ -76,7 +76,7 @@ enum Purpose {
     Note(KeyRole),
 }
 
-/// The domains in which a signature can count as key misuse.
+/// The signature purposes (domains) for which a signature by the wrong kind of key can count as misuse.
 const DOMAINS: [Domain; 8] = [
     Domain::Record,
     Domain::Possession,
@@ -155,7 +155,8 @@ pub(super) fn verify_misuse(
 }
 
 impl super::Claim {
-    /// Builds the claim that a proposer signed an inauthentic item. `key_of` looks up the keys of the item's signers.
+    /// Builds the claim that a node signed a batch with an inauthentic submission. `key_of` looks up the keys of the
+    /// submission's signers.
     #[must_use]
     pub fn of_item(
         batch: Vec<u8>,

@@ -53,7 +53,7 @@ pub use crate::compat::evidence::*;
 
 use self::holder::KeyHolders;
 
-/// An unverified claim, with the data needed to verify it.
+/// An unverified claim of misbehaviour, with the data needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evidence {
     /// The election's id, as claimed.
@@ -94,7 +94,8 @@ impl Evidence {
         Self { election, genesis, receipts: Vec::new(), claim }
     }
 
-    /// Builds the trust state from the pinned digest, using the file's genesis record and receipts.
+    /// Builds the trust anchor from the trusted genesis digest `pinned`, using the evidence file's genesis record and
+    /// receipts.
     ///
     /// # Errors
     /// [`EvidenceError::Trust`] if the genesis record is invalid or not the pinned one, or [`EvidenceError::Receipt`]
@@ -170,7 +171,7 @@ pub enum EvidenceError {
     /// The file has an unknown version or kind, or exceeds a limit.
     #[error("not an evidence file: {0}")]
     Content(&'static str),
-    /// The file is for an election other than the pinned one.
+    /// The evidence file is for a different election from the one that the verifier expects.
     #[error("the file is about election {0}, which is not the pinned one")]
     OtherElection(ElectionId),
     /// The file's genesis record is invalid or is not the pinned one.
@@ -182,7 +183,7 @@ pub enum EvidenceError {
     /// A receipt in the file is invalid.
     #[error("a receipt in the file does not hold: {0}")]
     Receipt(#[from] ReceiptError),
-    /// A note is not a checkpoint of this ledger, or fails a required verification.
+    /// A signed note in the evidence is not a checkpoint of this ledger, or fails a required verification.
     #[error("a checkpoint in the file: {0}")]
     Checkpoint(#[from] CheckpointVerifyError),
     /// A checkpoint is not signed by any of the election's keys.
@@ -195,19 +196,19 @@ pub enum EvidenceError {
     /// it.
     #[error("the consistency proof fails, and a failing proof proves nothing: {0}")]
     Proof(ProofError),
-    /// The two statements do not contradict each other.
+    /// The two signed statements in the evidence do not contradict each other.
     #[error("no contradiction: {0}")]
     NoContradiction(&'static str),
     /// A batch is malformed or lacks a valid signature.
     #[error("a batch in the file: {0}")]
     Batch(#[from] BatchError),
-    /// The batch has no such item.
+    /// The batch has no submission at the index that the claim names.
     #[error("the batch has no item {0}")]
     NoItem(u64),
-    /// The item is authentic.
+    /// The batch item that the claim calls inauthentic is in fact authentic.
     #[error("the item is authentic: its proposer did what it should")]
     Authentic,
-    /// The file does not contain enough to decide whether the item is authentic.
+    /// The evidence file does not contain enough to decide whether the disputed batch item is authentic.
     #[error("the file does not show that the item is unauthentic: {0}")]
     Undecided(String),
     /// The promise is malformed or is not validly signed.
@@ -221,7 +222,7 @@ pub enum EvidenceError {
     NotDue {
         /// The organisation that made the promise.
         organisation: String,
-        /// The deadline, in Unix milliseconds.
+        /// The promise's deadline, in Unix milliseconds.
         deadline_ms: u64,
     },
     /// The promise was kept: the record is in the ledger.
@@ -230,7 +231,7 @@ pub enum EvidenceError {
     /// The promise states no leaf or verdict, so there is nothing to compare.
     #[error("the promise names no leaf and no verdict")]
     NothingPromised,
-    /// The receipt shows what was promised.
+    /// The receipt shows that the ledger contains exactly what the node promised.
     #[error("the ledger has at leaf {0} what was promised")]
     AsPromised(LeafIndex),
     /// The receipt is for a different leaf than the one promised.
@@ -244,7 +245,7 @@ pub enum EvidenceError {
     /// The entries are not those that the checkpoint covers.
     #[error("the entries are not the {0} that the checkpoint covers: their roots differ")]
     WrongEntries(u64),
-    /// The copy has too few entries, or cannot be read.
+    /// The supplied copy of the ledger has too few entries, or cannot be read.
     #[error("the copy of the ledger: {0}")]
     Copy(String),
     /// A record is malformed.
@@ -256,10 +257,10 @@ pub enum EvidenceError {
     /// A signature in the file is invalid.
     #[error("the signature does not verify: it binds nobody")]
     Signature,
-    /// The holder of the key is not known.
+    /// The evidence does not show who owns the key.
     #[error("nothing in the file shows whose the key is")]
     UnknownKey,
-    /// The message has no recognised purpose.
+    /// The signed message does not start with a prefix that identifies its purpose.
     #[error("the message begins with no known purpose")]
     UnknownPurpose,
     /// The key was used for its intended purpose.

@@ -9,8 +9,9 @@ use crate::tree::{Blake3Tree, ConsistencyProof, Hash, Roots, Sha256Tree, TreeHas
 use crate::trust::Trust;
 use std::collections::BTreeSet;
 
-/// Returns the policy and node keys that have validly signed a note, each with its stated time. Signatures that are
-/// invalid or by unknown keys are ignored, since they prove nothing about anyone.
+/// Returns the keys of the trust policy and of nodes that have validly signed a checkpoint note, each with the time
+/// stated in its signature. Signatures that are invalid or by unknown keys are ignored, since they prove nothing about
+/// anyone.
 #[must_use]
 pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierKey, Option<u64>)> {
     let verified = |key: &'t VerifierKey| {

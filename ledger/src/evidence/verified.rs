@@ -27,7 +27,7 @@ pub enum EvidenceKind {
     KeyMisuse,
 }
 
-/// A statement that was signed, or a fact that was computed.
+/// One element of verified evidence: a statement that was signed, or a fact that the verifier computed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Statement {
     /// The content of the statement.
@@ -42,7 +42,7 @@ pub struct VerifiedSigner {
     /// The holder of the signing key.
     #[serde(flatten)]
     pub holder: KeyHolder,
-    /// The stated time in Unix seconds. Only cosignatures have one.
+    /// The signing time stated in the signature, in Unix seconds. Only cosignatures have one.
     pub time_s: Option<u64>,
 }
 
@@ -51,7 +51,7 @@ pub struct VerifiedSigner {
 #[serde(tag = "is", rename_all = "kebab-case")]
 #[expect(missing_docs, reason = "the fields are named as in FORMAT.md")]
 pub enum StatementContent {
-    /// The first `size` entries have these roots.
+    /// A checkpoint, which states that the first `size` entries have these roots.
     Checkpoint { size: u64, sha256: String, blake3: String, published: bool },
     /// A proposed batch. `blake3` is the hash of its signed bytes.
     Batch { epoch: u32, term: u64, number: u64, time_ms: u64, items: u64, blake3: String },
@@ -75,25 +75,27 @@ pub enum StatementContent {
 pub enum Consequence {
     /// Each of these keys has, on its own, signed something that no honest holder would sign.
     Convicts {
-        /// The keys. The list is empty if an honest holder could have signed the same thing.
+        /// The keys that are proven to have misbehaved. The list is empty if an honest signer could have signed the
+        /// same thing.
         keys: Vec<KeyHolder>,
-        /// The organisations responsible for those keys, or that signed both sides with different keys.
+        /// The organisations that own the convicted keys, or that signed both conflicting statements with different
+        /// keys.
         organisations: Vec<String>,
     },
     /// These keys signed something that contradicts the published ledger. Either they or a whole quorum are dishonest.
     AgainstPublished {
         /// The keys that signed the contradicting statement.
         keys: Vec<KeyHolder>,
-        /// The organisations that also signed the published side, with other keys.
+        /// The organisations that signed both the contradicting statement and, with other keys, the published ledger.
         organisations: Vec<String>,
     },
-    /// At least one of the two statements is false, but the file does not show which.
+    /// At least one of two conflicting statements is false, but the evidence does not show which.
     OneOfTwo {
-        /// The keys that signed the first statement.
+        /// The keys that signed the first of the two conflicting statements.
         first: Vec<KeyHolder>,
-        /// The keys that signed the second statement.
+        /// The keys that signed the second of the two conflicting statements.
         second: Vec<KeyHolder>,
-        /// Organisations that signed both sides, with different keys.
+        /// The organisations that signed both conflicting statements, with different keys.
         organisations: Vec<String>,
     },
 }
@@ -109,15 +111,15 @@ impl Consequence {
     }
 }
 
-/// Notes that a key implicated by the evidence has been replaced.
+/// A key that the evidence implicates and that has been replaced.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ReplacedKey {
     /// The id of the replaced key.
     pub key: KeyId,
-    /// The leaf of the decision.
+    /// The leaf index of the governance decision that replaced the key.
     pub leaf: u64,
-    /// The reason for the replacement, or `None` if the file lacks the decision or this version does not know the
-    /// reason.
+    /// The reason for the replacement, or `None` if the evidence file lacks the governance decision or this software
+    /// version does not know the reason.
     pub reason: Option<RotationReason>,
 }
 
@@ -154,7 +156,7 @@ impl VerifiedEvidence {
         &self.statements
     }
 
-    /// Returns the conclusion.
+    /// Returns the conclusion that the evidence supports.
     #[must_use]
     pub const fn consequence(&self) -> &Consequence {
         &self.consequence
@@ -169,14 +171,15 @@ impl VerifiedEvidence {
         }
     }
 
-    /// Returns the implicated keys that the file shows to have been replaced. Someone else may have had those keys.
+    /// Returns the implicated keys that the evidence shows to have been replaced. Someone other than their owner may
+    /// have had access to them.
     #[must_use]
     pub fn replaced(&self) -> &[ReplacedKey] {
         &self.replaced
     }
 
-    /// Returns whether the file contains confidential bodies (class V or S). If so, show it only to people who may see
-    /// them.
+    /// Returns whether the evidence file contains confidential bodies about voters (class V) or with shares (class S).
+    /// If so, show it only to people who may see them.
     #[must_use]
     pub const fn is_confidential(&self) -> bool {
         self.confidential

@@ -5,7 +5,7 @@ use crate::kinds::{Relation, Term};
 use std::fmt;
 
 tamga_proof::numbered! {
-    /// The comparison operator of a relation.
+    /// The comparison operator of a form's control relation.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
     pub enum Comparator: u8 {
         /// `=`
@@ -39,12 +39,12 @@ impl fmt::Display for Comparator {
     }
 }
 
-/// The values of the two sides of a relation.
+/// The values of the two sides of a form's control relation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sides {
-    /// The value of the left side.
+    /// The value of the relation's left-hand side.
     pub left: u128,
-    /// The value of the right side.
+    /// The value of the relation's right-hand side.
     pub right: u128,
 }
 

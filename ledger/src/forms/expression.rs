@@ -14,7 +14,7 @@ use super::evaluate::Comparator;
 use super::operand::{CODE_BYTES_MAX, Operand, in_code, is_code};
 use crate::kinds::{Relation, Term};
 
-/// Maximum length of a relation's text, in bytes.
+/// Maximum length of a control relation's text, in bytes.
 pub const RELATION_TEXT_BYTES_MAX: usize = 2_048;
 /// Maximum number of terms in a relation, counting both sides.
 pub const RELATION_TERMS_MAX: usize = 128;
@@ -28,23 +28,24 @@ const COEFFICIENT_MAX: u32 = 1_000_000;
 pub struct ExpressionError {
     /// The zero-based position in the text, in characters.
     pub at: usize,
-    /// A human-readable description.
+    /// A human-readable description of the syntax error.
     pub what: String,
 }
 
-/// A parsed relation, in which every term is positive.
+/// A parsed control relation. Subtracted terms have been moved to the other side, so every term is positive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParsedRelation {
-    /// Left side.
+    /// The terms on the left-hand side of the relation.
     pub left: Vec<Term>,
     /// The comparison operator.
     pub comparator: Comparator,
-    /// Right side.
+    /// The terms on the right-hand side of the relation.
     pub right: Vec<Term>,
 }
 
 impl ParsedRelation {
-    /// Converts this to a form's relation, which is either hard or soft.
+    /// Converts this to a form's control relation. Breaking a `hard` relation blocks a protocol, while breaking a soft
+    /// one only flags it.
     #[must_use]
     pub fn into_relation(self, hard: bool) -> Relation {
         Relation { left: self.left, comparator: self.comparator as u8, right: self.right, hard: u8::from(hard) }
@@ -59,7 +60,7 @@ impl ParsedRelation {
     }
 }
 
-/// Parses a relation.
+/// Parses a form's control relation, such as `L7 + L8 = L9 + L10`.
 ///
 /// # Errors
 /// An [`ExpressionError`] with the position of the first error.
@@ -118,7 +119,7 @@ impl Parser<'_> {
         word
     }
 
-    /// Parses one side, and returns its added terms and its subtracted terms.
+    /// Parses one side of a relation, and returns its added terms and its subtracted terms.
     fn side(&mut self) -> Parsed<(Vec<Term>, Vec<Term>)> {
         let mut plus = Vec::new();
         let mut minus = Vec::new();
@@ -143,7 +144,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Consumes the side if it is just `0`, and returns whether it was.
+    /// Consumes one side of a relation if that side is just `0`, and returns whether it was.
     fn zero(&mut self) -> bool {
         if self.peek() != Some('0') {
             return false;

@@ -40,12 +40,14 @@ impl<'a> Operand<'a> {
     }
 }
 
-/// Whether `code` can be a line's code: 1 to 16 bytes of Latin letters, Cyrillic letters, digits and full stops.
+/// Whether `code` can be the code of a form line: 1 to 16 bytes of Latin letters, Cyrillic letters, digits and full
+/// stops.
 pub(super) fn is_code(code: &str) -> bool {
     !code.is_empty() && code.len() <= CODE_BYTES_MAX && code.chars().all(in_code)
 }
 
-/// Returns whether a character is allowed in a line's code. This uses fixed ranges because Unicode tables change.
+/// Returns whether a character is allowed in the code of a form line. This uses fixed ranges because Unicode tables
+/// change.
 pub(super) fn in_code(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '.' || ('\u{400}'..='\u{4ff}').contains(&letter)
 }

@@ -16,9 +16,9 @@ use crate::commitment::{Commitment, POSITIONS_MAX};
 use crate::ids::Digest;
 use crate::record::UnitId;
 
-/// Maximum number of cells in one record.
+/// Maximum number of hidden cells in one cell proof record.
 pub const CELLS_MAX: usize = 48;
-/// Maximum number of positions in all cells of one record.
+/// Maximum total number of ballot positions across the cells of one cell proof record.
 pub const RECORD_POSITIONS_MAX: usize = 768;
 /// Maximum number of ballots in a hidden cell.
 pub const CELL_BALLOTS_MAX: u32 = 65_535;
@@ -39,10 +39,12 @@ pub struct ProvenCell {
     /// The commitment to the counts, as in the protocol.
     #[n(2)]
     pub commitment: Commitment,
-    /// A commitment to each count but the last, concatenated. The verifier derives the last from `ballots`.
+    /// The concatenated commitments to the cell's individual counts, except the last count. The verifier derives the
+    /// last commitment from `ballots`.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub value_commitments: Vec<u8>,
-    /// A commitment to the sharing polynomials' coefficients of each degree from 1, concatenated.
+    /// The concatenated commitments to the coefficients of the secret-sharing polynomials, one for each degree from 1
+    /// upwards.
     #[cbor(n(4), with = "minicbor::bytes")]
     pub share_commitments: Vec<u8>,
 }
@@ -60,10 +62,11 @@ pub struct ProvenCells {
     /// The range proofs: first those for cells with fewer than 16 ballots, then those for the others.
     #[n(2)]
     pub range_proofs: Vec<ByteVec>,
-    /// The proof that both kinds of commitment hold the same counts, and that the author knows the ephemeral secret.
+    /// The proof that each cell's commitment and its per-count commitments hold the same counts, and that the author
+    /// knows the secret of the ephemeral key.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub link_proof: Vec<u8>,
-    /// The digest of each holder's ciphertext.
+    /// The digest of each holder's encrypted shares.
     #[n(4)]
     pub ciphertext_digests: Vec<Digest>,
 }
@@ -89,7 +92,8 @@ impl ProvenCell {
         ensure(sharing_len == usize::from(threshold) * ELEMENT_BYTES, Malformed("share_commitments"))
     }
 
-    /// Returns a commitment for every position. The last is derived, so the counts add up to `ballots`.
+    /// Returns a commitment to the count at every ballot position. The last is derived from the others, so the counts
+    /// add up to `ballots`.
     fn decode_values(&self) -> Result<Vec<RistrettoPoint>, HiddenError> {
         let mut values = decode_points(&self.value_commitments).ok_or(Malformed("value_commitments"))?;
         values.push(b() * &Scalar::from(self.ballots) - values.iter().sum::<RistrettoPoint>());
@@ -98,8 +102,8 @@ impl ProvenCell {
 }
 
 impl ProvenCells {
-    /// Checks limits, order and lengths for `threshold` of `holders` holders. It does no group arithmetic, so it is
-    /// cheap enough to run while records are judged.
+    /// Checks the proof's limits, cell order and field lengths, given the number of holders and their threshold. It
+    /// does no group arithmetic, so it is cheap enough to run while records are judged.
     ///
     /// # Errors
     /// [`HiddenError::Malformed`], with the first field that is wrong.
@@ -115,7 +119,7 @@ impl ProvenCells {
         ensure(self.ciphertext_digests.len() == holders, Malformed("ciphertext_digests"))
     }
 
-    /// Verifies the shape and every proof. The result depends only on the arguments.
+    /// Checks the limits and field lengths, and verifies every proof. The result depends only on the arguments.
     ///
     /// # Errors
     /// [`HiddenError::Malformed`], [`HiddenError::LinkProof`] or [`HiddenError::RangeProof`].
@@ -139,7 +143,8 @@ impl ProvenCells {
         self.ephemeral_key.decode().ok_or(Malformed("ephemeral_key"))
     }
 
-    /// Returns the transcript of everything but the proofs. Each proof continues its own copy.
+    /// Returns the Fiat-Shamir transcript of all fields except the proofs. Each proof continues from its own copy of
+    /// it.
     pub(super) fn statement(&self, holders: &HolderSet, unit: UnitId) -> Transcript {
         let mut transcript = holders.start_unit_transcript(b"tamga cell proof v1", unit);
         transcript.append_u64(b"cells", self.cells.len() as u64);

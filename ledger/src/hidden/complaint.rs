@@ -16,14 +16,16 @@ use crate::commitment::POSITIONS_MAX;
 use crate::ids::{Digest, RecordId};
 use crate::record::UnitId;
 
-/// A holder's ciphertext with the key that decrypts it. Anyone who has it can read that holder's shares of the record.
+/// A share complaint: a holder's encrypted shares from one cell proof, with the key that decrypts them. Anyone who has
+/// the complaint can read those shares.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Complaint {
-    /// The holder's ciphertext.
+    /// The complaining holder's encrypted shares.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub ciphertext: Vec<u8>,
-    /// The Diffie-Hellman key of the holder and the record.
+    /// The Diffie-Hellman secret derived from the holder's key and the cell proof's ephemeral key. It decrypts the
+    /// shares.
     #[n(1)]
     pub shared_key: EncryptionKey,
     /// The proof that `shared_key` is correct.
@@ -31,7 +33,7 @@ pub struct Complaint {
     pub proof: KeyProof,
 }
 
-/// A false complaint exposes a good share, so its contents must not reach a log.
+/// Omits the complaint's contents, which must not be logged: an unfounded complaint exposes a valid share.
 impl fmt::Debug for Complaint {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "Complaint({} bytes of ciphertext)", self.ciphertext.len())
@@ -45,7 +47,7 @@ fn complaint_transcript(holders: &HolderSet, unit: UnitId, record: RecordId, hol
     transcript
 }
 
-/// Succeeds if the result of decrypting shows a bad share.
+/// Succeeds only if decryption failed because a share is invalid.
 fn require_bad_share<T>(decrypted: Result<T, HiddenError>) -> Result<(), HiddenError> {
     match decrypted {
         Ok(_) => Err(HiddenError::FalseComplaint),
@@ -94,7 +96,7 @@ impl Complaint {
         self.verify_against(holders, unit, record, holder, &proof.ephemeral_key, digest, &cells)
     }
 
-    /// Like [`verify`](Self::verify), but needs only what the judging state keeps of a valid CellProof: its ephemeral
+    /// Like [`verify`](Self::verify), but needs only what a node's state keeps about a valid cell proof: its ephemeral
     /// key, the digest of this holder's ciphertext, and each cell's number of positions and commitments.
     ///
     /// # Errors

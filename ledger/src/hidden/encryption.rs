@@ -22,10 +22,10 @@ const KEY_CONTEXT: &str = "tamga 2025 share key v1";
 const DIGEST_CONTEXT: &str = "tamga 2025 share ciphertext v1";
 const TAG_BYTES: usize = 16;
 
-/// The size of the largest confidential body.
+/// The maximum size of a cell proof's confidential body, which holds the encrypted shares of all holders.
 pub const CIPHERTEXTS_BYTES_MAX: usize = HOLDERS_MAX * ciphertext_len(CELLS_MAX, RECORD_POSITIONS_MAX);
 
-/// Computes the digest with which a record names a ciphertext.
+/// Computes the digest by which a cell proof record refers to one holder's encrypted shares.
 #[must_use]
 pub fn digest_ciphertext(ciphertext: &[u8]) -> Digest {
     Digest(blake3::derive_key(DIGEST_CONTEXT, ciphertext))
@@ -59,7 +59,8 @@ impl<'a> ShareCipher<'a> {
         self.cipher.encrypt(&Nonce::default(), plaintext).map_err(|_| BadShare)
     }
 
-    /// Decrypts one share for each entry of `positions`, without checking it against its commitments.
+    /// Decrypts one share per cell, without checking the shares against their commitments. `positions` gives each
+    /// cell's number of ballot positions.
     pub(super) fn decrypt_unchecked(
         &self,
         positions: impl Iterator<Item = usize>,
@@ -73,8 +74,8 @@ impl<'a> ShareCipher<'a> {
             .ok_or(BadShare)
     }
 
-    /// Decrypts and checks the share of each cell. The caller has checked the record's shape and the ciphertext's
-    /// digest.
+    /// Decrypts and checks the share of each cell. The caller must already have checked the record's field lengths and
+    /// the ciphertext's digest.
     pub(super) fn decrypt(&self, proof: &ProvenCells, ciphertext: &[u8]) -> Result<Vec<Share>, HiddenError> {
         let shares = self.decrypt_unchecked(proof.cells.iter().map(ProvenCell::positions), ciphertext)?;
         check_shares(proof.statement(self.holders, self.unit), self.holder, &proof.cells, &shares)?;
@@ -82,7 +83,7 @@ impl<'a> ShareCipher<'a> {
     }
 }
 
-/// Returns the length of a ciphertext for this many cells, with this many positions in total.
+/// Returns the length of one holder's ciphertext for this many cells, with this many ballot positions in total.
 pub(super) const fn ciphertext_len(cells: usize, positions: usize) -> usize {
     (positions + cells) * ELEMENT_BYTES + TAG_BYTES
 }

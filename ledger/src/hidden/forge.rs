@@ -10,7 +10,7 @@ use crate::commitment::{Blinding, BlindingPurpose, POSITIONS_MAX};
 use crate::ids::RecordId;
 use crate::record::UnitId;
 
-/// Creates one record with valid proofs, in which the holder `victim` gets a bad share of the first cell.
+/// Creates one cell proof record with valid proofs, in which the holder `victim` gets a bad share of the first cell.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] unless the cells fill exactly one record.
@@ -25,8 +25,8 @@ pub fn prove_with_bad_share(
     Prover::new(holders, unit, &fit_one_record(cells)?, seed, Some(victim)).finish()
 }
 
-/// Creates one record with another record's ephemeral key, whose secret the prover does not know. Everything else in it
-/// is correct, so only the link proof's statement about that key fails.
+/// Forges a cell proof record that copies another record's ephemeral key without knowing its secret. Everything else is
+/// correct, so only the proof of knowledge of that secret fails.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] unless the cells fill exactly one record.
@@ -47,8 +47,8 @@ fn fit_one_record(cells: &[CellOpening]) -> Result<Vec<&CellOpening>, HiddenErro
     Ok(record)
 }
 
-/// Runs the prover on cells given as `(constituency, ballots, counts)`, without any of its checks. The shares are good.
-/// A negative count fails the range proof, and counts that do not add up to the ballots fail the link proof.
+/// Runs the prover on cells given as `(constituency, ballots, counts)`, without any of its checks. The shares are
+/// valid. A negative count fails the range proof, and counts that do not add up to the ballots fail the link proof.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] unless every cell has 1 to 64 counts.

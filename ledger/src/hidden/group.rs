@@ -20,7 +20,7 @@ pub(super) type SecretScalars = Zeroizing<Vec<Scalar>>;
 
 static B: LazyLock<RistrettoBasepointTable> = LazyLock::new(|| RistrettoBasepointTable::create(&hash_to_group(b"V")));
 
-/// Returns the generator B, the base of single counts and of encryption keys.
+/// Returns the generator B, which is the base point for commitments to single counts and for encryption keys.
 pub(super) fn b() -> &'static RistrettoBasepointTable {
     &B
 }
@@ -30,7 +30,7 @@ pub(super) fn commit_value(value: &Scalar, blinding: &Scalar) -> RistrettoPoint 
     b() * value + h() * blinding
 }
 
-/// Computes `Σ valuesᵢ·Gᵢ + blinding·H` in constant time. Callers pass at most 64 values.
+/// Computes the vector commitment `Σ valuesᵢ·Gᵢ + blinding·H` in constant time. Callers pass at most 64 values.
 pub(super) fn commit_vector(values: &[Scalar], blinding: &Scalar) -> RistrettoPoint {
     let length = values.len().min(g().len());
     RistrettoPoint::multiscalar_mul(&values[..length], &g()[..length]) + h() * blinding

@@ -11,7 +11,7 @@ use crate::record::UnitId;
 
 /// Maximum number of holders.
 pub const HOLDERS_MAX: usize = 7;
-/// Maximum number of holders that are needed to open a total.
+/// The highest allowed threshold, which is the number of holders needed to open a total.
 pub const THRESHOLD_MAX: u8 = 5;
 
 /// The holders that one Holders record names, numbered from 1. A proof made for one set is invalid for any other.
@@ -23,7 +23,8 @@ pub struct HolderSet {
     keys: Vec<(EncryptionKey, RistrettoPoint)>,
 }
 
-/// Checks that a threshold needs at least two holders and lets at least one be absent.
+/// Checks that the threshold is valid: opening a total must need at least two holders, and must be possible with one
+/// absent.
 pub(super) fn check_threshold(threshold: u8, holders: usize) -> Result<(), HiddenError> {
     let is_valid = (2..=THRESHOLD_MAX).contains(&threshold) && usize::from(threshold) < holders;
     ensure(is_valid && holders <= HOLDERS_MAX, HiddenError::Malformed("threshold"))
@@ -75,7 +76,7 @@ impl HolderSet {
         self.points().find_map(|(number, point)| (number == holder).then_some(*point)).ok_or(HiddenError::NotAHolder)
     }
 
-    /// Starts a transcript that is bound to the election and these holders.
+    /// Starts a proof transcript that is bound to the election and these holders.
     pub(super) fn start_transcript(&self, label: &'static [u8]) -> Transcript {
         let mut transcript = Transcript::new(label);
         transcript.append_message(b"election", &self.election.0);
@@ -88,7 +89,7 @@ impl HolderSet {
         transcript
     }
 
-    /// Starts a transcript that is also bound to a unit.
+    /// Starts a proof transcript that is bound to the election, these holders and one unit.
     pub(super) fn start_unit_transcript(&self, label: &'static [u8], unit: UnitId) -> Transcript {
         let mut transcript = self.start_transcript(label);
         transcript.append_u64(b"station", unit.station.into());

@@ -22,7 +22,8 @@ const SECRET_CONTEXT: &str = "tamga 2025 holder secret v1";
 #[cbor(transparent)]
 pub struct EncryptionKey(#[cbor(n(0), with = "minicbor::bytes")] pub [u8; 32]);
 
-/// A Schnorr proof that its author knows a holder's secret: the challenge, then the response.
+/// A Schnorr proof that its author knows a holder's secret key. It is encoded as the challenge followed by the
+/// response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct KeyProof(#[cbor(n(0), with = "minicbor::bytes")] pub [u8; 64]);
@@ -104,7 +105,7 @@ impl KeyProof {
 }
 
 impl HolderSecret {
-    /// Derives the key from 32 random bytes, which are what a key file stores. Use a new seed for every election.
+    /// Derives the holder's key from 32 random bytes, which a key file stores. Use a new seed for every election.
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         let mut wide = Zeroizing::new([0; 64]);

@@ -24,7 +24,7 @@ use super::prover::CellWitness;
 use super::{HiddenError, ensure};
 use crate::commitment::{g, h};
 
-/// Returns the largest number of positions in any cell.
+/// Returns the largest number of ballot positions in any cell.
 fn width(cells: &[ProvenCell]) -> usize {
     cells.iter().map(ProvenCell::positions).max().unwrap_or(0)
 }
@@ -33,7 +33,7 @@ pub(super) fn proof_len(cells: &[ProvenCell]) -> usize {
     (2 * width(cells) + 3) * ELEMENT_BYTES
 }
 
-/// Returns the link proof's transcript and the challenge ρ.
+/// Derives the link proof's transcript from the statement, and returns it with the challenge ρ that combines the cells.
 fn fork_transcript(statement: &Transcript) -> (Transcript, Scalar) {
     let mut transcript = statement.clone();
     transcript.append_message(b"proof", b"link");
@@ -73,7 +73,8 @@ pub(super) fn prove(
     encode_scalars(&proof)
 }
 
-/// Verifies the link proof of a record with a valid shape. `values` holds each cell's value commitments.
+/// Verifies that each cell's commitment holds the same counts as its per-count commitments in `values`. The caller must
+/// already have checked the record's field lengths.
 pub(super) fn verify(
     statement: &Transcript,
     cells: &[ProvenCell],

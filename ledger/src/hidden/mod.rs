@@ -54,13 +54,14 @@ pub enum HiddenError {
     /// A range proof fails, so a count may be negative.
     #[error("the range proof of the hidden counts is invalid")]
     RangeProof,
-    /// The link proof fails. This is also the error for a proof made for another election, unit or set of holders.
+    /// The proof that links each cell's commitment to its per-count commitments is invalid. This is also the error for
+    /// a proof made for another election, unit or set of holders.
     #[error("the proof does not match these cells, this unit or these holders")]
     LinkProof,
     /// A proof of possession, a key test or the proof in a complaint fails.
     #[error("the proof of the holder's encryption key is invalid")]
     KeyProof,
-    /// The key or number is not that of a holder.
+    /// The given key or holder number does not belong to any holder.
     #[error("the key does not belong to any of the holders")]
     NotAHolder,
     /// A ciphertext has the wrong length or digest. This is not the station's fault: another node may have a good copy.
@@ -72,7 +73,7 @@ pub enum HiddenError {
     /// The share that a complaint names is valid.
     #[error("the share is valid, so there are no grounds for a complaint")]
     FalseComplaint,
-    /// The interpolated values are not counts that open the summed commitment.
+    /// The holders' summed shares do not combine into counts that open the summed commitment.
     #[error("the holders' sums do not open the total")]
     DoesNotOpen,
 }

@@ -22,13 +22,13 @@ use crate::record::UnitId;
 pub struct CellOpening {
     pub(super) constituency: u32,
     pub(super) ballots: u32,
-    /// The counts are signed so that tests can attempt forgeries with the real prover.
+    /// The cell's counts. They are signed integers so that tests can attempt forgeries with the real prover.
     pub(super) counts: Zeroizing<Vec<i64>>,
     pub(super) blinding: Blinding,
 }
 
 impl CellOpening {
-    /// Creates the opening of the cell whose commitment is `commit(counts, blinding)`.
+    /// Creates the opening (the secret contents) of the cell whose commitment is `commit(counts, blinding)`.
     #[must_use]
     pub fn new(constituency: u32, counts: &Counts, blinding: &Blinding) -> Self {
         Self {
@@ -114,15 +114,17 @@ pub(super) fn split_into_records(cells: &[CellOpening]) -> Result<Vec<Vec<&CellO
 /// Everything that the prover knows about one cell.
 pub(super) struct CellWitness<'a> {
     pub(super) opening: &'a CellOpening,
-    /// The contents of the value commitments. They equal the counts if those add up to the ballots.
+    /// The values in the per-count commitments. They equal the cell's counts, provided that the counts add up to its
+    /// number of ballots.
     pub(super) values: Zeroizing<Vec<i64>>,
-    /// The blinding factors of the value commitments. They add up to zero, because the last commitment is derived.
+    /// The blinding factors of the per-count commitments. They add up to zero, because the last commitment is derived
+    /// from the others.
     pub(super) value_blindings: SecretScalars,
     polynomials: Polynomials,
 }
 
 impl<'a> CellWitness<'a> {
-    /// Draws the randomness for a cell of 1 to 64 positions.
+    /// Generates the random values needed to prove and share a cell with 1 to 64 ballot positions.
     fn new(opening: &'a CellOpening, threshold: u8, rng: &mut impl CryptoRng) -> Self {
         let last = opening.counts.len() - 1;
         let mut values = opening.counts.clone();
@@ -146,7 +148,7 @@ impl<'a> CellWitness<'a> {
     }
 }
 
-/// The prover of one record.
+/// The prover's state for one cell proof record.
 pub(super) struct Prover<'a> {
     holders: &'a HolderSet,
     unit: UnitId,
@@ -160,7 +162,8 @@ pub(super) struct Prover<'a> {
 }
 
 impl<'a> Prover<'a> {
-    /// Draws the record's randomness. It depends on every argument, so no two records share an encryption key.
+    /// Creates a prover and derives its random values. They depend on every argument, so no two records share an
+    /// encryption key.
     pub(super) fn new(
         holders: &'a HolderSet,
         unit: UnitId,
@@ -186,7 +189,7 @@ impl<'a> Prover<'a> {
         Self { holders, unit, cells, ephemeral_secret, ephemeral_key, nonce_seed, victim }
     }
 
-    /// Returns each holder's number and cipher.
+    /// Returns each holder's number, with the cipher that encrypts that holder's shares.
     fn ciphers(&self) -> Vec<(u8, ShareCipher<'a>)> {
         let mut ciphers = Vec::with_capacity(self.holders.count());
         for (holder, key) in self.holders.points() {
@@ -196,7 +199,7 @@ impl<'a> Prover<'a> {
         ciphers
     }
 
-    /// Creates the record without checking it.
+    /// Creates the cell proof record without verifying its proofs or shares.
     pub(super) fn finish(self) -> Result<ProvenRecord, HiddenError> {
         let mut proof = ProvenCells {
             cells: self.cells.iter().map(CellWitness::commit).collect(),

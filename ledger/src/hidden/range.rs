@@ -25,9 +25,10 @@ use super::group::{ELEMENT_BYTES, b, commit_value};
 use super::prover::CellWitness;
 use crate::commitment::h;
 
-/// The bit lengths of counts, in the order of their proofs.
+/// The bit lengths to which counts are proven to be limited, in the order in which their range proofs appear in a
+/// record.
 const BIT_LENGTHS: [usize; 2] = [4, 16];
-/// The number of bits in a full proof.
+/// The total number of bits that one full-size range proof covers.
 const PROOF_BITS: usize = 512;
 /// Records with proofs of at most this many bits use smaller generator tables, which are quicker to build.
 const SHORT_PROOF_BITS: usize = 128;
@@ -36,8 +37,8 @@ const fn bit_length(ballots: u32) -> usize {
     if ballots < 16 { 4 } else { 16 }
 }
 
-/// Returns generators for a group of `values` counts. Tables take 20 KiB for each bit, so they are built on first use.
-/// A smaller table is a prefix of a larger one, so the choice does not affect proofs.
+/// Returns the generator tables for proving `values` counts of `bits` bits each. Tables take 20 KiB for each bit, so
+/// they are built on first use. A smaller table is a prefix of a larger one, so the choice does not affect proofs.
 fn parameters(bits: usize, values: usize) -> Result<&'static RangeParameters<RistrettoPoint>, HiddenError> {
     static TABLES: [[OnceLock<Option<RangeParameters<RistrettoPoint>>>; 2]; 2] =
         [const { [const { OnceLock::new() }; 2] }; 2];
@@ -129,7 +130,8 @@ fn prove_chunk(
     Ok(proof.map_err(|_| RangeProof)?.to_bytes().into())
 }
 
-/// Verifies the range proofs of a record with a valid shape. `values` holds each cell's value commitments.
+/// Verifies a record's range proofs against each cell's per-count commitments in `values`. The caller must already have
+/// checked the record's field lengths.
 ///
 /// A batch is always one record's proofs of one bit length, and the library derives its weights from the transcripts.
 /// Every verifier therefore evaluates the same equation.

@@ -32,19 +32,19 @@ pub struct Share {
     blinding: Zeroizing<Scalar>,
 }
 
-/// The commitments that shares are checked against: `C`, then `A₁` to `Aₜ₋₁`, concatenated. They belong to one cell or
-/// to a sum of cells.
+/// The concatenated commitments that shares are checked against: the commitment `C` to the counts, then `A₁` to `Aₜ₋₁`
+/// for the sharing polynomials' coefficients. They belong to one cell or to a sum of cells.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct ShareCommitments(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>);
 
-/// A holder's published sum of shares: a scalar for each position, then one for the blinding factor.
+/// A holder's published sum of shares: a scalar for each ballot position, then one for the blinding factor.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct SummedShare(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>);
 
 impl Share {
-    /// Returns the sum of no shares, for a ballot with this many positions.
+    /// Returns an all-zero share, from which to start a sum, for a ballot with this many positions.
     #[must_use]
     pub fn zero(positions: usize) -> Self {
         Self { counts: Zeroizing::new(vec![Scalar::ZERO; positions]), blinding: Zeroizing::new(Scalar::ZERO) }
@@ -63,8 +63,8 @@ impl Share {
         Ok(())
     }
 
-    /// Encodes the share for publication. Only reveal a sum over a released set of cells: other holders can complete
-    /// whatever is revealed.
+    /// Encodes the share for publication. Only reveal a sum over a released set of cells, because other holders can
+    /// combine a revealed share with their own to recover the counts.
     #[must_use]
     pub fn reveal(&self) -> SummedShare {
         let mut bytes = Vec::with_capacity((self.counts.len() + 1) * ELEMENT_BYTES);
@@ -77,14 +77,14 @@ impl Share {
         bytes.extend_from_slice(self.blinding.as_bytes());
     }
 
-    /// Decodes a share of 1 to 64 positions.
+    /// Decodes a share for a ballot with 1 to 64 positions.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         let mut counts = decode_scalars(bytes)?;
         let blinding = Zeroizing::new(counts.pop()?);
         (1..=POSITIONS_MAX).contains(&counts.len()).then_some(Self { counts, blinding })
     }
 
-    /// Adds `weight·other`, where `other` has at most as many positions.
+    /// Adds `weight·other` to this share. `other` must not have more ballot positions than this share.
     fn add_weighted(&mut self, weight: Scalar, other: &Self) {
         for (sum, count) in self.counts.iter_mut().zip(other.counts.iter()) {
             *sum += weight * count;
@@ -92,7 +92,7 @@ impl Share {
         *self.blinding += weight * *other.blinding;
     }
 
-    /// Checks this share of a single cell, or of a sum of cells.
+    /// Checks this share against the commitments in `sharing`. The share may be of a single cell or of a sum of cells.
     pub(super) fn verify(&self, holder: u8, sharing: &ShareCommitments) -> Result<(), HiddenError> {
         ensure(self.commit() == combine(powers(holder.into()).zip(sharing.decode()?)), BadShare)
     }
@@ -108,14 +108,14 @@ impl fmt::Debug for Share {
     }
 }
 
-/// A sum is secret until the ledger accepts it, and a rejected one must not reach a log.
+/// Omits the summed share, which is secret until the ledger accepts it. A rejected sum must not be logged.
 impl fmt::Debug for SummedShare {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "SummedShare({} bytes)", self.0.len())
     }
 }
 
-/// The sharing polynomials of one cell, as their coefficients by ascending degree.
+/// The secret-sharing polynomials of one cell, as their coefficients by ascending degree.
 pub(super) struct Polynomials(Vec<Share>);
 
 impl Polynomials {
@@ -132,12 +132,12 @@ impl Polynomials {
         Self(coefficients)
     }
 
-    /// Returns `C`.
+    /// Returns the commitment to the polynomials' constant terms, which are the cell's counts and blinding factor.
     pub(super) fn commit_secret(&self) -> RistrettoPoint {
         self.0[0].commit()
     }
 
-    /// Returns the encoded `A₁` to `Aₜ₋₁`.
+    /// Returns the encoded commitments to the polynomials' coefficients of degree 1 and higher.
     pub(super) fn commit_coefficients(&self) -> Vec<u8> {
         encode_points(self.0[1..].iter().map(Share::commit))
     }
@@ -175,7 +175,7 @@ pub(super) fn check_shares(
 }
 
 impl ShareCommitments {
-    /// Adds the commitments of several cells. The sum of none is valid, and opens to zeros.
+    /// Adds the commitments of several cells. An empty sum is valid, and opens to zeros.
     ///
     /// # Errors
     /// [`HiddenError::Malformed`] if a part is not `threshold` valid points. That never applies to a verified cell.
@@ -198,13 +198,13 @@ impl ShareCommitments {
     }
 }
 
-/// Checks a holder's number. The polynomials' value at 0 is the secret itself, so 0 is no holder.
+/// Checks that a holder's number is valid. 0 is not, because the sharing polynomials' value at 0 is the secret itself.
 fn check_holder(holder: u8) -> Result<(), HiddenError> {
     ensure((1..=HOLDERS_MAX).contains(&usize::from(holder)), HiddenError::NotAHolder)
 }
 
 impl SummedShare {
-    /// Verifies that this is the holder's share of the cells that `sharing` adds up.
+    /// Verifies that this is the holder's summed share of the cells whose commitments add up to `sharing`.
     ///
     /// # Errors
     /// [`HiddenError::BadShare`] if the sum has the wrong length, is not canonical or does not match.
@@ -215,8 +215,9 @@ impl SummedShare {
     }
 }
 
-/// Combines the sums of exactly `t` different holders into the total's counts and blinding factor, and checks that they
-/// open the summed commitment. Use [`SummedShare::verify`] first to find out whose sum is wrong.
+/// Combines the summed shares of exactly a threshold number of different holders into the total's counts and blinding
+/// factor, and checks that they open the summed commitment. Use [`SummedShare::verify`] first to find out whose sum is
+/// wrong.
 ///
 /// # Errors
 /// [`HiddenError::DoesNotOpen`] if a sum is wrong. Other errors mean that an argument is malformed.

@@ -17,10 +17,11 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Maximum length of an act's number, in bytes.
+/// Maximum length of a legal act's reference number, in bytes.
 pub const ACT_NUMBER_BYTES_MAX: usize = 64;
 
-/// Maximum number of acts, and of cases, per election. Both are kept in the judging state.
+/// Maximum number of legal acts per election. The same limit applies to cases, such as complaints. Both are kept in
+/// every node's state.
 pub const ACTS_MAX: usize = 16_384;
 
 /// A legal act.
@@ -37,16 +38,17 @@ pub struct LegalAct {
     /// The date given by the issuer, such as `2025-12-03`.
     #[n(1)]
     pub date: String,
-    /// An [`Issuer`], as a number.
+    /// The act's issuer: an [`Issuer`], as a number.
     #[n(2)]
     pub issuer: u8,
-    /// The number of the issuing constituency, station or court if there are several of that kind, otherwise 0.
+    /// The number of the issuing constituency, station or court if there are several issuers of the same kind,
+    /// otherwise 0.
     #[n(3)]
     pub issuer_number: u32,
     /// The act's effect.
     #[n(4)]
     pub effect: ActEffect,
-    /// The sequenced time at which the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
+    /// The ledger time at which the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     #[n(5)]
     pub effective_ms: u64,
     /// 1 if the act can no longer be appealed. An appealable act is still in force.
@@ -70,7 +72,7 @@ pub enum ActEffect {
     #[n(2)]
     #[cbor(array)]
     Cancel {
-        /// Id of the act's record.
+        /// The record id of the act to cancel.
         #[n(0)]
         act: RecordId,
     },
@@ -78,7 +80,7 @@ pub enum ActEffect {
     #[n(3)]
     #[cbor(array)]
     Suspend {
-        /// Id of the act's record.
+        /// The record id of the act to suspend.
         #[n(0)]
         act: RecordId,
     },
@@ -86,7 +88,7 @@ pub enum ActEffect {
     #[n(4)]
     #[cbor(array)]
     Strike {
-        /// Ballot position.
+        /// The ballot position of the disqualified candidate.
         #[n(0)]
         position: u32,
     },
@@ -95,7 +97,7 @@ pub enum ActEffect {
     #[n(5)]
     #[cbor(array)]
     Withdraw {
-        /// Ballot position.
+        /// The ballot position of the candidate who withdraws.
         #[n(0)]
         position: u32,
     },
@@ -103,11 +105,11 @@ pub enum ActEffect {
     #[n(6)]
     #[cbor(array)]
     Recount,
-    /// Records a lot drawn between tied candidates. Scope: the constituency.
+    /// Records the result of drawing lots between tied candidates. Scope: the constituency.
     #[n(7)]
     #[cbor(array)]
     Lot {
-        /// Ballot positions in the order drawn. Earlier positions take precedence.
+        /// The tied candidates' ballot positions, in the order drawn. A candidate drawn earlier takes precedence.
         #[n(0)]
         order: Vec<u32>,
     },
@@ -123,7 +125,7 @@ pub enum ActEffect {
     #[n(9)]
     #[cbor(array)]
     Elect {
-        /// Ballot positions, ascending.
+        /// The ballot positions of the elected candidates, in ascending order.
         #[n(0)]
         positions: Vec<u32>,
     },
@@ -138,22 +140,22 @@ pub enum ActEffect {
         #[n(1)]
         successor: u32,
     },
-    /// Allows a unit's hand protocol more ballots than its capacity, for example after a long outage. Scope: the unit.
-    /// It needs two organisations, and exists since rules version 4.
+    /// Raises a unit's capacity so that its hand protocol may count more ballots, for example after a long outage.
+    /// Scope: the unit. Two organisations must sign it. Requires rules version 4.
     #[n(11)]
     #[cbor(array)]
     RaiseCapacity {
-        /// The constituency that the ballots are for.
+        /// The constituency for which the unit's capacity is raised.
         #[n(0)]
         constituency: u32,
-        /// The unit's capacity for that constituency is at least this many ballots.
+        /// The new capacity: the unit may count at least this many ballots for the constituency.
         #[n(1)]
         ballots: u32,
     },
 }
 
 impl ActEffect {
-    /// Returns a machine-readable name.
+    /// Returns a machine-readable name for the act's effect.
     #[must_use]
     pub const fn slug(&self) -> &'static str {
         match self {
@@ -210,13 +212,13 @@ pub struct RecordedAct {
     /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// The leaf's sequenced time, in milliseconds.
+    /// The ledger time at which the act was recorded, in milliseconds.
     #[n(1)]
     pub recorded_ms: u64,
     /// The id of the record.
     #[n(2)]
     pub id: RecordId,
-    /// The act's scope.
+    /// The part of the election that the act applies to.
     #[n(3)]
     pub scope: Scope,
     /// The act's body.
@@ -227,7 +229,7 @@ pub struct RecordedAct {
 /// The combined effect of the acts in force at a given time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Legal {
-    /// Leaves of the acts in force, ascending.
+    /// The leaf indices of the legal acts in force, in ascending order.
     pub in_force: Vec<u64>,
     /// Annulled constituencies, each with the leaves of the annulling acts.
     pub annulled_constituencies: BTreeMap<u32, Vec<u64>>,
@@ -238,15 +240,16 @@ pub struct Legal {
     /// Withdrawn candidates by constituency, each with the leaf of the first withdrawal. Their votes count, but they
     /// take no seat.
     pub withdrawn: BTreeMap<u32, BTreeMap<u32, u64>>,
-    /// Lots by constituency, in the order they were recorded.
+    /// The results of drawing lots between tied candidates, by constituency, in the order they were recorded.
     pub lots: BTreeMap<u32, Vec<Vec<u32>>>,
     /// Units that were ordered to recount, each with the leaf of the latest order.
     pub recounts: BTreeMap<UnitId, u64>,
     /// Extended closing times, by unit.
     pub extended_until_ms: BTreeMap<UnitId, u64>,
-    /// The latest declaration of winners in each constituency: the act's leaf and their ballot positions.
+    /// The latest declaration of winners in each constituency: the act's leaf and the winners' ballot positions.
     pub declared: BTreeMap<u32, (u64, Vec<u32>)>,
-    /// Successions by constituency, as (previous holder, successor), in the order they were recorded.
+    /// The vacant seats that passed to another candidate, by constituency, as (previous holder, successor) in the order
+    /// they were recorded.
     pub successions: BTreeMap<u32, Vec<(u32, u32)>>,
     /// Whether any act in force can still be appealed.
     pub appealable: bool,
@@ -375,10 +378,11 @@ impl State {
     }
 }
 
-/// An act can extend voting by at most a week (since rules version 2).
+/// The longest extension of voting hours that a legal act can grant: one week (since rules version 2).
 const EXTENSION_MAX_MS: u64 = 604_800_000;
 
-/// Parses an act. An effect from a later version of the rules is malformed, as it is to an older program.
+/// Parses a legal act. An effect that was introduced after rules version `rules` counts as malformed, as it would for
+/// an older program.
 pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
     let act = LegalAct::from_bytes(&record.body)?;
     if matches!(act.effect, ActEffect::RaiseCapacity { .. }) && rules < 4 {
@@ -421,7 +425,8 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
     })
 }
 
-/// Returns the unit whose capacity a new act raises, or whose capacity act it cancels, suspends or restores.
+/// Returns the unit whose capacity a new act changes, either directly or by cancelling, suspending or restoring an act
+/// that raised it.
 fn unit_whose_capacity_changes(state: &State, effect: &ActEffect, scope: Scope) -> Option<UnitId> {
     // An act can only refer to earlier acts, so one pass from newest to oldest follows the whole chain.
     let origin = state.acts.iter().rev().fold((effect, scope), |current, earlier| {
@@ -477,7 +482,7 @@ fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), D
     }
 }
 
-/// Refuses a closing time that is not an extension or is too far ahead, since it must be a typo.
+/// Refuses a new closing time that does not extend voting, or that is so far ahead that it must be a typo.
 fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Denial> {
     let station = scope.station().and_then(|number| state.definition.station(number));
     let closes_ms = station.ok_or(Refusal::ScopeInvalid)?.closes_ms;
@@ -522,7 +527,7 @@ fn effect_flags(state: &State, act: &LegalAct, issuer: Issuer, scope: Scope, tim
     flags
 }
 
-/// Returns whether the seat rule, or a lot in case of a tie, gives the vacated seat to the candidate `named`.
+/// Returns whether the seat rule, or the drawing of lots after a tie, gives the vacated seat to the candidate `named`.
 fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, named: u32, time_ms: u64) -> bool {
     let number = constituency.number;
     let legal = state.legal_at(time_ms);
@@ -549,8 +554,8 @@ fn succession_fits(state: &State, constituency: &Constituency, vacated: u32, nam
     }
 }
 
-/// Checks a short identifier, such as an act number, a serial number or a store's name. Free text is not allowed.
-/// Letters are matched by code point range, because Unicode tables change between versions.
+/// Checks a short identifier, such as an act number, a serial number or a storage site's name. Free text is not
+/// allowed. Letters are matched by code point range, because Unicode tables change between versions.
 pub(super) fn is_name(number: &str, bytes_max: usize) -> bool {
     let fits = |letter: char| {
         letter.is_ascii_alphanumeric() || " -/.№".contains(letter) || ('\u{400}'..='\u{4ff}').contains(&letter)

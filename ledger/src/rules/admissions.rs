@@ -16,8 +16,8 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// The number of bytes of rows after which a drafted table is full. One more row of 512 constituencies still fits in a
-/// record.
+/// The size in bytes at which a drafted admission table record takes no more rows. One more row for 512 constituencies
+/// still fits in a record.
 const ROWS_BYTES_TARGET: usize = 48_000;
 
 /// A part of the admission table. Scope: the election; signed by one node or one organisation.
@@ -26,7 +26,7 @@ const ROWS_BYTES_TARGET: usize = 48_000;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct AdmissionTable {
-    /// At least one row, in ascending order of unit.
+    /// The table's rows, in ascending order of unit. There is at least one.
     #[n(0)]
     pub rows: Vec<AdmissionRow>,
 }
@@ -37,10 +37,10 @@ body!(AdmissionTable, AdmissionTable);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct AdmissionRow {
-    /// The unit.
+    /// The unit that admitted the visitors.
     #[n(0)]
     pub unit: UnitId,
-    /// The number of these voters from each constituency, in the order of the definition.
+    /// The number of visitors that the unit admitted from each constituency, in the order of the definition.
     #[n(1)]
     pub visitors: Vec<u32>,
 }
@@ -57,8 +57,8 @@ impl State {
         self.has_rules_4() && self.seals.contains_key(&Stage::Voting)
     }
 
-    /// Returns the unit's voters of `constituency` according to public figures, which are incomplete until the
-    /// admission table is.
+    /// Returns how many voters of `constituency` the unit admitted, according to public figures. These are incomplete
+    /// until the whole admission table has been recorded.
     pub(super) fn published_voters(&self, unit: UnitId, constituency: u32) -> u64 {
         let Some(recorded) = self.units.get(&unit) else { return 0 };
         if !self.needs_admission_table() {
@@ -72,14 +72,14 @@ impl State {
     }
 
     /// Returns the units whose row of the admission table is missing or out of date, in ascending order. The Voting
-    /// seal waits for them.
+    /// seal cannot be accepted while there are any.
     pub fn units_without_admissions(&self) -> impl Iterator<Item = UnitId> + '_ {
         let published = |unit: UnitId| self.details(unit).map_or(0, |details| sum(&details.published_visitors));
         let units = self.units.iter().filter(|_| self.needs_admission_table());
         units.filter(move |(id, unit)| published(**id) != u64::from(unit.identified_remote)).map(|(id, _)| *id)
     }
 
-    /// Drafts the records that complete the admission table. Returns none while voting is not over everywhere.
+    /// Drafts the records that complete the admission table. Returns an empty list until voting has ended everywhere.
     ///
     /// The state must have been built with every confidential body, as a node's is.
     #[must_use]
@@ -103,7 +103,7 @@ impl State {
         tables
     }
 
-    /// Counts a voter from the roll of station `home` whom another station's unit admitted.
+    /// Counts a visitor whom `unit` admitted from the roll of station `home`.
     pub(super) fn count_visitor(&mut self, unit: UnitId, home: u32) {
         if !self.needs_admission_table() {
             return;
@@ -117,7 +117,8 @@ impl State {
         }
     }
 
-    /// With a single constituency, the public counters already say everything that the table would.
+    /// Returns whether the election needs an admission table. With a single constituency it does not, because the
+    /// units' public counters already give the same figures.
     fn needs_admission_table(&self) -> bool {
         self.has_rules_4() && self.definition.constituencies().len() > 1
     }
@@ -156,8 +157,9 @@ pub(super) fn decide(
     })
 }
 
-/// Returns whether the row has the unit's public number of visitors, and includes every visitor whose constituency is
-/// known. With all confidential bodies, only the true row passes. Without them, only the sum is checked.
+/// Returns whether a row of the admission table adds up to the unit's public count of visitors, and includes every
+/// visitor whose constituency is known. With all confidential bodies, only the true row passes. Without them, only the
+/// sum is checked.
 fn matches_identifications(state: &State, row: &AdmissionRow) -> bool {
     let visitors = state.units.get(&row.unit).map_or(0, |unit| unit.identified_remote);
     let mut pairs = row.visitors.iter().zip(state.known_visitors(row.unit));

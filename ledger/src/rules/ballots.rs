@@ -31,7 +31,7 @@ pub struct BallotBatch {
     /// One cell per constituency, including empty ones, in the order of the definition.
     #[n(1)]
     pub cells: Vec<Cell>,
-    /// 1 for the last batch of the unit.
+    /// 1 if this is the unit's last ballot batch, otherwise 0.
     #[n(2)]
     pub last: u8,
 }
@@ -73,19 +73,19 @@ impl<'b, C> Decode<'b, C> for Commitment {
 }
 
 tamga_proof::numbered! {
-    /// Which count a figure comes from.
+    /// Whether a figure comes from the scanner's count or from the hand count.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Basis: u8 {
-        /// The scanner's count (АСУ): preliminary.
+        /// The count by the ballot scanner (АСУ), which is preliminary.
         Machine = 0,
         /// The hand count: the legal result.
         Hand = 1,
     }
 }
 
-/// Opens a sum of cells. Scope: a unit (for its own-constituency ballots) or a constituency (for the nationwide total
-/// of its remote ballots).
+/// Reveals the counts behind a sum of committed cells. Scope: a unit (for the ballots of its own constituency) or a
+/// constituency (for the nationwide total of its remote ballots).
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TotalOpening {
@@ -95,7 +95,7 @@ pub struct TotalOpening {
     /// The constituency that the ballots were cast for.
     #[n(1)]
     pub constituency: u32,
-    /// Counts by position: candidates, against all, invalid.
+    /// The total counts by ballot position: each candidate, then "against all", then invalid ballots.
     #[n(2)]
     pub counts: Vec<u64>,
     /// The sum of the cells' blinding factors.
@@ -105,11 +105,11 @@ pub struct TotalOpening {
 
 body!(TotalOpening, TotalOpening);
 
-/// The sum of a unit's cells for one constituency, over all its batches.
+/// The sum of a unit's cells for one constituency, over all its ballot batches.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CellSum {
-    /// The number of ballots.
+    /// The total number of ballots in the summed cells.
     #[n(0)]
     pub papers: u32,
     /// The sum of the batches' commitments.
@@ -119,7 +119,7 @@ pub struct CellSum {
 }
 
 impl CellSum {
-    /// Returns the sum of no batches.
+    /// Returns an empty sum, for a unit that has no ballot batches yet.
     #[must_use]
     pub fn empty() -> Self {
         Self { papers: 0, commitment: commitment::sum(&[]) }
@@ -130,24 +130,24 @@ impl CellSum {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RemoteOpening {
-    /// The leaf index of the record.
+    /// The leaf index of the record that opened the total.
     #[n(0)]
     pub leaf: u64,
-    /// Counts by position.
+    /// The total's vote counts, by ballot position.
     #[n(1)]
     pub counts: Vec<u64>,
-    /// The units that were annulled at the time of the opening, in ascending order. Their cells are excluded.
+    /// The units that were annulled when the total was opened, in ascending order. Their cells are excluded.
     #[n(2)]
     pub without: Vec<UnitId>,
-    /// For the hand count: how many ballots each of the constituency's own units contributed because its protocol
-    /// withheld them (since rules version 3).
+    /// For the hand count: how many ballots each of the constituency's own units contributed to the total because its
+    /// protocol hid their counts (since rules version 3).
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
 
 impl State {
-    /// Returns the ballot count and summed commitment of a unit's own-constituency cell, if its members may open it
-    /// now.
+    /// Returns the ballot count and summed commitment of a unit's cell for its own constituency, if the unit's members
+    /// may open the cell now.
     ///
     /// # Errors
     /// Returns the refusal that an opening would get. The signers and the opening's contents are not checked.
@@ -185,8 +185,8 @@ impl State {
         Ok(covered)
     }
 
-    /// Compares an opened total with what it would cover now, counting the non-empty cells of units that have been
-    /// annulled or reinstated since.
+    /// Counts the non-empty cells, and their ballots, of the units that have been annulled or reinstated since a total
+    /// was opened.
     #[must_use]
     pub fn remote_changes(
         &self,
@@ -267,7 +267,8 @@ impl State {
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
     }
 
-    /// Returns how many ballots each of the constituency's own units contributes to the nationwide hand total.
+    /// Returns how many hidden ballots each of the constituency's own units contributes to the nationwide total of the
+    /// hand count.
     fn own_ballots_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
@@ -407,18 +408,18 @@ fn check_reopening(
     Ok(())
 }
 
-/// Minimum number of cells by which two openings of the same total must differ.
+/// Minimum number of cells that must have been added or removed before a total of hidden cells may be opened again.
 pub const CELLS_CHANGED_MIN: u64 = 3;
 
-/// Maximum number of times one total can be opened.
+/// Maximum number of times that one total of hidden cells can be opened.
 pub const REMOTE_OPENINGS_MAX: usize = 8;
 
-/// The difference between an opened total and what it would cover now.
+/// The cells by which an opened total has changed because units were later annulled or reinstated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RemoteChanges {
-    /// The number of non-empty cells that were added or removed.
+    /// The number of non-empty cells that were added to or removed from the total since it was opened.
     pub cells: u64,
-    /// The number of ballots in those cells.
+    /// The number of ballots in the cells that were added to or removed from the total.
     pub papers: u64,
 }
 

@@ -24,22 +24,22 @@ pub enum BlockReason {
     AboveCapacity {
         /// The first constituency whose capacity is exceeded.
         constituency: u32,
-        /// The protocol's ballots for that constituency.
+        /// The number of ballots that the protocol states for the constituency whose capacity is exceeded.
         ballots: u64,
-        /// The unit's capacity for that constituency.
+        /// The most ballots that the unit may count for the constituency whose capacity is exceeded.
         capacity: u64,
     },
 }
 
-/// The figures that should agree for one unit and one constituency.
+/// The counts of ballots and admitted voters that should agree, for one unit and one constituency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[non_exhaustive]
 pub struct Reconciliation {
     /// The constituency's number.
     pub constituency: u32,
-    /// The ballots in the hand protocol, if there is one.
+    /// The number of the constituency's ballots in the unit's hand protocol, if there is one.
     pub protocol: Option<u64>,
-    /// The ballots in the scanner's batches, if the unit has a scanner.
+    /// The number of the constituency's ballots that the unit's scanner recorded, if the unit has a scanner.
     pub scanner: Option<u64>,
     /// The constituency's voters whom the unit admitted ([`State::admitted_voters`]).
     pub admitted: Option<u64>,
@@ -84,7 +84,7 @@ impl State {
         self.reconcile(unit).iter().find_map(Reconciliation::excess)
     }
 
-    /// Returns the unit's ballots and voters for each constituency, in the order of the definition.
+    /// Returns the unit's counts of ballots and admitted voters for each constituency, in the order of the definition.
     #[must_use]
     pub fn reconcile(&self, unit: UnitId) -> Vec<Reconciliation> {
         self.reconcile_with(unit, self.hand_protocol(unit))
@@ -104,7 +104,8 @@ impl State {
         constituencies.enumerate().map(row).collect()
     }
 
-    /// Returns the flags that a new hand protocol gets for its ballots.
+    /// Returns the flags that a new hand protocol gets when its ballot counts are reconciled with the unit's other
+    /// figures.
     pub(super) fn reconciliation_flags(&self, unit: UnitId, protocol: &ProtocolInForce) -> Vec<Flag> {
         let rows = self.reconcile_with(unit, Some(protocol));
         let ballots: u64 = rows.iter().filter_map(|row| row.protocol).sum();
@@ -160,13 +161,13 @@ impl State {
         }
     }
 
-    /// Applies the capacities to every hand protocol.
+    /// Rechecks every hand protocol against its unit's capacities, and updates whether it is blocked.
     pub(super) fn update_all_blocked(&mut self) {
         let units: Vec<UnitId> = self.units.keys().copied().collect();
         units.into_iter().for_each(|unit| self.update_blocked(unit));
     }
 
-    /// Recomputes the capacities that acts grant to a unit, after an act about one of them.
+    /// Recomputes the capacities that legal acts grant to a unit. Call this after an act that affects any of them.
     pub(super) fn apply_capacity_acts(&mut self, unit: UnitId) {
         let mut raised = BTreeMap::new();
         // These acts take effect as soon as they are recorded, so the time does not matter.
@@ -180,8 +181,7 @@ impl State {
         self.update_blocked(unit);
     }
 
-    /// Returns the unit's capacity, without checking that voting is sealed. It can change until the admission table is
-    /// complete.
+    /// Returns the unit's capacity, even before the Voting seal. It can change until the admission table is complete.
     fn final_capacity(&self, unit: UnitId, constituency: u32) -> u64 {
         let raised = self.details(unit).and_then(|details| details.raised_capacity.get(&constituency).copied());
         let computed = self.published_voters(unit, constituency) + self.allowance(unit, constituency);
@@ -202,8 +202,8 @@ impl State {
         if closed_by_members { offline } else { offline.max(self.voters_not_seen_at(unit.station)) }
     }
 
-    /// Returns how many voters on a station's roll none of its own units admitted. Those who voted elsewhere are
-    /// included, because their home station is confidential.
+    /// Returns how many voters on a station's roll were not admitted by any of that station's units. This includes
+    /// those who voted elsewhere, because a visitor's home station is confidential.
     fn voters_not_seen_at(&self, station: u32) -> u64 {
         let roll = self.rolls.get(&station).map_or(0, |roll| u64::from(roll.total));
         let units = self.units.range(UnitId { station, unit: 0 }..=UnitId { station, unit: u32::MAX });

@@ -11,10 +11,10 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Maximum number of cases that one station member or observer can open (since rules version 3).
+/// Maximum number of cases, such as complaints, that one station member or observer can open (since rules version 3).
 const CASES_OF_A_STATION_KEY_MAX: usize = 256;
 
-/// The category of complaints, which are the only cases with legal deadlines.
+/// The category number of complaints, which are the only cases with legal deadlines.
 const COMPLAINT: u8 = 1;
 
 /// One step in a case: a complaint, an incident or a disputed identification. Scope: the subject of the case.
@@ -28,7 +28,7 @@ pub struct Case {
     /// The category: 1 for a complaint, 2 for an incident and 3 for a disputed identification.
     #[n(0)]
     pub category: u8,
-    /// A [`CaseState`], as a number.
+    /// The case's status after this step: a [`CaseState`], as a number.
     #[n(1)]
     pub state: u8,
     /// The record that opened the case. Empty in the opening record itself.
@@ -43,7 +43,7 @@ pub struct Case {
     /// The act that decides the case, if any.
     #[n(5)]
     pub act: Maybe<RecordId>,
-    /// BLAKE3 digest of the document or photograph.
+    /// The BLAKE3 digest of the document or photograph for this step of the case.
     #[n(6)]
     pub document: Digest,
 }
@@ -51,13 +51,13 @@ pub struct Case {
 body!(Case, Case);
 
 tamga_proof::numbered! {
-    /// The status of a case.
+    /// The status of a case (a complaint, an incident or a disputed identification).
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CaseState: u8 {
-        /// Opened.
+        /// The case has been filed.
         Filed = 1,
-        /// Under examination.
+        /// The case is under examination.
         Examined = 2,
         /// Decided in the filer's favour.
         Granted = 3,
@@ -78,32 +78,32 @@ impl CaseState {
     }
 }
 
-/// A recorded case, as of its latest step.
+/// A recorded case (a complaint, an incident or a disputed identification), as of its latest step.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedCase {
-    /// Leaf of the record that opened it.
+    /// The leaf index of the record that opened the case.
     #[n(0)]
     pub leaf: u64,
-    /// The author who opened it.
+    /// The key of the author who opened the case.
     #[n(1)]
     pub opened_by: KeyId,
-    /// The case's scope.
+    /// The part of the election that the case concerns.
     #[n(2)]
     pub scope: Scope,
     /// The category: 1 for a complaint, 2 for an incident and 3 for a disputed identification.
     #[n(3)]
     pub category: u8,
-    /// A [`CaseState`], as a number.
+    /// The case's current status: a [`CaseState`], as a number.
     #[n(4)]
     pub state: u8,
     /// The deadline for a decision, in milliseconds (UTC), or 0 if there is none.
     #[n(5)]
     pub deadline_ms: u64,
-    /// Leaf of the newest step.
+    /// The leaf index of the case's most recent record.
     #[n(6)]
     pub last_leaf: u64,
-    /// The act that decides it.
+    /// The legal act that decides the case, if any.
     #[n(7)]
     pub act: Option<RecordId>,
 }
@@ -117,7 +117,7 @@ impl RecordedCase {
 }
 
 impl State {
-    /// Cases by the id of the record that opened them.
+    /// Returns all cases, such as complaints, by the id of the record that opened them.
     #[must_use]
     pub const fn cases(&self) -> &BTreeMap<RecordId, RecordedCase> {
         &self.cases
@@ -176,14 +176,14 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
     })
 }
 
-/// Returns whether the record's signer may examine and decide the case that the record `opened` began.
+/// Returns whether the record's signer may examine and decide the case whose first record has the id `opened`.
 fn may_decide(state: &State, record: &Record, opened: &RecordId) -> bool {
     let was_appealed = state.territorial.as_ref().is_some_and(|territorial| territorial.appealed.contains(opened));
     if was_appealed { state.check_commission(record) } else { state.check_commission_or_territory(record) }.is_ok()
 }
 
-/// Returns the legal deadline for a case that is filed or appealed at `time_ms`. It overrides the one in the body, so
-/// that neither the filer nor the commission can move it.
+/// Returns the legal deadline for a case that is filed or appealed at `time_ms`. It overrides the deadline stated in
+/// the record, so that neither the filer nor the commission can move it.
 fn legal_deadline_ms(state: &State, case: &Case, time_ms: u64) -> Option<u64> {
     state.decision_deadline_ms(time_ms).filter(|_| case.category == COMPLAINT)
 }

@@ -8,8 +8,9 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 
 impl State {
-    /// Returns the time by which voting hours are judged for an entry dated `time_ms`. It is later than `time_ms` after
-    /// a step back that no quorum has confirmed. Before version 4 of the rules, it is always `time_ms`.
+    /// Returns the time by which voting hours are judged for an entry dated `time_ms`. This is later than `time_ms` if
+    /// the ledger's time has jumped backwards and no quorum has confirmed the correction. Before version 4 of the
+    /// rules, it is always `time_ms`.
     #[must_use]
     pub fn highest_time_ms(&self, time_ms: u64) -> u64 {
         if !self.has_rules_4() {
@@ -19,7 +20,7 @@ impl State {
         time_ms.max(self.time_ms).max(unconfirmed_ms)
     }
 
-    /// Returns the flag for an accepted entry that is dated before its predecessor.
+    /// Returns the flag that an accepted entry gets if it is dated before the previous entry.
     pub(crate) fn step_back_flag(&self, time_ms: u64) -> Option<Flag> {
         (self.has_rules_4() && time_ms < self.time_ms).then(|| Flag::with(FlagCode::TimeSteppedBack, self.time_ms))
     }
@@ -34,7 +35,8 @@ impl State {
     }
 }
 
-/// Judges a quorum's confirmation that the latest step back, at `leaf`, corrected a wrong clock.
+/// Judges a quorum's confirmation that the latest backward jump in the ledger's time, at `leaf`, corrected a wrong
+/// clock.
 pub(super) fn decide_correction(state: &State, leaf: u64) -> Decision {
     let is_latest = move |state: &State| state.steps_back().last().is_some_and(|step| step.leaf == leaf);
     if !is_latest(state) {

@@ -15,7 +15,8 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 
-/// Maximum number of countersignatures per unit. It is ample for every observer to sign every version.
+/// Maximum number of countersignatures (reports on a protocol) per unit. It is enough for every observer to sign every
+/// version of the protocol.
 pub const COUNTERSIGNS_MAX: usize = 256;
 
 /// Maximum number of countersignatures per unit by one station member or observer (since rules version 3).
@@ -27,19 +28,20 @@ const COUNTERSIGNS_OF_A_STATION_KEY_MAX: usize = 16;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Countersign {
-    /// The protocol's record. Empty if the protocol is not in the ledger.
+    /// The id of the protocol that the report is about. Empty if the protocol is not in the ledger.
     #[n(0)]
     pub target: Maybe<RecordId>,
-    /// A [`CountersignFinding`], as a number.
+    /// The author's observation about the protocol: a [`CountersignFinding`], as a number.
     #[n(1)]
     pub finding: u8,
-    /// The legible lines of the paper copy.
+    /// The values of the form lines that are legible on the author's paper copy of the protocol.
     #[n(2)]
     pub lines: Vec<LineValue>,
-    /// The copy's counts for the unit's own constituency, by position. May be empty.
+    /// The vote counts on the author's paper copy of the protocol, by ballot position, for the unit's own constituency.
+    /// May be empty.
     #[n(3)]
     pub counts: Vec<u64>,
-    /// BLAKE3 digest of a photograph, if there is one.
+    /// The BLAKE3 digest of the author's photograph, if the report has one.
     #[n(4)]
     pub photo: Maybe<Digest>,
 }
@@ -47,44 +49,45 @@ pub struct Countersign {
 body!(Countersign, Countersign);
 
 tamga_proof::numbered! {
-    /// The observation that a countersignature reports.
+    /// An observation about a unit's protocol, as reported by an observer, organisation or member.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CountersignFinding: u8 {
-        /// The paper protocol matches the record.
+        /// The paper protocol matches the protocol in the ledger.
         Assent = 1,
-        /// The author holds a copy with the given figures.
+        /// The author holds a paper copy of the protocol, and reports its figures.
         Copy = 2,
-        /// The author was refused a copy.
+        /// The author was refused a paper copy of the protocol.
         CopyRefused = 3,
-        /// The protocol was not posted.
+        /// The paper protocol was not put on display.
         NotPosted = 4,
     }
 }
 
-/// A recorded countersignature.
+/// A countersignature (a report on a unit's protocol) that has been recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RecordedCountersign {
     /// The leaf index of the record.
     #[n(0)]
     pub leaf: u64,
-    /// Leaf of the protocol that it concerns, if that protocol was in force at the time.
+    /// The leaf index of the protocol that the report concerns, if that protocol was in force when the report was
+    /// recorded.
     #[n(1)]
     pub protocol: Option<u64>,
-    /// The author's key class.
+    /// The role of the report's author, such as observer or member.
     #[n(2)]
     pub class: HolderClass,
-    /// The author's finding.
+    /// The author's observation about the protocol.
     #[n(3)]
     pub finding: CountersignFinding,
-    /// Whether the copy was compared with a protocol.
+    /// Whether the author's paper copy was compared with a protocol in the ledger.
     #[n(4)]
     pub compared: bool,
-    /// The number of figures on the copy that differed from the protocol.
+    /// The number of figures on the author's paper copy that differed from the protocol in the ledger.
     #[n(5)]
     pub differing: u64,
-    /// The author.
+    /// The key of the report's author.
     #[n(6)]
     pub by: KeyId,
 }
@@ -140,7 +143,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     })
 }
 
-/// Checks that a copy discloses no more than a protocol may.
+/// Checks that a reported paper copy of a protocol reveals no more counts than the protocol itself may.
 fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Denial> {
     let home = state.definition.shown_constituency(station);
     let shows = |form: &&Form| discloses(form, &copy.lines, &copy.counts);
@@ -152,7 +155,8 @@ fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> 
     state.check_shown(&copy.lines, &copy.counts, form, home)
 }
 
-/// Counts the figures on a copy that differ from the protocol. A line that is not on the form counts as different.
+/// Counts the figures on a reported paper copy that differ from the protocol in the ledger. A line that is not on the
+/// form counts as different.
 fn differing(copy: &Countersign, protocol: &ProtocolInForce) -> u64 {
     let same = |line: &&LineValue| protocol.lines.contains(line);
     let lines = copy.lines.iter().filter(|line| !same(line)).count();

@@ -13,10 +13,11 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
-/// Maximum inventory size. It is enough for about 2,700 stations and 100 constituency stores with 20 pieces each.
+/// Maximum number of pieces of equipment in the inventory. It is enough for about 2,700 stations and 100 constituency
+/// storage sites with 20 pieces each.
 pub const PIECES_MAX: usize = 65_536;
 
-/// Maximum length of a serial number or a store's name, in bytes.
+/// Maximum length of a serial number or a storage site's name, in bytes.
 pub const CUSTODY_NAME_BYTES_MAX: usize = 64;
 
 /// A bit mask with every item of the readiness checklist ([`CHECKS`]) set.
@@ -34,28 +35,29 @@ pub struct Custody {
     /// An [`EquipmentKind`], as a number.
     #[n(0)]
     pub item: u8,
-    /// The piece's serial number.
+    /// The serial number of the piece of equipment.
     #[n(1)]
     pub serial: String,
     /// A [`CustodyEvent`], as a number.
     #[n(2)]
     pub event: u8,
-    /// For a handover, the previous holder.
+    /// For a handover, the key of the person who hands the equipment over.
     #[n(3)]
     pub from: Maybe<KeyId>,
-    /// For a handover, the new holder.
+    /// For a handover, the key of the person who receives the equipment.
     #[n(4)]
     pub to: Maybe<KeyId>,
-    /// The seals applied in a `Seal` event, or the seals found on the piece in any other event.
+    /// The numbers of the physical seals that were applied in a `Seal` event, or found on the equipment in any other
+    /// event.
     #[n(5)]
     pub seals: Vec<String>,
     /// For a `Check` event, the checklist items that passed, one bit each ([`CHECKS`]).
     #[n(6)]
     pub checks: u32,
-    /// The name of the store. May be empty.
+    /// The name of the site where the equipment is stored. May be empty.
     #[n(7)]
     pub place: String,
-    /// For an `Enter` event, the device or scanner key that the piece holds.
+    /// For an `Enter` event, the id of the signing key that the identification device or scanner holds.
     #[n(8)]
     pub key: Maybe<KeyId>,
 }
@@ -69,7 +71,7 @@ tamga_proof::numbered! {
     pub enum EquipmentKind: u8 {
         /// An identification device.
         Device = 1,
-        /// A printer of ballots and slips.
+        /// A printer of ballots and identification slips.
         Printer = 2,
         /// A ballot scanner (АСУ).
         Scanner = 3,
@@ -81,7 +83,7 @@ tamga_proof::numbered! {
         MobileBox = 6,
         /// A token or smart card that holds keys.
         KeyCarrier = 7,
-        /// Anything else.
+        /// Any other type of equipment.
         Other = 8,
     }
 }
@@ -91,29 +93,29 @@ tamga_proof::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum CustodyEvent: u8 {
-        /// The piece was added to the inventory. The record's author becomes its holder.
+        /// The equipment was added to the inventory. The record's author becomes responsible for it.
         Enter = 1,
-        /// Seals were put on.
+        /// Physical seals were applied to the equipment.
         Seal = 2,
-        /// Seals were found intact and taken off.
+        /// The equipment's physical seals were found intact and removed.
         Unseal = 3,
-        /// The piece was put into storage.
+        /// The equipment was put into storage.
         Store = 4,
-        /// The piece is in transit.
+        /// The equipment is in transit.
         Move = 5,
-        /// The piece was handed over to a new holder.
+        /// The equipment was handed over to another person, who becomes responsible for it.
         HandOver = 6,
-        /// The piece was tested against the readiness checklist.
+        /// The equipment was tested against the readiness checklist.
         Check = 7,
-        /// The piece was put into use in a unit.
+        /// The equipment was put into use in a unit.
         Deploy = 8,
-        /// The piece came back from a unit.
+        /// The equipment was returned from a unit.
         TakeBack = 9,
-        /// The piece was lost. If the commission also signs the event, the piece's key is revoked.
+        /// The equipment was lost. If the commission also signs the event, the equipment's key is revoked.
         Lose = 10,
-        /// A lost piece was found. Its key stays revoked.
+        /// Lost equipment was found. Its key stays revoked.
         Find = 11,
-        /// The piece was taken out of service.
+        /// The equipment was taken out of service.
         Retire = 12,
     }
 }
@@ -122,57 +124,58 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Piece {
-    /// The piece's serial number.
+    /// The serial number of the piece of equipment.
     #[n(0)]
     pub serial: String,
     /// An [`EquipmentKind`], as a number.
     #[n(1)]
     pub(crate) item: u8,
-    /// The current location of the piece.
+    /// The current location of the piece of equipment.
     #[n(2)]
     pub scope: Scope,
-    /// The name of the store.
+    /// The name of the site where the equipment is stored.
     #[n(3)]
     pub place: String,
-    /// The key of the person responsible for it.
+    /// The key of the person responsible for the equipment.
     #[n(4)]
     pub holder: KeyId,
     /// A [`CustodyStatus`], as a number.
     #[n(5)]
     pub(crate) stand: u8,
-    /// The digest of the numbers of the seals on the piece.
+    /// The digest of the numbers of the physical seals on the equipment.
     #[n(6)]
     pub seals: Option<Digest>,
-    /// The device or scanner key that it holds.
+    /// The id of the signing key that the equipment holds, if it is an identification device or a scanner.
     #[n(7)]
     pub key: Option<KeyId>,
-    /// The checklist items that passed in the latest check. Cleared when the piece is deployed.
+    /// The readiness checklist items that passed in the latest check, one bit each. Cleared when the equipment is
+    /// deployed.
     #[n(8)]
     pub checks: Option<u32>,
-    /// Leaf of the event that added it to the inventory.
+    /// The leaf index of the custody event that added the equipment to the inventory.
     #[n(9)]
     pub entered: u64,
-    /// The leaf index of the piece's latest custody event.
+    /// The leaf index of the equipment's latest custody event.
     #[n(10)]
     pub leaf: u64,
 }
 
-/// A piece's custody status.
+/// The custody status of a piece of equipment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum CustodyStatus {
-    /// The piece is with the person responsible for it.
+    /// The equipment is with the person responsible for it.
     Held = 1,
-    /// The piece is in storage.
+    /// The equipment is in storage.
     Stored = 2,
-    /// In transit.
+    /// The equipment is in transit.
     Moving = 3,
-    /// In use in a unit.
+    /// The equipment is in use at a unit.
     Deployed = 4,
-    /// Lost.
+    /// The equipment has been lost.
     Lost = 5,
-    /// Out of service.
+    /// The equipment is out of service.
     Retired = 6,
 }
 
@@ -229,7 +232,7 @@ impl Piece {
     }
 }
 
-/// Maximum number of seals on one piece.
+/// Maximum number of physical seals on one piece of equipment.
 const SEALS_MAX: usize = 64;
 
 impl State {

@@ -36,11 +36,12 @@ use std::sync::Arc;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct DefinitionPart {
-    /// 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule (since rules version 2). Since
-    /// version 4: 6 legal choices, 7 territories, 8 units without a scanner, 9 carried keys.
+    /// The kind of content in this part: 1 constituencies, 2 stations, 3 protocol forms, 4 seat rule, 5 majority rule
+    /// (since rules version 2). Since version 4: 6 legal choices, 7 territories, 8 units without a scanner, 9 carried
+    /// keys.
     #[n(0)]
     pub part_kind: u8,
-    /// Position among all parts, from 0.
+    /// The zero-based position of this part among all parts of the definition.
     #[n(1)]
     pub number: u32,
     /// Canonical bytes of `Vec<Constituency>`, `Vec<Station>`, `Vec<Form>`, `SeatRule`, `MajorityRule`,
@@ -85,10 +86,10 @@ pub struct Candidate {
     /// Position on the ballot, from 1.
     #[n(0)]
     pub position: u32,
-    /// Name in Kyrgyz.
+    /// The candidate's name in Kyrgyz.
     #[n(1)]
     pub name_ky: String,
-    /// Name in Russian.
+    /// The candidate's name in Russian.
     #[n(2)]
     pub name_ru: String,
     /// 0 for a man, 1 for a woman. The seat rule's gender quota uses this.
@@ -112,8 +113,8 @@ pub struct Station {
     /// The station's location.
     #[n(3)]
     pub title: String,
-    /// The opening time, in milliseconds (UTC). It is used for display and for flags: a unit only opens or closes
-    /// through a phase record.
+    /// The opening time, in milliseconds (UTC). It is used for display and for flags: a unit only opens or closes when
+    /// a record says so.
     #[n(4)]
     pub opens_ms: u64,
     /// The closing time, in milliseconds (UTC).
@@ -134,7 +135,7 @@ pub struct Form {
     /// Version of the form.
     #[n(1)]
     pub version: u32,
-    /// Lines in order.
+    /// The form's lines, in order.
     #[n(2)]
     pub lines: Vec<FormLine>,
     /// The control relations. Flags refer to a relation by its zero-based index.
@@ -146,14 +147,14 @@ pub struct Form {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct FormLine {
-    /// The line's code, for example `1` or `1a`.
+    /// The form line's code, for example `1` or `1a`.
     #[n(0)]
     pub code: String,
     /// The line's label on the form.
     #[n(1)]
     pub title: Title,
-    /// 1 if the line reveals anything about the votes in the unit's own cell. Such a line must be zero when that cell
-    /// is withheld.
+    /// 1 if the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero
+    /// when that cell is hidden.
     #[n(2)]
     pub discloses: u8,
 }
@@ -162,13 +163,13 @@ pub struct FormLine {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Relation {
-    /// Left side.
+    /// The terms on the left-hand side of the control relation.
     #[n(0)]
     pub left: Vec<Term>,
     /// The comparison operator: 0 for `=`, 1 for `>=` and 2 for `<=`.
     #[n(1)]
     pub comparator: u8,
-    /// Right side.
+    /// The terms on the right-hand side of the control relation.
     #[n(2)]
     pub right: Vec<Term>,
     /// 1 for a hard relation: if it fails, a device refuses to sign and the ledger excludes the protocol from the
@@ -177,14 +178,15 @@ pub struct Relation {
     pub hard: u8,
 }
 
-/// One term of a relation: a coefficient times a line's value.
+/// One term of a control relation: a coefficient times the value of a form line.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Term {
-    /// The multiplier; at least 1.
+    /// The factor by which the form line's value is multiplied. It is at least 1.
     #[n(0)]
     pub coefficient: u32,
-    /// A line's code, or one of `@valid` (all votes in the unit's own cell), `@invalid`, `@candidates`, `@against_all`.
+    /// A form line's code, or one of `@valid` (all votes for the unit's own constituency), `@invalid`, `@candidates`,
+    /// `@against_all`.
     #[n(1)]
     pub line: String,
 }
@@ -207,8 +209,8 @@ pub struct SeatRule {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct MajorityRule {
-    /// Always 1: more than half of the votes of all voters who took part (constitutional law of the Kyrgyz Republic on
-    /// the election of the President, article 55).
+    /// The kind of majority required. It is always 1, which means more than half of the votes of all voters who took
+    /// part (constitutional law of the Kyrgyz Republic on the election of the President, article 55).
     #[n(0)]
     pub rule: u8,
 }
@@ -221,14 +223,14 @@ impl MajorityRule {
 /// Maximum number of constituencies, so that all their cells fit in one ballot batch (512 × 42 bytes).
 pub const CONSTITUENCIES_MAX: usize = 512;
 
-/// Maximum number of candidates per constituency. With "against all" and "invalid", they fill a commitment's 64
-/// positions.
+/// Maximum number of candidates per constituency. Together with "against all" and "invalid", that makes the 64 counts
+/// that a commitment can hold.
 pub const CANDIDATES_MAX: usize = 62;
 
-/// Maximum number of relations per form.
+/// Maximum number of control relations per form.
 pub const RELATIONS_MAX: usize = 32;
 
-/// The part kind of the majority rule, which is accepted since rules version 2.
+/// The `part_kind` of the definition part that holds the majority rule. It is accepted since rules version 2.
 pub const MAJORITY_PART_KIND: u8 = 5;
 
 /// The assembled definition: constituencies, stations, forms and seat allocation rules.
@@ -263,14 +265,14 @@ pub struct Definition {
 #[error_code("definition")]
 #[error("definition part {part}: {what}")]
 pub struct DefinitionError {
-    /// Number of the part.
+    /// The number of the invalid definition part.
     pub part: u32,
     /// A human-readable description of the error.
     pub what: String,
 }
 
 impl Definition {
-    /// Adds a part.
+    /// Adds one part to the election definition.
     ///
     /// # Errors
     /// [`DefinitionError`] if the content is not canonical or breaks a rule; the definition is then unchanged.
@@ -314,7 +316,7 @@ impl Definition {
     }
 
     /// Checks the complete definition after its last part: there must be a seat rule, a majority rule requires
-    /// single-seat constituencies, and the parts of version 4 must fit the others.
+    /// single-seat constituencies, and the parts introduced in rules version 4 must be consistent with the others.
     ///
     /// # Errors
     /// Returns a human-readable description of the failed check.
@@ -423,7 +425,7 @@ impl Definition {
         Ok(())
     }
 
-    /// Constituencies, ascending by number from 1.
+    /// Returns the constituencies in order of their numbers, which start at 1.
     #[must_use]
     pub fn constituencies(&self) -> &[Constituency] {
         &self.constituencies
@@ -472,7 +474,7 @@ impl Definition {
         &self.forms
     }
 
-    /// Returns the seat rule, or `None` until its part has been added.
+    /// Returns the rule for allocating seats, or `None` until the definition part that holds it has been added.
     #[must_use]
     pub const fn seat_rule(&self) -> Option<&SeatRule> {
         self.seat_rule.as_ref()

@@ -83,7 +83,7 @@ fn binding(field: &str) -> Ident {
 /// The contents of an `#[error(…)]` attribute.
 struct Format {
     text: LitStr,
-    /// The expressions after the text. Positional ones have no name.
+    /// The format arguments that follow the format string. Positional arguments have no name.
     arguments: Vec<(Option<Ident>, TokenStream)>,
 }
 
@@ -135,7 +135,8 @@ fn bind_fields(tokens: impl IntoIterator<Item = TokenTree>) -> TokenStream {
     output
 }
 
-/// Builds the message for one format string. In its template, `{size:?}` becomes `{size}` and `{}` gets a number.
+/// Builds the message for one format string. In its template, `{size:?}` becomes `{size}` and `{}` becomes a numbered
+/// placeholder.
 fn coded_message(code: &str, format: &Format) -> syn::Result<TokenStream> {
     let text = format.text.value();
     let invalid = |reason: &str| Error::new_spanned(&format.text, reason);

@@ -85,7 +85,7 @@ pub(super) enum FileChange {
 }
 
 impl FileChange {
-    /// Returns the sectors that this change modifies at its intended location.
+    /// Returns the sectors that this change is meant to modify, even if the write is misdirected.
     pub(super) fn sectors(&self) -> std::ops::Range<u64> {
         match self {
             Self::Write { fate: Fate::Misdirected { .. }, .. } => 0..0,

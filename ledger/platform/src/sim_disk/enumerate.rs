@@ -16,7 +16,8 @@ pub struct Plan {
     /// Maximum number of crash points within one write. A short write is cut at every byte, and a longer one at this
     /// many evenly spaced points.
     pub cuts_max: usize,
-    /// If at most this many sectors, lengths and names are unsynced, every combination of them is tried.
+    /// If at most this many changes (to sectors, file lengths or names) are unsynced, every combination of them is
+    /// tried.
     pub combined_max: u32,
     /// The number of random outcomes to try if more than `combined_max` changes are unsynced. Half of them preserve the
     /// order of the changes.
@@ -32,11 +33,11 @@ impl Default for Plan {
 /// The point at which the machine or process crashed, and what was lost.
 #[derive(Debug, Clone, Copy)]
 pub struct Crash<'a> {
-    /// The number of completed operations.
+    /// The number of disk operations that completed before the crash.
     pub operations: usize,
     /// If the crash interrupted a write, the number of its bytes that were written.
     pub bytes: Option<usize>,
-    /// The fate of the unsynced data.
+    /// How much of the unsynced data survives the crash.
     pub loss: Loss,
     next: Option<&'a super::Operation>,
 }

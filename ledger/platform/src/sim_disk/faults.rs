@@ -24,18 +24,18 @@ pub struct Faults {
     pub failed_syncs: u32,
     /// Reads that hit a sector which cannot be read until it is written again.
     pub failed_reads: u32,
-    /// Syncs of a file after which one bit of its durable bytes flips.
+    /// The probability that one durable bit of a file flips after the file is synced (bit rot).
     pub rot: u32,
     /// Restricts faults to paths under these folders. If the list is empty, they can occur anywhere.
     pub only_below: Vec<PathBuf>,
-    /// The simulated latency.
+    /// The simulated latency of disk operations.
     pub delays: Delays,
 }
 
 /// The mean latency of operations. Each delay is random, between zero and twice the mean.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Delays {
-    /// Microseconds per read, write or change of a name.
+    /// The mean latency of a read, a write or a change to a directory entry, in microseconds.
     pub operation_us: u64,
     /// Microseconds per sync of a file or folder.
     pub sync_us: u64,
@@ -52,7 +52,7 @@ pub struct Delays {
 pub struct InjectedFaults {
     /// Writes that were partly or wholly lost.
     pub lost_writes: u64,
-    /// Writes that landed elsewhere.
+    /// The number of writes that landed at the wrong offset or in the wrong file.
     pub misdirected_writes: u64,
     /// Writes that returned an error.
     pub failed_writes: u64,

@@ -112,8 +112,8 @@ impl<'a> Replay<'a> {
         true
     }
 
-    /// Returns the number of unsynced sectors, lengths and names, which is the number of meaningful bits in
-    /// [`Loss::Chosen`].
+    /// Returns the number of unsynced changes to sectors, file lengths and names. That many bits of [`Loss::Chosen`]
+    /// are meaningful.
     #[must_use]
     pub fn unsynced(&self) -> u32 {
         let mut resolver = CrashResolver::new(Loss::Everything, &[]);

@@ -8,7 +8,7 @@ use super::content::{FileContent, SECTOR_BYTES};
 use super::volume::{FileInode, FolderInode};
 use crate::entropy::SplitMix;
 
-/// The fate of unsynced writes, lengths and names when the machine or process crashes.
+/// The fate of unsynced writes, file lengths and directory entries when the machine or process crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {
     /// Only the process crashes. The page cache keeps everything, but it is still not durable.
@@ -33,7 +33,7 @@ pub(super) struct CrashResolver {
     dice: SplitMix,
     /// For [`Loss::Prefix`], the sequence number of the change that was in progress at the crash.
     under_way: u64,
-    /// For [`Loss::Chosen`], the number of decisions made so far.
+    /// For [`Loss::Chosen`], the number of unsynced changes that have been kept or dropped so far.
     decided: u32,
 }
 
@@ -55,7 +55,7 @@ impl CrashResolver {
         Self { loss, dice: SplitMix::new(seed), under_way, decided: 0 }
     }
 
-    /// Returns the number of decisions made so far.
+    /// Returns the number of unsynced changes that have been kept or dropped so far.
     pub(super) const fn decided(&self) -> u32 {
         self.decided
     }

@@ -90,7 +90,7 @@ impl SimDisk {
         self.state().crash(loss);
     }
 
-    /// Loses everything that was not synced: bytes, lengths and names.
+    /// Simulates a power cut that loses everything unsynced: data, file lengths and directory entries.
     pub fn power_loss(&self) {
         self.crash(Loss::Everything);
     }
@@ -210,8 +210,8 @@ impl SimDisk {
         state.journal.clone().unwrap_or_else(empty)
     }
 
-    /// Returns and resets the latency accumulated under the configured [`Delays`]. The disk trait is synchronous, so
-    /// the caller must do the waiting afterwards, as [`SlowInline`] does.
+    /// Returns and resets the latency accumulated under the configured [`Delays`]. The disk itself never sleeps, so the
+    /// caller must wait for this long, as [`SlowInline`] does.
     #[must_use]
     pub fn take_delay(&self) -> Duration {
         std::mem::take(&mut self.state().injector.delay)

@@ -49,7 +49,7 @@ impl DiskState {
         }
     }
 
-    /// Counts a change, or fails if the disk is broken or the machine has stopped.
+    /// Counts one change to the disk, or fails if the disk is broken or the simulated machine has stopped.
     pub(super) fn permit(&mut self, cost: Cost) -> io::Result<()> {
         self.injector.spend(cost);
         if self.broken {

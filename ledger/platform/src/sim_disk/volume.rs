@@ -45,12 +45,12 @@ pub(super) struct FolderInode {
     pub(super) path: PathBuf,
 }
 
-/// A resolved path: the parent folder, the name, and what it refers to.
+/// A resolved path: the parent folder, the last component, and the inode that it names.
 #[derive(Debug, Clone)]
 pub(super) struct PathTarget {
     pub(super) folder: Ino,
     pub(super) name: String,
-    /// The existing file or folder, if any.
+    /// The inode of the file or folder at this path, if one exists.
     pub(super) ino: Option<Ino>,
 }
 
@@ -329,7 +329,7 @@ impl Volume {
 }
 
 impl FileInode {
-    /// Reloads the live contents from the durable ones, then reapplies the pending changes.
+    /// Simulates eviction from the page cache: reloads the durable contents, then reapplies the unsynced changes.
     fn evict(&mut self) {
         self.live = self.durable.clone();
         for waiting in &self.waiting {

@@ -13,10 +13,11 @@ use std::str::FromStr;
 use crate::note::{KEY_NAME_BYTES_MAX, KeyName};
 use crate::tree::{Hash, HashParseError, PositionError, Roots, TreeHead, TreeSize};
 
-/// Maximum length of an origin. The origin is also the name of the log keys, so the key name limit applies.
+/// Maximum length of a checkpoint's origin (the log's name). The origin also names the log keys, so the limit for key
+/// names applies.
 pub const ORIGIN_BYTES_MAX: usize = KEY_NAME_BYTES_MAX;
 
-/// The first word of the extension line.
+/// The prefix of the checkpoint line that holds the BLAKE3 root.
 const BLAKE3_LINE: &str = "blake3 ";
 
 /// An error from parsing the text of a checkpoint.
@@ -26,7 +27,7 @@ pub enum CheckpointError {
     /// The text does not have exactly four lines.
     #[error("a checkpoint is origin, size, SHA-256 root and a blake3 line, each ending in a newline; found {0} lines")]
     WrongLines(usize),
-    /// The origin is not a valid key name.
+    /// The origin (the log's name, on the first line) is not a valid key name.
     #[error("line 1: the origin is 1 to 255 bytes without spaces, plus signs or control characters")]
     BadOrigin,
     /// The size is not a decimal number, or has a sign or leading zeros.
@@ -52,21 +53,21 @@ pub struct Checkpoint {
     /// The log's identity, which is also the name of its log keys. It ends with a hexadecimal prefix of the election
     /// id.
     pub origin: KeyName,
-    /// Number of entries.
+    /// The number of entries that the checkpoint covers.
     pub size: TreeSize,
-    /// Roots of both trees.
+    /// The roots of the SHA-256 and BLAKE3 Merkle trees.
     pub roots: Roots,
 }
 
 impl Checkpoint {
-    /// Returns the size and roots, without the origin.
+    /// Returns the checkpoint's tree size and roots, without the log's name.
     #[must_use]
     pub const fn head(&self) -> TreeHead {
         TreeHead { size: self.size, roots: self.roots }
     }
 }
 
-/// Formats the note text. Every line ends with a newline.
+/// Formats the checkpoint as the text of a signed note. Every line ends with a newline.
 impl fmt::Display for Checkpoint {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Roots { sha256, blake3 } = self.roots;

@@ -8,7 +8,7 @@ use crate::note::{KeyName, NoteError, NoteSignature, SignatureError, SignedNote,
 use crate::policy::{Evaluation, Name, Policy, Witness};
 use std::sync::Arc;
 
-/// The reason why a note was not accepted as a checkpoint under a policy.
+/// The reason why a signed note is not a valid checkpoint under a trust policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("checkpoint_verify")]
 pub enum CheckpointVerifyError {
@@ -21,7 +21,7 @@ pub enum CheckpointVerifyError {
     /// The checkpoint belongs to a different log.
     #[error("the checkpoint is of log {found}, not of {expected}")]
     OtherOrigin {
-        /// The origin that the caller expected.
+        /// The origin (log name) that the caller expected.
         expected: KeyName,
         /// The log named in the checkpoint.
         found: KeyName,
@@ -30,15 +30,15 @@ pub enum CheckpointVerifyError {
     /// note.
     #[error("the signature of {name}, a key of the policy, is bad: {error}")]
     BadSignature {
-        /// Name of the key.
+        /// The name of the key whose signature is invalid.
         name: KeyName,
         /// Why the signature is invalid.
         error: SignatureError,
     },
-    /// The policy lists log keys, but none of them signed.
+    /// The trust policy lists the log's own signing keys, but none of them signed the checkpoint.
     #[error("no log key of the policy named {origin} signed the checkpoint")]
     NoLogSignature {
-        /// The origin that the caller expected.
+        /// The origin (log name) that the caller expected.
         origin: KeyName,
     },
     /// Too few organisations cosigned.
@@ -69,12 +69,12 @@ pub struct Cosignature {
     pub time_s: u64,
 }
 
-/// The valid signatures on a note, and whether they satisfy a policy.
+/// The valid signatures on a checkpoint, and whether they satisfy a trust policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CosignatureCheck {
     /// The verified cosignatures, one per key, in the order in which the policy lists the witnesses.
     pub cosignatures: Vec<Cosignature>,
-    /// The log keys that signed.
+    /// The log's own keys, as opposed to cosigner keys, that signed the checkpoint.
     pub logs: Vec<VerifierKey>,
     /// Whether the quorum is reached, and by which organisations.
     pub evaluation: Evaluation,
@@ -119,7 +119,7 @@ impl UnverifiedCheckpoint {
         &self.checkpoint
     }
 
-    /// Returns the underlying note.
+    /// Returns the signed note that contains the checkpoint.
     #[must_use]
     pub const fn note(&self) -> &SignedNote {
         &self.note
@@ -147,8 +147,8 @@ impl UnverifiedCheckpoint {
         self.drop_bad_signatures_of(policy, |_| true);
     }
 
-    /// Like [`drop_bad_signatures`](Self::drop_bad_signatures), but removes a signature only if `these` selects every
-    /// policy key that it names.
+    /// Like [`drop_bad_signatures`](Self::drop_bad_signatures), but removes a signature only if the predicate `these`
+    /// is true for every policy key that the signature names.
     pub(crate) fn drop_bad_signatures_of(&mut self, policy: &Policy, these: impl Fn(&VerifierKey) -> bool) {
         let text = self.note.text().to_owned();
         self.note.retain(|line| {
@@ -243,13 +243,13 @@ pub struct VerifiedCheckpoint {
 }
 
 impl VerifiedCheckpoint {
-    /// Returns the origin, size and roots. They are as trustworthy as the policy that they were verified against.
+    /// Returns the checkpoint's contents. They are as trustworthy as the policy that they were verified against.
     #[must_use]
     pub const fn checkpoint(&self) -> &Checkpoint {
         &self.checkpoint
     }
 
-    /// Returns the note with all its signatures.
+    /// Returns the checkpoint as a signed note, with all its signatures.
     #[must_use]
     pub const fn note(&self) -> &SignedNote {
         &self.note

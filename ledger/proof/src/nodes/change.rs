@@ -8,13 +8,14 @@ use crate::record::{Body as _, Kind};
 use crate::tree::LeafIndex;
 
 impl Nodes {
-    /// Applies an entry if it is an accepted decision, including a policy epoch, and returns whether anything changed.
-    /// This is for programs that read every entry in order from a ledger whose roots they already know.
+    /// Applies an entry if it is an accepted governance decision, including a change of trust policy, and returns
+    /// whether anything changed. This is for programs that read every entry in order from a ledger whose roots they
+    /// already know.
     pub fn learn_entry(&mut self, entry: &Entry, leaf: LeafIndex, election: &ElectionId) -> bool {
         decision(entry, election).is_some_and(|change| self.apply(&change, leaf.get()))
     }
 
-    /// Applies an accepted decision and returns whether anything changed.
+    /// Applies an accepted governance decision to the node registry, and returns whether anything changed.
     pub fn apply(&mut self, change: &Governance, leaf: u64) -> bool {
         match change {
             Governance::NodeAdd { organisation, role, keys } => {

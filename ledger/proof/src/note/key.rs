@@ -19,27 +19,27 @@ pub enum VerifierKeyError {
     /// The text does not have the form `name+hash+key`.
     #[error("a verifier key is written name+hash+base64; a plus sign is missing")]
     Shape,
-    /// The name is not valid under signed-note.
+    /// The key name breaks the rules of the C2SP signed-note format.
     #[error("a key name is 1 to 255 bytes without spaces, plus signs or control characters")]
     BadName,
-    /// The middle part is not 8 lower-case hexadecimal digits.
+    /// The `hash` part of `name+hash+key` is not 8 lower-case hexadecimal digits.
     #[error("the key hash of {name} is not 8 lower-case hexadecimal digits")]
     BadHash {
         /// The key's name.
         name: KeyName,
     },
-    /// The last part is not the canonical base64 of 33 bytes.
+    /// The `key` part of `name+hash+key` is not the canonical base64 of 33 bytes.
     #[error("the key of {name} is not the padded base64 of a type byte and a 32-byte Ed25519 key")]
     BadKeyBytes {
         /// The key's name.
         name: KeyName,
     },
-    /// The type byte is neither 0x01 nor 0x04.
+    /// The key's type byte is neither 0x01 (log key) nor 0x04 (cosigner key).
     #[error("the key of {name} has type 0x{found:02x}; only 0x01 (log) and 0x04 (cosignature/v1) are known here")]
     UnknownType {
         /// The key's name.
         name: KeyName,
-        /// The type byte.
+        /// The unsupported signature type byte found in the key.
         found: u8,
     },
     /// The stated hash does not match the name, type and key, so something was altered or mistyped.
@@ -47,7 +47,7 @@ pub enum VerifierKeyError {
     WrongHash {
         /// The key's name.
         name: KeyName,
-        /// The hash given in the text.
+        /// The key hash stated in the verifier key's text.
         stated: KeyHash,
         /// The hash computed from the name, type and key.
         computed: KeyHash,
@@ -108,7 +108,7 @@ impl KeyHash {
         Self(bytes)
     }
 
-    /// The four bytes.
+    /// Returns the key hash as four raw bytes.
     #[must_use]
     pub const fn to_bytes(self) -> [u8; 4] {
         self.0

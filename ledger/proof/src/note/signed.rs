@@ -9,9 +9,9 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::key::{KeyHash, KeyName, VerifierKey};
 
-/// Maximum size of a note, for both reading and writing.
+/// Maximum size of a C2SP signed note in bytes, for both reading and writing.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
-/// Maximum number of signature lines in a note. The specification requires support for at least 16.
+/// Maximum number of signature lines in a note. The C2SP specification requires support for at least 16.
 pub const NOTE_SIGNATURES_MAX: usize = 64;
 /// Maximum size of one signature, excluding the key hash. Post-quantum signatures can be nearly 5 kB.
 pub const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
@@ -29,7 +29,7 @@ pub enum NoteError {
     /// The note contains a control character other than a newline.
     #[error("the note has control character 0x{character:02x} at byte {at}; only newline is allowed")]
     ControlCharacter {
-        /// The byte offset.
+        /// The byte offset of the control character in the note.
         at: usize,
         /// The offending character.
         character: u8,
@@ -40,16 +40,16 @@ pub enum NoteError {
     /// The text does not end in a newline.
     #[error("the text of a note must be non-empty and end in a newline")]
     TextWithoutNewline,
-    /// No signature line follows the blank line.
+    /// The note has no signature line after the blank line that ends its text.
     #[error("the note has no signature line")]
     NoSignatures,
     /// The note has more than [`NOTE_SIGNATURES_MAX`] signatures.
     #[error("the note has more than 64 signatures")]
     TooManySignatures,
-    /// A line after the blank line is not `— name base64`.
+    /// A line in the note's signature section does not have the form `— name base64`.
     #[error("signature line {line} is not \"— <key name> <base64 of key hash and signature>\"")]
     BadSignatureLine {
-        /// The line number, starting at 1 after the blank line.
+        /// The position of the malformed line among the signature lines, starting at 1.
         line: usize,
     },
     /// The notes to be merged have different texts.
@@ -70,13 +70,13 @@ impl NoteSignature {
         Self { name: key.name().clone(), key_hash: key.hash(), signature }
     }
 
-    /// The key's name.
+    /// Returns the name of the key that the signature line claims to be from.
     #[must_use]
     pub const fn name(&self) -> &KeyName {
         &self.name
     }
 
-    /// The key's hash.
+    /// Returns the hash of the key that the signature line claims to be from.
     #[must_use]
     pub const fn key_hash(&self) -> KeyHash {
         self.key_hash
@@ -178,7 +178,7 @@ impl SignedNote {
         Ok(Self { text: text.into(), signatures: Arc::new(signatures) })
     }
 
-    /// Returns the signed text, including its final newline but not the blank line.
+    /// Returns the signed text, including its final newline but not the blank line before the signatures.
     #[must_use]
     pub fn text(&self) -> &str {
         &self.text

@@ -16,7 +16,7 @@ const TIME_MAX_S: u64 = i64::MAX as u64;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("signature")]
 pub enum SignatureError {
-    /// The line's name or key hash does not match the key.
+    /// The signature line's name or key hash does not match the key.
     #[error("the signature line names another key")]
     OtherKey,
     /// The length is wrong: a log signature has 64 bytes and a cosignature has 72.
@@ -24,10 +24,10 @@ pub enum SignatureError {
     WrongLength {
         /// The length required for this kind of key.
         expected: usize,
-        /// The length found in the line.
+        /// The actual length of the signature, in bytes.
         actual: usize,
     },
-    /// The timestamp is later than the specification allows.
+    /// The cosignature's timestamp is later than C2SP tlog-cosignature allows.
     #[error("the cosignature states time {0} s, above 2^63 - 1")]
     TimeTooLarge(u64),
     /// The verification equation does not hold, or an encoding is not canonical.
@@ -39,7 +39,7 @@ pub enum SignatureError {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("cosign")]
 pub enum CosignError {
-    /// The timestamp is later than the specification allows.
+    /// The timestamp is later than C2SP tlog-cosignature allows.
     #[error("time {0} s is above 2^63 - 1, the latest a cosignature may state")]
     TimeTooLarge(u64),
     /// The device that holds the key failed to sign.
@@ -95,7 +95,7 @@ pub struct LogKey<S = SigningKey> {
 }
 
 impl<S: Signer> LogKey<S> {
-    /// Creates a log key named after the log's origin.
+    /// Creates a key that signs on behalf of the log. The key takes the log's name, `origin`.
     ///
     /// # Errors
     /// [`VerifierKeyError::BadPoint`] if the public key is invalid. This never happens for a properly generated key.

@@ -63,8 +63,9 @@ impl Policy {
         }
     }
 
-    /// Evaluates all groups in definition order, so that members are evaluated before the groups that contain them. If
-    /// `given` returns a value for a member, that value is used. Witnesses without one count as not having cosigned.
+    /// Evaluates all the policy's groups in definition order, so that members are evaluated before the groups that
+    /// contain them. If `given` returns a value for a member, that value is used. Any other witness counts as not
+    /// having cosigned.
     fn evaluate_groups(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
         let mut groups = Groups(Vec::with_capacity(self.groups.len()));
         for (place, group) in self.groups.iter().enumerate() {
@@ -77,7 +78,7 @@ impl Policy {
     }
 }
 
-/// Whether each group has reached its threshold, in definition order.
+/// Whether each of the policy's groups has reached its threshold, in the order in which they are defined.
 struct Groups(Vec<bool>);
 
 impl Groups {

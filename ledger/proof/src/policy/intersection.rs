@@ -6,7 +6,7 @@
 
 use super::model::{Name, Policy, Quorum};
 
-/// Maximum number of organisations that the check supports, since it enumerates all 2^n subsets.
+/// Maximum number of organisations that the quorum intersection check supports, since it enumerates all 2^n subsets.
 pub const ORGANISATIONS_MAX: usize = 16;
 
 /// Returns how many dishonest organisations a k-of-n quorum must tolerate: f = max(1, ⌊(n − 1) / 3⌋), or 0 if n ≤ 1.
@@ -38,27 +38,27 @@ pub const fn smallest_intersecting_k(organisations: usize) -> usize {
 /// Two sets of organisations that both satisfy the policy but have too few in common.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CounterExample {
-    /// One satisfying set.
+    /// A set of organisations that satisfies the policy.
     pub set_a: Vec<Name>,
-    /// The other satisfying set.
+    /// A second set of organisations that satisfies the policy but shares too few with `set_a`.
     pub set_b: Vec<Name>,
-    /// The organisations in both sets. There are at most f.
+    /// The organisations that are in both quorums. There are so few that all of them could be dishonest.
     pub shared: Vec<Name>,
 }
 
-/// The reason why a policy fails the intersection check.
+/// The reason why a trust policy fails the check that any two quorums share an honest organisation.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("intersection")]
 pub enum IntersectionError {
-    /// Two satisfying sets have too few organisations in common.
+    /// Two quorums of the policy have too few organisations in common.
     #[error(
         "{} and {} both satisfy the policy and share only {}: with {liars} lying organisation(s) two histories could be \
          signed; raise the quorum", format_names(&.example.set_a), format_names(&.example.set_b), format_names(&.example.shared)
     )]
     Splits {
-        /// The number of dishonest organisations to tolerate, f.
+        /// The number of dishonest organisations that the policy must tolerate.
         liars: usize,
-        /// The two sets.
+        /// The two quorums that have too few organisations in common.
         example: CounterExample,
     },
     /// A quorum of the new policy and a quorum of the old policy have too few organisations in common.
@@ -68,9 +68,9 @@ pub enum IntersectionError {
         format_names(&.example.shared)
     )]
     SplitsFromOld {
-        /// The number of dishonest organisations that the old policy tolerates, f.
+        /// The number of dishonest organisations that the old policy tolerates.
         liars: usize,
-        /// `set_a` satisfies the new policy, `set_b` the old one.
+        /// The two quorums that share too few organisations: `set_a` satisfies the new policy, and `set_b` the old one.
         example: CounterExample,
     },
     /// The policy has too many organisations to check.
@@ -87,7 +87,7 @@ fn format_names(set: &[Name]) -> String {
 }
 
 impl Policy {
-    /// Checks that any two satisfying sets share at least `liars + 1` organisations.
+    /// Checks that any two quorums of the policy share at least `liars + 1` organisations.
     ///
     /// Only minimal sets are compared, because adding organisations to a set can only enlarge an intersection.
     ///
@@ -173,8 +173,8 @@ impl Policy {
         members.filter_map(|(_, one)| place(&one.name)).fold(0, |bits, place| bits | 1 << place)
     }
 
-    /// Returns the satisfying sets from which no organisation can be removed. Thresholds are monotone, so the
-    /// satisfying sets are exactly the supersets of these.
+    /// Returns the quorums from which no organisation can be removed. Thresholds are monotone, so the policy's quorums
+    /// are exactly the supersets of these.
     fn minimal_sets(&self, count: u32) -> Vec<u32> {
         let satisfying: Vec<bool> = (0..1_u32 << count).map(|set| self.satisfied_by(set)).collect();
         let satisfies = |set: u32| satisfying.get(set as usize) == Some(&true);

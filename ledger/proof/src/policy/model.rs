@@ -36,21 +36,21 @@ impl fmt::Display for Name {
     }
 }
 
-/// A log key whose signature is accepted. Its name is the log's origin.
+/// A `log` line of a policy: a key that may sign checkpoints on behalf of the log. The key has the log's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Log {
-    /// The key; its role is [`crate::note::KeyRole::Log`].
+    /// The key that signs on behalf of the log. Its role is [`crate::note::KeyRole::Log`].
     pub key: VerifierKey,
     /// The log's URL, if given.
     pub url: Option<String>,
 }
 
-/// One of an organisation's cosigner keys.
+/// A `witness` line of a policy, which lists one of an organisation's cosigner keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Witness {
     /// The witness's name in this policy.
     pub name: Name,
-    /// The key; its role is [`crate::note::KeyRole::Cosigner`].
+    /// The key with which the witness cosigns. Its role is [`crate::note::KeyRole::Cosigner`].
     pub key: VerifierKey,
     /// The witness's URL, if given.
     pub url: Option<String>,
@@ -59,11 +59,11 @@ pub struct Witness {
 /// The number of members that must cosign to satisfy a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Threshold {
-    /// At least one member.
+    /// At least one member of the group must cosign.
     Any,
-    /// Every member.
+    /// Every member of the group must cosign.
     All,
-    /// At least this many members. The value is between 1 and the size of the group.
+    /// At least this many members of the group must cosign. The value is between 1 and the size of the group.
     AtLeast(usize),
 }
 
@@ -92,21 +92,21 @@ impl fmt::Display for Threshold {
 /// A member of a group, as an index into [`Policy::witnesses`] or [`Policy::groups`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Member {
-    /// A witness.
+    /// The member is the witness with this index.
     Witness(usize),
-    /// A group defined earlier.
+    /// The member is the group with this index, which is defined earlier in the policy.
     Group(usize),
 }
 
-/// A threshold over witnesses and earlier groups.
+/// A group in a policy. It is satisfied when enough of its members (witnesses or earlier groups) have cosigned.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Group {
     /// The group's name in this policy.
     pub name: Name,
     /// How many members must cosign.
     pub threshold: Threshold,
-    /// The members, in the order written. The list is empty only if this group is a placeholder for a witness with an
-    /// unsupported key type. Such a group is never satisfied.
+    /// The group's members, in the order in which the policy lists them. The list is empty only if this group is a
+    /// placeholder for a witness with an unsupported key type. Such a group is never satisfied.
     pub members: Vec<Member>,
 }
 
@@ -134,12 +134,12 @@ pub enum Quorum {
     Of(Member),
 }
 
-/// An organisation in a policy. This is either a group below the quorum that contains only witnesses, or a single
-/// witness that is a sibling of such groups or directly below the quorum. The quorum's own group is never an
-/// organisation.
+/// An organisation in a policy. It is either a group, nested in the quorum's group, that contains only witnesses, or a
+/// single witness that is listed beside such groups or directly in the quorum's group. The quorum's own group is never
+/// an organisation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Organisation {
-    /// The group's or witness's name.
+    /// The name of the group or witness that represents the organisation.
     pub name: Name,
     /// The group or witness that represents the organisation.
     pub member: Member,
@@ -191,7 +191,7 @@ impl Policy {
         text.parse()
     }
 
-    /// Returns the accepted log keys. If there are none, the log is identified by other means.
+    /// Returns the keys that may sign on behalf of the log. If there are none, the log is identified by other means.
     #[must_use]
     pub fn logs(&self) -> &[Log] {
         &self.logs
@@ -215,7 +215,7 @@ impl Policy {
         self.quorum
     }
 
-    /// The organisations the quorum counts, in the order of the quorum's members.
+    /// Returns the organisations that count towards the quorum, in the order in which the quorum's group lists them.
     #[must_use]
     pub fn organisations(&self) -> &[Organisation] {
         &self.organisations
@@ -243,7 +243,7 @@ impl Policy {
         keys.map(|unread| unread.key.split('+').next().unwrap_or_default())
     }
 
-    /// Every key of the policy, logs first.
+    /// Iterates over all the policy's keys: log keys first, then witness keys.
     pub fn keys(&self) -> impl Iterator<Item = &VerifierKey> {
         let logs = self.logs.iter().map(|log| &log.key);
         logs.chain(self.witnesses.iter().map(|witness| &witness.key))
@@ -265,7 +265,8 @@ impl Policy {
         found
     }
 
-    /// Collects organisations by descending from the quorum. The recursion depth is at most [`super::GROUPS_MAX`].
+    /// Collects the organisations by walking the tree of groups down from the quorum. The recursion depth is at most
+    /// [`super::GROUPS_MAX`].
     fn add_organisations(&self, member: Member, is_quorum: bool, found: &mut Vec<Organisation>) {
         let mut organisation = |name: &Name, witnesses| {
             found.push(Organisation { name: name.clone(), member, witnesses });

@@ -8,13 +8,13 @@ use crate::note::{KeyRole, VerifierKey, VerifierKeyError, ml_dsa_44};
 
 /// Maximum size of a policy text.
 pub const POLICY_BYTES_MAX: usize = 256 * 1024;
-/// Maximum number of `log` lines. The specification requires support for at least 32.
+/// Maximum number of `log` lines in a policy. C2SP tlog-policy requires support for at least 32.
 pub const LOGS_MAX: usize = 256;
-/// Maximum number of `witness` lines. The specification requires support for at least 32.
+/// Maximum number of `witness` lines in a policy. C2SP tlog-policy requires support for at least 32.
 pub const WITNESSES_MAX: usize = 256;
-/// Maximum number of `group` lines. The specification requires support for at least 32.
+/// Maximum number of `group` lines in a policy. C2SP tlog-policy requires support for at least 32.
 pub const GROUPS_MAX: usize = 128;
-/// Maximum length of a name.
+/// Maximum length of a witness's or group's name, in bytes.
 pub const NAME_BYTES_MAX: usize = 255;
 /// Maximum length of a URL.
 pub const URL_BYTES_MAX: usize = 2048;
@@ -26,7 +26,7 @@ pub const URL_BYTES_MAX: usize = 2048;
 pub struct PolicyError {
     /// The line number, starting at 1.
     pub line: usize,
-    /// The problem on that line.
+    /// The problem with the invalid line of the policy.
     pub problem: PolicyProblem,
 }
 
@@ -52,7 +52,7 @@ pub enum PolicyProblem {
     /// The line has too few or too many words.
     #[error("expected: {0}")]
     Shape(&'static str),
-    /// A name is invalid.
+    /// A witness's or group's name is invalid.
     #[error("a name is 1 to 255 bytes without spaces and control characters, and not \"none\"")]
     BadName,
     /// An organisation's name would be read as a keyword by third-party parsers.
@@ -69,7 +69,7 @@ pub enum PolicyProblem {
     /// A `log` line has a cosigner key, or a `witness` line has a log key.
     #[error("this line needs a key of type 0x{expected:02x}, but the key has type 0x{actual:02x}")]
     WrongKeyType {
-        /// The type byte that this kind of line requires.
+        /// The key type byte that a line of this kind (`log` or `witness`) requires.
         expected: u8,
         /// The key's actual type byte.
         actual: u8,
@@ -89,16 +89,16 @@ pub enum PolicyProblem {
     /// The threshold is not `any`, `all` or a number from 1 to the number of members.
     #[error("the threshold must be any, all or a decimal number from 1 to the number of members, {members}")]
     BadThreshold {
-        /// The number of members listed.
+        /// The number of members that the group lists.
         members: usize,
     },
-    /// There are too many lines of one kind.
+    /// The policy has too many `log`, `witness` or `group` lines.
     #[error("more than {0} lines of this kind")]
     TooMany(usize),
-    /// A second `quorum` line.
+    /// The policy has more than one `quorum` line.
     #[error("there is a quorum line already")]
     SecondQuorum,
-    /// No `quorum` line.
+    /// The policy has no `quorum` line.
     #[error("the text has no quorum line")]
     NoQuorum,
 }

@@ -23,7 +23,7 @@ crate::numbered! {
         RollChunk = 5,
         /// Removes voters from a station's roll or adds voters to it.
         RollAmendment = 6,
-        /// A unit's phase change, such as opening or closing.
+        /// A change in a unit's status, such as opening or closing.
         StationPhase = 7,
         /// A voter was identified.
         Identification = 8,
@@ -31,7 +31,7 @@ crate::numbered! {
         IdentificationVoid = 9,
         /// Commitments to the ballots that a scanner has counted since its last batch.
         BallotBatch = 10,
-        /// The opening of a sum of committed cells.
+        /// Reveals the total counts behind the summed commitments of several cells.
         TotalOpening = 11,
         /// A polling station's protocol (its results form).
         Protocol = 12,
@@ -45,15 +45,15 @@ crate::numbered! {
         Case = 17,
         /// An event in the custody of a piece of equipment.
         Custody = 18,
-        /// A decision of the organisations about their cluster.
+        /// A decision of the organisations about their nodes, keys or trust policy.
         Governance = 20,
-        /// The end of a stage.
+        /// A stage seal, which closes one stage of the election.
         Seal = 21,
-        /// Counts of the submissions that a node refused at admission.
+        /// Counts of the submissions that a node refused without recording them in the ledger.
         RefusalSummary = 22,
         /// The commission closes a unit. Requires rules version 2.
         UnitClosure = 23,
-        /// A key holder's statement about itself. Requires rules version 2.
+        /// A signer's statement about itself, such as which program a node runs. Requires rules version 2.
         Statement = 24,
         /// Names the holders of the shares of hidden cells. Requires rules version 4.
         Holders = 25,
@@ -73,14 +73,15 @@ crate::numbered! {
 }
 
 impl Kind {
-    /// Returns the body version of the type that is named after this kind. For any other body type, use
+    /// Returns the body version of the Rust type that has the same name as this kind. For any other body type, use
     /// [`Body::VERSION`].
     #[must_use]
     pub const fn version(self) -> u16 {
         1
     }
 
-    /// Returns the rules version that introduced this body version of this kind, or `None` if none did.
+    /// Returns the rules version that introduced body version `version` for this record kind, or `None` if there is no
+    /// such body version.
     #[must_use]
     pub const fn rules_of(self, version: u16) -> Option<u32> {
         match (self, version) {
@@ -116,14 +117,14 @@ pub enum ConfidentialClass {
     Shares = 3,
 }
 
-/// Maximum size of a confidential body, except in class S ([`crate::submission::SHARES_BYTES_MAX`]).
+/// Maximum size of a confidential body, except for encrypted shares ([`crate::submission::SHARES_BYTES_MAX`]).
 pub const CONFIDENTIAL_BYTES_MAX: usize = 16 * 1024;
 
 /// The body of a record of a particular kind.
 pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
     /// The record kind that this body belongs to.
     const KIND: Kind;
-    /// The version of this body within its kind.
+    /// The format version of this body, which is numbered separately for each record kind.
     const VERSION: u16 = 1;
 
     /// Decodes the body from canonical bytes.
@@ -144,13 +145,13 @@ pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Title {
-    /// Kyrgyz.
+    /// The text in Kyrgyz.
     #[n(0)]
     pub ky: String,
-    /// Russian.
+    /// The text in Russian.
     #[n(1)]
     pub ru: String,
-    /// English.
+    /// The text in English.
     #[n(2)]
     pub en: String,
 }

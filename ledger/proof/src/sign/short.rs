@@ -13,8 +13,8 @@ use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::scalar::{HalfWidthScalar, Scalar};
 use curve25519_dalek::traits::IsIdentity as _;
 
-/// Checks S·B = R + k·A for a point A of prime order. `r` must not encode a point of small order. Returns `None` if no
-/// short c is found for this k.
+/// Checks the Ed25519 equation S·B = R + k·A for a public key A of prime order, using half-length scalars. `r` must not
+/// encode a point of small order. Returns `None` if no such scalars are found for the challenge k.
 pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Option<bool> {
     let Some(r) = CompressedEdwardsY(r).decompress_rfc8032() else { return Some(false) };
     let ShortMultiple { c, d, is_negative } = ShortMultiple::from_challenge(k)?;
@@ -29,7 +29,8 @@ pub(super) fn holds(a: &EdwardsPoint, k: &Scalar, r: [u8; 32], s: &Scalar) -> Op
     Some(EdwardsPoint::vartime_triple_scalar_mul_basepoint(&d, &a, &c, &-r, &(factor * s)).is_identity())
 }
 
-/// Two half-size integers c and d such that c·k = ±d modulo ℓ, where k is the challenge and c is odd.
+/// Two half-size integers c and d such that c·k = ±d modulo the group order ℓ, where k is the signature's challenge and
+/// c is odd.
 struct ShortMultiple {
     c: u128,
     d: u128,
@@ -37,9 +38,9 @@ struct ShortMultiple {
 }
 
 impl ShortMultiple {
-    /// Runs Euclid's algorithm on ℓ and k, stopping halfway. Each remainder equals ±(factor · k) modulo ℓ, with
-    /// alternating signs. The product of a remainder and the next factor is at most ℓ, so both are short at the
-    /// midpoint.
+    /// Runs Euclid's algorithm on the group order ℓ and the challenge k, stopping halfway. Each remainder equals
+    /// ±(factor · k) modulo ℓ, with alternating signs. The product of a remainder and the next factor is at most ℓ, so
+    /// both are short at the midpoint.
     fn from_challenge(k: &Scalar) -> Option<Self> {
         let mut order = U256::from(&-Scalar::ONE);
         order.0[0] += 1;
@@ -101,8 +102,9 @@ impl U256 {
         ((u128::from(next) << 64 | u128::from(self.0[at])) >> bit) as u64
     }
 
-    /// Subtracts a multiple of `smaller`, at least 1 and never too large, and returns the multiplier. Returns `None` if
-    /// `smaller` is so small that this would be slow, which does not happen for hash outputs in practice.
+    /// Subtracts a multiple of `smaller` and returns the multiplier, which is at least 1 and at most the true quotient.
+    /// Returns `None` if `smaller` is so small that this would be slow, which does not happen for hash outputs in
+    /// practice.
     fn take(&mut self, smaller: &Self) -> Option<u64> {
         let top = self.bits().saturating_sub(64);
         let of_smaller = smaller.window(top);

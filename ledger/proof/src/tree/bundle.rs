@@ -1,7 +1,7 @@
 //! Entry bundles (C2SP tlog-tiles, "Log entries"): up to 256 entries, each prefixed with its length as a big-endian
 //! `u16`.
 
-/// Entries in a full bundle.
+/// The number of entries in a full C2SP entry bundle.
 pub const ENTRIES_PER_BUNDLE: usize = 256;
 /// Maximum size of an entry, set by the `u16` length prefix.
 pub const ENTRY_BYTES_MAX: usize = u16::MAX as usize;
@@ -52,7 +52,7 @@ pub fn encode_bundle<E: AsRef<[u8]>>(entries: &[E]) -> Result<Vec<u8>, BundleErr
     Ok(bundle)
 }
 
-/// Splits a bundle into borrowed entries. The caller must check their number against the tile's width.
+/// Splits a bundle into borrowed entries. The caller must check their number against the width in the bundle's path.
 ///
 /// # Errors
 /// [`BundleError::TooManyEntries`] if there are more than 256, or [`BundleError::Truncated`] if the last is cut off.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::hash::{Blake3Tree, Hash, LeafHashes, Sha256Tree, TreeHash};
 use super::position::{LeafIndex, PositionError, TreeSize};
 
-/// The roots of both trees over the same entries.
+/// The roots of the SHA-256 and BLAKE3 Merkle trees over the same entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Roots {
@@ -26,17 +26,17 @@ impl Roots {
     }
 }
 
-/// A size and the roots of both trees at that size.
+/// A tree size with the SHA-256 and BLAKE3 roots at that size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TreeHead {
-    /// Number of entries covered.
+    /// The number of entries in the tree.
     pub size: TreeSize,
-    /// The roots over those entries.
+    /// The SHA-256 and BLAKE3 roots over the first `size` entries.
     pub roots: Roots,
 }
 
-/// An error from restoring a stored frontier.
+/// An error from restoring a stored frontier, which is the right edge of a Merkle tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("frontier")]
 pub enum FrontierError {
@@ -45,7 +45,7 @@ pub enum FrontierError {
     WrongHashCount {
         /// The tree size that was stated.
         size: TreeSize,
-        /// The number of set bits in the size.
+        /// The number of hashes required, which is the number of set bits in the tree size.
         expected: u32,
         /// The number of hashes supplied.
         actual: usize,
@@ -190,7 +190,7 @@ impl<H: TreeHash> fmt::Debug for Frontier<H> {
     }
 }
 
-/// The frontiers of both trees, which always have the same size.
+/// The frontiers (right edges) of the SHA-256 and BLAKE3 trees, which always have the same size.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TwinFrontier {
     sha256: Frontier<Sha256Tree>,
@@ -262,7 +262,7 @@ impl TwinFrontier {
         leaves.into_iter().try_for_each(|leaf| self.push(leaf).map(drop))
     }
 
-    /// Returns the current roots of both trees.
+    /// Returns the current roots of the SHA-256 and BLAKE3 trees.
     #[must_use]
     pub fn roots(&self) -> Roots {
         Roots { sha256: self.sha256.root(), blake3: self.blake3.root() }
@@ -274,7 +274,8 @@ impl TwinFrontier {
         TreeHead { size: self.size(), roots: self.roots() }
     }
 
-    /// Encodes the size as 8 big-endian bytes, followed by the SHA-256 edge and then the BLAKE3 edge.
+    /// Encodes the size as 8 big-endian bytes, followed by the subtree hashes of the SHA-256 tree and then those of the
+    /// BLAKE3 tree.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.sha256.to_bytes();

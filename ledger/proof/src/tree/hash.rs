@@ -39,13 +39,13 @@ impl Hash {
         Self(bytes)
     }
 
-    /// The 32 bytes.
+    /// Returns a reference to the hash's 32 bytes.
     #[must_use]
     pub const fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
 
-    /// The 32 bytes, by value.
+    /// Returns the hash's 32 bytes by value.
     #[must_use]
     pub const fn to_bytes(self) -> [u8; 32] {
         self.0
@@ -73,8 +73,8 @@ impl Hash {
 }
 
 impl Hash {
-    /// Passes the hexadecimal form to `use_text` without allocating. A response with a proof contains about fifty
-    /// hashes.
+    /// Passes the hexadecimal form to `use_text` without allocating, because one response with a proof contains about
+    /// fifty hashes.
     fn with_hex<T>(&self, use_text: impl FnOnce(&str) -> T) -> T {
         let mut text = [b'0'; 64];
         // Neither call can fail: the buffer has the right length, and hexadecimal digits are valid UTF-8.
@@ -140,7 +140,7 @@ impl<'de> Deserialize<'de> for Hash {
 ///
 /// Leaf and node hashes must be domain-separated, or an inner node could be passed off as a leaf.
 pub trait TreeHash: 'static {
-    /// The name used in paths, texts and messages.
+    /// The name of the tree's hash function, as used in paths, texts and messages.
     const NAME: &'static str;
 
     /// The hash of one entry's bytes.
@@ -205,12 +205,12 @@ impl TreeHash for Blake3Tree {
     }
 }
 
-/// The leaf hashes of one entry in both trees.
+/// The leaf hashes of one entry in the SHA-256 and BLAKE3 trees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LeafHashes {
-    /// The leaf in the SHA-256 tree.
+    /// The entry's leaf hash in the SHA-256 tree.
     pub sha256: Hash,
-    /// The leaf in the BLAKE3 tree.
+    /// The entry's leaf hash in the BLAKE3 tree.
     pub blake3: Hash,
 }
 

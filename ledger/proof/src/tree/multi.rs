@@ -46,7 +46,7 @@ impl<H: TreeHash> MultiProof<H> {
         Self { hashes, hashed_with: PhantomData }
     }
 
-    /// The hashes from left to right.
+    /// Returns the proof's hashes, from left to right in the tree.
     #[must_use]
     pub fn hashes(&self) -> &[Hash] {
         &self.hashes

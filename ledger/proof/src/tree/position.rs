@@ -15,13 +15,13 @@ pub enum PositionError {
     /// A tree size above [`POSITION_MAX`].
     #[error("tree size {0} is above the limit of 2^53 - 1")]
     SizeTooLarge(u64),
-    /// A leaf index whose tree would be above [`POSITION_MAX`].
+    /// A leaf index so large that the tree would have more than [`POSITION_MAX`] leaves.
     #[error("leaf index {0} is above the limit of 2^53 - 2")]
     IndexTooLarge(u64),
-    /// The leaf is not in a tree of that size yet.
+    /// The leaf index is beyond the end of the tree.
     #[error("leaf index {index} is outside a tree of size {size}; the last index is one less than the size")]
     OutsideTree {
-        /// The index asked for.
+        /// The requested leaf index.
         index: LeafIndex,
         /// The size of the tree.
         size: TreeSize,
@@ -39,7 +39,7 @@ pub struct LeafIndex(u64);
 pub struct TreeSize(u64);
 
 impl LeafIndex {
-    /// The first entry.
+    /// The index of the first entry.
     pub const ZERO: Self = Self(0);
 
     /// Creates a leaf index, checking the limit.
@@ -72,7 +72,7 @@ impl LeafIndex {
 }
 
 impl TreeSize {
-    /// The empty tree.
+    /// The size of the empty tree.
     pub const ZERO: Self = Self(0);
 
     /// Creates a tree size, checking the limit.

@@ -19,7 +19,7 @@ pub enum ProofError {
     /// More than [`PROOF_HASHES_MAX`] hashes.
     #[error("the proof has {0} hashes; no tree needs more than 64")]
     TooLong(usize),
-    /// The leaf is not in a tree of that size.
+    /// The leaf index is beyond the end of the tree.
     #[error("leaf index {index} is outside the tree of size {size}")]
     IndexOutsideTree {
         /// The requested leaf.
@@ -35,10 +35,10 @@ pub enum ProofError {
         /// Size of the later tree.
         new: TreeSize,
     },
-    /// Too many or too few hashes for the stated sizes.
+    /// The proof has too many or too few hashes for the stated tree sizes.
     #[error("the proof has {actual} hashes; these sizes need {expected}")]
     WrongLength {
-        /// The number of hashes that the sizes require.
+        /// The number of hashes that a proof for the stated tree sizes must have.
         expected: usize,
         /// The number of hashes in the proof.
         actual: usize,
@@ -53,14 +53,14 @@ pub enum ProofError {
         /// The root that was expected.
         stated: Hash,
     },
-    /// The proof does not start from the old root.
+    /// The consistency proof does not match the root of the earlier tree.
     #[error("the {tree} proof starts from root {computed}, not from the stated earlier root {stated}")]
     OldRootMismatch {
         /// The tree's [`TreeHash::NAME`].
         tree: &'static str,
-        /// The old root computed from the proof.
+        /// The earlier tree's root, as computed from the proof.
         computed: Hash,
-        /// The old root that was expected.
+        /// The earlier tree's root, as the caller stated it.
         stated: Hash,
     },
 }
@@ -74,7 +74,7 @@ macro_rules! hash_path {
         }
 
         impl<H> $name<H> {
-            /// Creates a proof from hashes in RFC order.
+            /// Creates a proof from hashes in the order that RFC 9162 specifies.
             ///
             /// # Errors
             /// [`ProofError::TooLong`] if there are more than [`PROOF_HASHES_MAX`].
@@ -85,7 +85,7 @@ macro_rules! hash_path {
                 Ok(Self { path, hashed_with: PhantomData })
             }
 
-            /// Returns the hashes in RFC order.
+            /// Returns the hashes in the order that RFC 9162 specifies.
             #[must_use]
             pub fn path(&self) -> &[Hash] {
                 &self.path

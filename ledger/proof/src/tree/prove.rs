@@ -38,7 +38,7 @@ where
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("prove")]
 pub enum ProveError<E> {
-    /// No such proof exists.
+    /// The requested proof cannot exist, because the leaf index or a tree size is out of range.
     #[error(transparent)]
     Impossible(#[from] ProofError),
     /// A stored hash could not be read.
@@ -120,8 +120,8 @@ pub(super) const fn split(count: u64) -> u64 {
     1 << (count - 1).ilog2()
 }
 
-/// Computes `MTH(D[low:high])`. `low` must be a multiple of the smallest power of two that covers the range, which is
-/// true for every split in the RFC.
+/// Computes the Merkle hash of the leaves `low..high`, which is `MTH(D[low:high])` in RFC 9162. `low` must be a
+/// multiple of the smallest power of two that covers the range, which is true for every split in the RFC.
 pub(super) fn range_hash<H: TreeHash, R: HashReader>(reader: &mut R, low: u64, high: u64) -> Result<Hash, R::Error> {
     if (high - low).is_power_of_two() {
         // Fast path without allocation, taken for all but one of a proof's hashes.

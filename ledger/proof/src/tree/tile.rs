@@ -8,11 +8,11 @@ use super::frontier::join_right_to_left;
 use super::hash::{Hash, TreeHash};
 use super::position::{POSITION_MAX, TreeSize};
 
-/// Tree levels in one tile.
+/// The number of Merkle tree levels that one C2SP tile spans.
 pub const TILE_HEIGHT: u8 = 8;
-/// Hashes in a full tile.
+/// The number of hashes in a full C2SP tile.
 pub const TILE_WIDTH: u64 = 1 << TILE_HEIGHT;
-/// Bytes of a full tile.
+/// The size of a full C2SP hash tile, in bytes.
 pub const TILE_BYTES: usize = 256 * 32;
 /// The highest tile level a path may name (C2SP tlog-tiles).
 const LEVEL_MAX: u8 = 63;
@@ -28,23 +28,23 @@ pub enum TileError {
         "not a tile path; expected tile/<level 0-63>/<x001/x234/067>[.p/<width 1-255>] or tile/entries/…: {shown:?}"
     )]
     BadPath {
-        /// The first characters of the input.
+        /// The first characters of the invalid path, for the error message.
         shown: String,
     },
-    /// The tile's length does not match its width.
+    /// The tile's length in bytes does not match the number of hashes that its path states.
     #[error("{path} has {expected} bytes, but {actual} were given")]
     WrongLength {
         /// The tile's path.
         path: TilePath,
-        /// The expected length: the width × 32.
+        /// The expected length in bytes, which is 32 for each hash in the tile.
         expected: usize,
-        /// The actual length.
+        /// The tile's actual length, in bytes.
         actual: usize,
     },
-    /// The index is too large for any tree.
+    /// The tile index is too large for any tree.
     #[error("tile index {0} is above the limit of 2^53 - 1")]
     IndexTooLarge(u64),
-    /// The level is above 63.
+    /// The tile level is above 63.
     #[error("tile level {0} is above 63")]
     LevelTooHigh(u8),
 }
@@ -54,7 +54,7 @@ pub enum TileError {
 pub enum TileKind {
     /// Hashes of complete subtrees of 256^level leaves. The level is 0 to 63.
     Hashes(u8),
-    /// The entries below a level-0 tile.
+    /// An entry bundle: the entries whose leaf hashes are in one level-0 tile.
     Entries,
 }
 
@@ -132,13 +132,13 @@ impl TilePath {
         self.kind
     }
 
-    /// The position among the tiles of its level.
+    /// Returns the tile's position among the tiles of its level.
     #[must_use]
     pub const fn index(&self) -> u64 {
         self.index
     }
 
-    /// Returns the tile's width.
+    /// Returns how many of the tile's 256 slots are filled.
     #[must_use]
     pub const fn width(&self) -> TileWidth {
         self.width
@@ -217,8 +217,8 @@ pub fn tile_hashes(path: &TilePath, bytes: &[u8]) -> Result<Vec<Hash>, TileError
     Ok(hashes.iter().take(path.width.count()).copied().map(Hash::new).collect())
 }
 
-/// Computes the root over a tile's hashes, treating them as leaves. For a full tile, this is its hash in the tile
-/// above.
+/// Computes the root over a tile's hashes, treating them as leaves. For a full tile, this is the hash that represents
+/// it in its parent tile.
 #[must_use]
 pub fn tile_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     let mut edge = Vec::new();

@@ -14,14 +14,14 @@ use super::tile_reader::TileReadError;
 /// A tile that has just been filled and will never change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CompleteTile {
-    /// The tile's path, which always has full width.
+    /// The path of the completed tile. It is never the path of a partial tile.
     pub path: TilePath,
     /// The tile's 8,192 bytes.
     pub bytes: Vec<u8>,
 }
 
-/// The partial tiles at the current size, one per level. Each has at most 255 hashes (8 KiB), and there are at most 7
-/// levels.
+/// Builds a Merkle tree's tiles as leaves are appended. It keeps only the partial tiles, one per level. Each has at
+/// most 255 hashes (8 KiB), and there are at most 7 levels.
 ///
 /// Invariant: `levels[l].len() == (size >> 8·l) mod 256`.
 pub struct TileBuilder<H> {

@@ -19,13 +19,13 @@ const CACHED_TILES_MAX: usize = 64;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("tile_read")]
 pub enum TileReadError<E> {
-    /// The source failed.
+    /// The source of tiles failed to return a tile.
     #[error("a tile could not be read: {0}")]
     Read(E),
     /// The source returned a malformed tile.
     #[error(transparent)]
     Malformed(TileError),
-    /// The subtree is not complete in a tree of that size.
+    /// The requested subtree extends beyond the end of the tree.
     #[error("subtree {index} of level {level} is not complete in a tree of size {size}")]
     Incomplete {
         /// Tree level of the subtree.
@@ -37,7 +37,8 @@ pub enum TileReadError<E> {
     },
 }
 
-/// Reads subtree hashes for one tree size from a source of tiles. It requests the partial tiles for that size.
+/// Reads the subtree hashes of a tree of a fixed size from a source of tiles. At the tree's right edge, it requests
+/// partial tiles.
 pub struct TileHashReader<H, F> {
     size: TreeSize,
     read: F,
@@ -92,7 +93,7 @@ struct TileSpan {
 }
 
 impl TileSpan {
-    /// Returns `None` if the subtree is not complete in a tree of the given size.
+    /// Locates the hashes below a subtree. Returns `None` if the subtree is not complete in a tree of the given size.
     fn for_subtree(level: u8, index: u64, size: TreeSize) -> Option<Self> {
         let complete = size.get().checked_shr(u32::from(level)).unwrap_or(0);
         if index >= complete {

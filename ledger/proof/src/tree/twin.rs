@@ -11,15 +11,15 @@ use super::proof::{ConsistencyProof, InclusionProof, ProofError};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("twin_proof")]
 pub enum TwinProofError {
-    /// The SHA-256 tree.
+    /// The proof for the SHA-256 tree is invalid.
     #[error("SHA-256 tree: {0}")]
     Sha256(ProofError),
-    /// The BLAKE3 tree.
+    /// The proof for the BLAKE3 tree is invalid.
     #[error("BLAKE3 tree: {0}")]
     Blake3(ProofError),
 }
 
-/// Inclusion proofs for one entry in both trees.
+/// Inclusion proofs for one entry in the SHA-256 and BLAKE3 trees.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TwinInclusionProof {
@@ -30,7 +30,7 @@ pub struct TwinInclusionProof {
 }
 
 impl TwinInclusionProof {
-    /// Checks that `entry` is at `index` in both trees.
+    /// Checks that `entry` is at `index` in both the SHA-256 and the BLAKE3 tree.
     ///
     /// # Errors
     /// A [`TwinProofError`] naming the tree whose proof is invalid.
@@ -49,7 +49,7 @@ impl TwinInclusionProof {
     }
 }
 
-/// Consistency proofs, for both trees, that one tree head is a prefix of another.
+/// Consistency proofs, for the SHA-256 and BLAKE3 trees, that one tree head is a prefix of another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TwinConsistencyProof {
@@ -60,7 +60,7 @@ pub struct TwinConsistencyProof {
 }
 
 impl TwinConsistencyProof {
-    /// Checks that `old` is a prefix of `new` in both trees.
+    /// Checks that `old` is a prefix of `new` in both the SHA-256 and the BLAKE3 tree.
     ///
     /// # Errors
     /// [`TwinProofError`] naming the tree whose proof fails.

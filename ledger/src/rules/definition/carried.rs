@@ -10,10 +10,10 @@ use crate::rules::keys::{HolderClass, may_have};
 use crate::sign;
 use minicbor::{Decode, Encode};
 
-/// The first rules version with carried keys, which decides the kinds that they may sign.
+/// The first rules version that has carried keys. It determines which record kinds a carried key may sign.
 const CARRIED_KEYS_RULES: u32 = 4;
 
-/// A key of the first round, with the permissions that it had there.
+/// A carried key: a key from the first round of the election, with the permissions that it had in that round.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -21,13 +21,13 @@ pub struct CarriedKey {
     /// The public key.
     #[n(0)]
     pub key: PublicKey,
-    /// The role of its holder.
+    /// The role of the key's owner.
     #[n(1)]
     pub class: HolderClass,
     /// The scope within which the key may sign.
     #[n(2)]
     pub scope: Scope,
-    /// The numbers of the record kinds that it may sign, in ascending order.
+    /// The numbers of the record kinds that the key may sign, in ascending order.
     #[n(3)]
     pub kinds: Vec<u16>,
 }
@@ -40,36 +40,38 @@ impl CarriedKey {
     }
 }
 
-/// The keys of a first round at one of its checkpoints. Long lists take several parts, which repeat the other fields.
+/// The keys of an election's first round, as of one of its checkpoints. A long list is split over several definition
+/// parts, each of which repeats the other fields.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct CarriedKeys {
-    /// The id of the first round.
+    /// The election id of the first round.
     #[n(0)]
     pub election: ElectionId,
-    /// The size of the first round's checkpoint.
+    /// The size of the first-round checkpoint at which the keys were listed.
     #[n(1)]
     pub size: u64,
-    /// The BLAKE3 root of that checkpoint.
+    /// The BLAKE3 root of the first-round checkpoint at which the keys were listed.
     #[n(2)]
     pub blake3_root: Digest,
-    /// The first sequenced time at which the keys are valid in this election, in milliseconds.
+    /// The ledger time from which the carried keys are valid in this election, in milliseconds.
     #[n(3)]
     pub valid_from_ms: u64,
-    /// The last sequenced time at which the keys are valid in this election, in milliseconds.
+    /// The last ledger time at which the carried keys are valid in this election, in milliseconds.
     #[n(4)]
     pub valid_until_ms: u64,
-    /// The keys that were valid at the checkpoint, ascending by public key.
+    /// The keys that were valid at the first round's checkpoint, in ascending order of public key.
     #[n(5)]
     pub keys: Vec<CarriedKey>,
-    /// The keys that had been revoked by then, ascending. They can never be registered in this election.
+    /// The keys that the first round had revoked by its checkpoint, in ascending order. They can never be registered in
+    /// this election.
     #[n(6)]
     pub revoked: Vec<KeyId>,
 }
 
 impl CarriedKeys {
-    /// Creates an empty list for this checkpoint of the first round. Keys added to it never expire.
+    /// Creates an empty list of carried keys for this checkpoint of the first round. Keys added to it never expire.
     #[must_use]
     pub const fn new(election: ElectionId, size: u64, blake3_root: Digest) -> Self {
         Self {
@@ -83,7 +85,7 @@ impl CarriedKeys {
         }
     }
 
-    /// Returns whether the first round had revoked this key by the checkpoint.
+    /// Returns whether this key had been revoked in the first round when the carried keys were listed.
     #[must_use]
     pub fn is_revoked(&self, id: &KeyId) -> bool {
         self.revoked.binary_search(id).is_ok()
@@ -97,7 +99,8 @@ impl CarriedKeys {
         header
     }
 
-    /// Checks every key's permissions against the complete definition, and that no key is in both lists.
+    /// Checks every key's permissions against the complete definition, and that no key is listed as both carried and
+    /// revoked.
     pub(super) fn check_against(&self, definition: &Definition) -> Result<(), String> {
         let is_allowed = |key: &&CarriedKey| {
             may_have(key.class, key.scope, &key.kinds, CARRIED_KEYS_RULES, Some(definition)).is_ok()

@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 /// The longest deadline or grace period: 366 days.
 pub const DURATION_MS_MAX: u64 = 366 * 86_400_000;
 
-/// The maximum length of a choice's article or source, in bytes.
+/// The maximum length, in bytes, of the article or source that is cited for a legal choice.
 pub const SOURCE_BYTES_MAX: usize = 400;
 
-/// Declares the values of one choice. Exactly one variant must be marked `#[default]`.
+/// Declares an enum with the possible values of one legal choice. Exactly one variant must be marked `#[default]`.
 macro_rules! choice {
     ($(#[$doc:meta])* $name:ident { $($(#[$variant_doc:meta])* $variant:ident = $number:literal,)+ }) => {
         tamga_proof::numbered! {
@@ -46,15 +46,17 @@ choice! {
         /// A station shows only the counts of its own constituency. All other ballots are in hidden cells.
         #[default]
         Hidden = 1,
-        /// Everybody has the same ballot, so every station shows all its ballots together, also abroad.
+        /// All voters get the same ballot, so every station, including those abroad, shows the counts of all its
+        /// ballots together.
         Joined = 2,
     }
 }
 
 choice! {
-    /// When a unit may show its counts (article 39). Totals of hidden cells always wait for the last station.
+    /// When a unit may show its counts (article 39). Totals of hidden cells are never opened before the last station
+    /// has closed.
     EmbargoRule {
-        /// Counts may be shown from the time in the genesis record, after the last station has closed.
+        /// Counts may be shown once the embargo in the genesis record ends, after the last station has closed.
         #[default]
         LastStation = 1,
         /// Counts may be shown as soon as the unit's own station has closed.
@@ -74,12 +76,13 @@ choice! {
 }
 
 choice! {
-    /// Whether votes struck from a candidate count as cancelled votes.
+    /// Whether the votes for a disqualified candidate count as cancelled votes, too many of which make the election
+    /// fail.
     StruckVotes {
-        /// Only the votes of annulled units count.
+        /// Only the votes of annulled units count as cancelled. Votes for disqualified candidates do not.
         #[default]
         Ignored = 1,
-        /// Struck votes count as well.
+        /// Votes for disqualified candidates count as cancelled, in addition to the votes of annulled units.
         Counted = 2,
     }
 }
@@ -96,9 +99,10 @@ choice! {
 }
 
 choice! {
-    /// The rule for a constituency whose candidates all have one sex, if the seat rule limits each sex.
+    /// The rule for a constituency whose candidates are all of the same sex, if the seat rule has a gender quota.
     OneSexRule {
-        /// The constituency votes, and some of its seats stay empty.
+        /// The vote is held in the constituency, and the seats that the gender quota does not allow to be filled stay
+        /// vacant.
         #[default]
         Votes = 1,
         /// No vote is held in the constituency.
@@ -134,7 +138,7 @@ choice! {
         /// The ballot offers "against all".
         #[default]
         OnBallot = 1,
-        /// The ballot does not offer "against all". Count vectors keep the position, with zero votes.
+        /// The ballot does not offer "against all". Lists of counts still include its position, with zero votes.
         NotOnBallot = 2,
     }
 }
@@ -151,7 +155,7 @@ choice! {
 }
 
 choice! {
-    /// Identifies a legal choice, for citing its source.
+    /// Identifies a legal choice, so that the definition can cite a source for it.
     Choice {
         /// The choice that is stored in [`LegalChoices::visitors`].
         #[default]
@@ -181,21 +185,23 @@ choice! {
     }
 }
 
-/// The number that a majority, a share or the turnout is computed from (articles 37 and 55).
+/// The figure on which a majority, a vote share or the turnout is based (articles 37 and 55).
 ///
 /// It is encoded as a number and a line code. The code is empty except for [`Base::Line`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Base {
-    /// Votes for candidates and against all.
+    /// The base is the number of valid ballots: votes for candidates and votes against all.
     ValidBallots,
-    /// All ballots counted, including invalid ones.
+    /// The base is the number of all ballots counted, including invalid ones.
     AllBallots,
-    /// The sum of this protocol line, such as the signatures for ballots received. Needs a single constituency.
+    /// The base is the sum of this form line over all protocols, such as the number of voters who signed for a ballot.
+    /// This requires an election with a single constituency.
     Line(String),
-    /// The voters on the roll. This is not allowed for turnout, which is always divided by the roll.
+    /// The base is the number of voters on the roll. This is not allowed for turnout, where the roll is always the
+    /// denominator.
     Roll,
-    /// The voters whom the ledger admitted. This is only allowed for turnout.
+    /// The base is the number of voters whom the ledger admitted. This is only allowed for turnout.
     IdentifiedVoters,
 }
 
@@ -229,24 +235,25 @@ impl<'b, C> Decode<'b, C> for Base {
     }
 }
 
-/// The share of cancelled votes above which an election fails. Press reports give one third.
+/// The share of cancelled votes above which an election fails. According to press reports, the legal limit is one
+/// third.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct CancelledLimit {
-    /// The fraction's numerator, or 0 if there is no limit.
+    /// The numerator of the maximum share of cancelled votes, or 0 if there is no limit.
     #[n(0)]
     pub numerator: u32,
-    /// The fraction's denominator, or 0 if there is no limit.
+    /// The denominator of the maximum share of cancelled votes, or 0 if there is no limit.
     #[n(1)]
     pub denominator: u32,
-    /// Whether votes struck from a candidate count.
+    /// Whether the votes for a disqualified candidate count as cancelled.
     #[n(2)]
     pub struck_votes: StruckVotes,
 }
 
 impl CancelledLimit {
-    /// Creates a limit of `numerator / denominator` of all who voted.
+    /// Creates a limit on cancelled votes, as the fraction `numerator / denominator` of all who voted.
     #[must_use]
     pub const fn new(numerator: u32, denominator: u32, struck_votes: StruckVotes) -> Self {
         Self { numerator, denominator, struck_votes }
@@ -258,13 +265,13 @@ impl CancelledLimit {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct SecondRoundRule {
-    /// How many candidates advance; at least 2.
+    /// How many candidates advance to the second round. It is at least 2.
     #[n(0)]
     pub candidates: u32,
-    /// The condition for winning.
+    /// The condition for winning the second round.
     #[n(1)]
     pub winning_rule: WinningRule,
-    /// Whether the ballot offers "against all".
+    /// Whether the second round's ballot offers "against all".
     #[n(2)]
     pub against_all: AgainstAllOption,
 }
@@ -275,8 +282,8 @@ impl Default for SecondRoundRule {
     }
 }
 
-/// Legal deadlines, as durations in milliseconds (articles 37, 39 and 55). Zero means that there is none. A late record
-/// is flagged, never rejected.
+/// Legal deadlines, as durations in milliseconds (articles 37, 39 and 55). Zero means that there is no deadline. A late
+/// record is flagged, never rejected.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -284,8 +291,8 @@ pub struct Deadlines {
     /// The time allowed from the last scheduled closing hour to the Results seal.
     #[n(0)]
     pub result_ms: u64,
-    /// The time allowed from the result to its official publication. That happens outside the ledger, so this deadline
-    /// is only displayed.
+    /// The time allowed from the result to its official publication. Publication happens outside the ledger, so this
+    /// deadline is only displayed.
     #[n(1)]
     pub publication_ms: u64,
     /// The time allowed from the last scheduled closing hour to the filing of a complaint.
@@ -296,18 +303,18 @@ pub struct Deadlines {
     pub complaint_decision_ms: u64,
 }
 
-/// The legal basis that the founders cite for one choice. No verdict depends on it.
+/// The legal basis that the election's founding organisations cite for one legal choice. No verdict depends on it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 #[non_exhaustive]
 pub struct ChoiceSource {
-    /// The choice.
+    /// The legal choice that this source is cited for.
     #[n(0)]
     pub choice: Choice,
-    /// The article, or empty if none is known.
+    /// The article of law on which the choice is based, or empty if none is known.
     #[n(1)]
     pub article: String,
-    /// The document in which the rule was found.
+    /// The document in which the legal rule was found.
     #[n(2)]
     pub source: String,
     /// Whether a lawyer has checked the choice.
@@ -329,13 +336,13 @@ pub struct LegalChoices {
     /// When a unit may show its counts.
     #[n(2)]
     pub embargo: EmbargoRule,
-    /// The number of which a winner needs more than half, if a majority is required.
+    /// The figure of which a winner needs more than half, if a majority is required.
     #[n(3)]
     pub majority_base: Base,
-    /// The number by which votes are divided to give shares.
+    /// The figure by which each candidate's votes are divided to give their share of the vote.
     #[n(4)]
     pub share_base: Base,
-    /// The number that is divided by the roll to give the turnout.
+    /// The figure that is divided by the number of voters on the roll to give the turnout.
     #[n(5)]
     pub turnout_base: Base,
     /// The effect of votes against all candidates.
@@ -347,28 +354,29 @@ pub struct LegalChoices {
     /// How a tie is decided.
     #[n(8)]
     pub ties: TieRule,
-    /// For each constituency, the ballot positions in order of registration. Empty if ties are decided by lot.
+    /// For each constituency, the candidates' ballot positions in the order in which they were registered. Empty if
+    /// ties are decided by lot.
     #[n(9)]
     pub registration_order: Vec<Vec<u32>>,
-    /// The rule for a constituency whose candidates all have one sex.
+    /// The rule for a constituency whose candidates are all of the same sex.
     #[n(10)]
     pub one_sex: OneSexRule,
-    /// Which round this is.
+    /// Whether this election is the first or the second round.
     #[n(11)]
     pub round: Round,
-    /// The rules of the second round. Both rounds state them.
+    /// The rules of the second round. The definitions of both rounds include them.
     #[n(12)]
     pub second_round: SecondRoundRule,
     /// Legal deadlines.
     #[n(13)]
     pub deadlines: Deadlines,
-    /// How many ballots of another constituency a unit may count beyond the voters it admitted from there.
+    /// How many more ballots of another constituency a unit may count than it admitted voters from that constituency.
     #[n(14)]
     pub wrong_ballots_max: u32,
     /// How long after the last closing hour a quorum of organisations must wait before acting without the commission.
     #[n(15)]
     pub closing_grace_ms: u64,
-    /// The legal basis of each choice, in ascending order of choice. A choice without one is unconfirmed.
+    /// The legal basis of each choice, in ascending order of choice. A choice that is not listed is unconfirmed.
     #[n(16)]
     pub sources: Vec<ChoiceSource>,
 }
@@ -404,13 +412,13 @@ impl LegalChoices {
         (self.cancelled.denominator != 0).then_some(self.cancelled)
     }
 
-    /// Returns the legal basis that the founders cite for a choice.
+    /// Returns the legal basis that the definition cites for a legal choice.
     #[must_use]
     pub fn source(&self, choice: Choice) -> Option<&ChoiceSource> {
         self.sources.iter().find(|source| source.choice == choice)
     }
 
-    /// Checks everything that does not depend on the other parts.
+    /// Checks the legal choices as far as possible without the other parts of the definition.
     pub(super) fn check(&self) -> Result<(), String> {
         let CancelledLimit { numerator, denominator, .. } = self.cancelled;
         let Deadlines { result_ms, publication_ms, complaint_filing_ms, complaint_decision_ms } = self.deadlines;
