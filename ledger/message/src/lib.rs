@@ -1,7 +1,7 @@
 //! Error messages as data: a stable code and named arguments.
 //!
-//! Programs compare an error's code, and `tamga-words` uses it to look up the text that people read. This crate holds no
-//! translations, so editing one does not rebuild every crate that defines errors.
+//! Programs compare an error's code, and `tamga-words` uses it to look up the text that people read. This crate holds
+//! no translations, so editing one does not rebuild every crate that defines errors.
 //!
 //! ```
 //! use tamga_message::ToMessage;

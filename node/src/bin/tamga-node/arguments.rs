@@ -100,7 +100,8 @@ pub(crate) enum Command {
         /// cosigner is named in the trust policy.
         #[arg(long, value_name = "DIR")]
         standby: Option<PathBuf>,
-        /// The cosigner's name in the trust policy, if it is not <organisation>/node-<id>, or <organisation>-standby with --standby.
+        /// The cosigner's name in the trust policy, if it is not <organisation>/node-<id>, or <organisation>-standby
+        /// with --standby.
         #[arg(long, value_name = "NAME")]
         cosigner_name: Option<String>,
         /// An empty or new folder for the keys.
@@ -298,8 +299,8 @@ fn peer_argument(text: &str) -> Result<(u32, String), String> {
     Ok((id, address_argument(address)?))
 }
 
-/// Where the passphrase of key files comes from. Without either option: the environment variable TAMGA_PASSPHRASE, or whoever
-/// sits at the terminal.
+/// Where the passphrase of key files comes from. Without either option: the environment variable TAMGA_PASSPHRASE, or
+/// whoever sits at the terminal.
 #[derive(Debug, Args)]
 pub(crate) struct PassphraseArguments {
     /// A file whose first line is the passphrase. It must not be readable by other users.

@@ -6,7 +6,8 @@ use std::path::PathBuf;
 
 /// Nothing is published before it has been audited; whatever goes wrong, the mirror stays as it was.
 ///
-/// Exit codes: 0 the mirror shows the source's checkpoint, 1 the source showed something false, 2 it could not be checked or written.
+/// Exit codes: 0 the mirror shows the source's checkpoint, 1 the source showed something false, 2 it could not be
+/// checked or written.
 #[derive(Debug, Args)]
 pub(crate) struct MirrorArgs {
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy.
@@ -39,8 +40,8 @@ pub(crate) struct DownloadArgs {
     pub(crate) pinned: GenesisArgs,
 }
 
-/// Exit codes, with --once or --exit-on-alarm: 0 nothing is wrong, 1 somebody has shown something false, 2 not everybody could be
-/// read, or another alarm.
+/// Exit codes, with --once or --exit-on-alarm: 0 nothing is wrong, 1 somebody has shown something false, 2 not
+/// everybody could be read, or another alarm.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
     /// https://host:port or http://host:port of nodes, mirrors and witnesses that serve the checkpoint, or folders of
