@@ -155,15 +155,15 @@ pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Re
 /// A node's disk usage, in bytes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct DiskUse {
-    /// The size of the entries, the trees and the checkpoint archive.
+    /// The size of the entries, the Merkle trees and the checkpoint archive, in bytes.
     pub ledger: u64,
-    /// The size of the confidential bodies, which are stored separately from the entries.
+    /// The size of the confidential bodies, in bytes. They are stored separately from the entries.
     pub confidential: u64,
-    /// The size of the index that answers queries.
+    /// The size of the index that answers queries, in bytes.
     pub index: u64,
-    /// The size of the outbox and the last-signed state, whose files have a fixed size.
+    /// The size of the outbox and the last-signed state, in bytes. Their files have a fixed size.
     pub fixed: u64,
-    /// The size of the Raft log, whose segments are preallocated and recycled.
+    /// The size of the Raft log, in bytes. Its segments are preallocated and recycled.
     pub raft: u64,
 }
 

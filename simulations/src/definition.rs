@@ -8,7 +8,7 @@ use tamga_author::author::{DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionFile;
 use tamga_ledger::kinds::{Constituency, Decree, Form, OfficialHour, Organisation, Station};
 
-/// The name of the shipped election definition.
+/// The name of the built-in election definition that the simulation uses.
 pub const ELECTION: &str = "kg-2025-11-30";
 /// The code of the protocol form.
 pub const FORM: &str = "kg-2025-rehearsal";
@@ -21,7 +21,7 @@ static FILE: LazyLock<ElectionFile> = LazyLock::new(|| {
         .unwrap_or_else(|problems| panic!("the shipped definition is sound: {problems}"))
 });
 
-/// Returns the shipped definition, unchanged.
+/// Returns the built-in definition of the 2025 election, unchanged.
 #[must_use]
 pub fn election() -> &'static ElectionFile {
     &FILE
@@ -117,7 +117,7 @@ pub fn plan(size: &Size, schedule: &Schedule) -> DefinitionPlan {
     DefinitionPlan { stations: stations(size, schedule), ..election().definition.clone() }
 }
 
-/// Returns the settings for the genesis record: the shipped ones, with the hours of the run.
+/// Returns the settings for the genesis record: those of the built-in election, with the times taken from `schedule`.
 #[must_use]
 pub fn genesis_plan(schedule: &Schedule, organisations: Vec<Organisation>) -> GenesisPlan {
     reschedule_genesis(election().genesis_plan(organisations), schedule)

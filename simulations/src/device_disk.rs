@@ -14,7 +14,7 @@ use tamga_platform::disk::{Disk, DiskFile, LockGuard, MemDisk, Open};
 
 type Promises = BTreeMap<OsString, Box<[u8]>>;
 
-/// An in-memory disk that models power loss, but stores promise files in a cheaper map.
+/// An in-memory disk that models power loss. To save CPU time, it keeps promise files in a plain map instead.
 #[derive(Debug, Default)]
 pub(crate) struct DeviceDisk {
     simulated: MemDisk,

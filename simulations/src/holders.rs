@@ -118,7 +118,8 @@ impl HolderOffice {
         Ok(self.open(state)?.key_test(&self.record_builder, state)?)
     }
 
-    /// Audits up to a published checkpoint that covers `leaf`, and continues until `is_ready` accepts the state.
+    /// Audits the ledger up to a published checkpoint that covers `leaf`, and keeps auditing until `is_ready` returns
+    /// true for the state.
     pub(crate) fn audit_until(
         &mut self,
         mut leaf: u64,

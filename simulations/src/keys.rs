@@ -23,7 +23,7 @@ pub const MEMBER_QUORUM: u32 = 3;
 
 const CONTEXT: &str = "tamga 2025 simulated author keys v1";
 
-/// All authors' keys of one run.
+/// The keys of everyone who signs records in one simulation run.
 pub struct AuthorKeys {
     /// The seed of the signing keys, which carry over to a second round.
     signing_seed: [u8; 32],

@@ -96,7 +96,8 @@ pub struct Measures {
     pub remote_openings: Counter,
     /// The number of admitted voters per interval of the day, according to the ledger time in their promises.
     pub hours: [Counter; INTERVALS],
-    /// The number of admitted voters per interval of the simulated day, regardless of how far the machine fell behind.
+    /// The number of admitted voters per interval of the day, by their scheduled arrival time, even if the simulation
+    /// ran late.
     pub arrivals: [Counter; INTERVALS],
     pub verdict: Latencies,
     pub receipt: Latencies,

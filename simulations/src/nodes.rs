@@ -15,7 +15,8 @@ use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::Entropy;
 use tokio::time::{Instant, sleep};
 
-/// For each node, the number of commission devices that try it first. Each sends one record at a time.
+/// The number of the commission's devices that use each node as their first choice. Each device sends one record at a
+/// time.
 const OFFICE_DEVICES: usize = 8;
 /// The time limit for getting a verdict.
 const VERDICT_WITHIN: Duration = Duration::from_secs(60);
@@ -32,12 +33,12 @@ pub enum NodesError {
     /// A device could not store or deliver a record.
     #[error(transparent)]
     Delivery(#[from] DeliveryError),
-    /// A node rejected the record at admission, so it was not recorded.
+    /// A node refused the submission, so the record is not in the ledger.
     #[error("{what} was rejected by node {node} before it was recorded: {code}: {text}")]
     NotTaken {
         /// A description of the record.
         what: &'static str,
-        /// The id of the node that rejected the record.
+        /// The id of the node that refused the submission.
         node: u32,
         /// The error code that the node returned.
         code: String,
@@ -71,7 +72,7 @@ pub enum NodesError {
 }
 
 impl NodesError {
-    /// Returns whether the nodes only ran out of time, so that the same record may be sent again.
+    /// Returns whether the error is only a timeout, in which case the same record may be resubmitted.
     pub(crate) const fn is_timeout(&self) -> bool {
         matches!(self, Self::NoVerdict { .. } | Self::Delivery(DeliveryError::Nodes(DeviceError::Deadline { .. })))
     }

@@ -34,7 +34,8 @@ const CPU_SHARE: f64 = 0.9;
 /// keeps a briefly busy machine from producing a very slow schedule.
 const VOTING_S_MAX: f64 = 40.0;
 const VOTING_SCALED_S_MAX: f64 = 1_200.0;
-/// The highest estimated number of identifications per second. Above it, latency is the limit rather than CPU time.
+/// The cap on the estimated number of identifications per second. Above this rate, the bottleneck is latency rather
+/// than CPU time.
 const RATE_MAX: f64 = 4_000.0;
 
 /// An estimate of this machine's speed.

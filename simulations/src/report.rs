@@ -40,7 +40,7 @@ pub(crate) struct ProofFigures {
     pub(crate) records: u64,
     pub(crate) prove_seconds_max: f64,
     pub(crate) prove_seconds_mean: f64,
-    /// The time from the last proof being ready until all hand protocols and proofs were accepted.
+    /// The time from when the last cell proof was ready until all hand protocols and proofs were accepted.
     pub(crate) accept_seconds: f64,
     /// The size of the proofs' entries in the public ledger.
     pub(crate) public_bytes: u64,
@@ -48,13 +48,13 @@ pub(crate) struct ProofFigures {
     pub(crate) share_bytes: u64,
 }
 
-/// The time that one holder took.
+/// The time that one holder spent on auditing and on releasing the totals.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct HolderFigures {
     pub(crate) organisation: String,
     /// The time spent auditing the ledger before the release.
     pub(crate) audit_seconds: f64,
-    /// The time from an up-to-date audit until all totals were open, or `None` if the holder was absent.
+    /// The time from the end of the holder's audit until all totals were open, or `None` if the holder was absent.
     pub(crate) release_seconds: Option<f64>,
 }
 
@@ -63,7 +63,7 @@ pub(crate) struct HolderFigures {
 pub(crate) struct ReaderFigures {
     pub(crate) readers: u64,
     pub(crate) served: u64,
-    /// The number of requests that a busy node told the reader to retry later.
+    /// The number of requests that were answered with "busy, retry later".
     pub(crate) busy: u64,
     pub(crate) failed: u64,
     /// The latency of the requests that were served.

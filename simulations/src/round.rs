@@ -33,15 +33,15 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::{Entropy, OsEntropy};
 
-/// The shortest time between two official hours for turnout reports, so that they stay distinct even at the smallest
-/// scale.
+/// The minimum time between two consecutive turnout announcements. It keeps their times distinct even in the smallest
+/// simulated election.
 const INTERVAL_MS_MIN: u64 = 400;
 /// The day's schedule assumes this fraction of the expected identification rate, so that the voters do not fall behind
 /// schedule.
 const SLACK: f64 = 0.93;
 /// Rules version 4 needs this many organisations, so that no single one of them can stop publication.
 const ORGANISATIONS_MIN: u32 = 4;
-/// The number of voters whose tags are compared between the rounds.
+/// The number of voters whose tags are compared between the first and second rounds of the election.
 const TAGS_COMPARED: u64 = 1_000;
 
 /// The inputs that all rounds of a run share.

@@ -78,8 +78,8 @@ impl Schedule {
         self.ends_ms[INTERVALS - 1]
     }
 
-    /// Returns the turnout column in which the ledger counts a record at `time_ms`: the first official hour not before
-    /// it.
+    /// Returns the index of the official hour whose turnout counts a record made at `time_ms`: the first one at or
+    /// after that time.
     #[must_use]
     pub fn column(&self, time_ms: u64) -> usize {
         self.ends_ms[..HOURS].partition_point(|end_ms| *end_ms < time_ms)

@@ -121,7 +121,8 @@ fn format_figures(row: &ConstituencyResult, constituency: &Constituency, delta: 
     format!("  {title:<26} {coverage:>9} {remote:>6} {votes:>9} {invalid:>7} {delta:>8}")
 }
 
-/// Names the winners who are certain, and says why the other seats are open.
+/// Formats an undecided result: the candidates who are certain to win, and the reason why the other seats are
+/// undecided.
 fn format_undecided(result: &CertainResult, candidates: &[Candidate]) -> String {
     let certain = result.elected.iter().map(|one| format!("{} {}", name_of(candidates, one.position), one.votes));
     let reason = format!("undecided: {} ballots stay hidden", result.bound.total());

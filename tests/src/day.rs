@@ -21,7 +21,7 @@ pub struct Day {
     pub identifications: Vec<(Submission, Judgement)>,
     /// The admitted voters in order, each with the station where they voted.
     pub voters: Vec<(u32, Voter)>,
-    /// The leaf of a voter's refused second attempt.
+    /// The leaf index of the rejected record from a voter's second attempt to vote.
     pub second_attempt: u64,
     /// The leaf of the Voting seal.
     pub voting_seal: u64,
@@ -39,11 +39,11 @@ pub fn visits() -> Vec<(u32, Voter)> {
     local.chain(away).collect()
 }
 
-/// Runs the whole day: the vote with one repeated attempt, the closing of all stations, and the Voting seal. If
-/// `one_missing` is set, the last hand protocol is left out.
+/// Runs the whole election day: voting (in which one voter tries to vote twice), the closing of all stations, and the
+/// Voting seal. If `one_missing` is set, the last hand protocol is left out.
 ///
 /// # Panics
-/// If a record is unexpectedly refused.
+/// If a record is unexpectedly rejected.
 pub async fn pass(rehearsal: &Rehearsal, one_missing: bool) -> Day {
     let voted = vote(rehearsal).await;
     count(rehearsal, voted, one_missing).await
@@ -60,7 +60,7 @@ pub struct AfterVoting {
 /// Runs the first half of the day: all voters are identified, and one of them tries a second time.
 ///
 /// # Panics
-/// If a record is unexpectedly accepted or refused.
+/// If a record is unexpectedly accepted or rejected.
 pub async fn vote(rehearsal: &Rehearsal) -> AfterVoting {
     let mut identifications = Vec::new();
     let voters = visits();
@@ -75,7 +75,7 @@ pub async fn vote(rehearsal: &Rehearsal) -> AfterVoting {
 /// Runs the second half of the day: the stations close and count, and voting is sealed.
 ///
 /// # Panics
-/// If a record is refused.
+/// If a record is rejected.
 pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting, one_missing: bool) -> Day {
     let AfterVoting { identifications, voters, second_attempt } = voted;
     let world = Arc::clone(&rehearsal.world);
@@ -117,7 +117,7 @@ pub const SERIALS: [&str; 3] = ["KEG-0117", "МОДЕМ-9", "PRN-2-1"];
 /// Records the custody of a scanner and a modem at station 1.
 ///
 /// # Panics
-/// If a record is refused.
+/// If a record is rejected.
 pub async fn enter_equipment(rehearsal: &Rehearsal) {
     let [scanner, modem, _] = SERIALS;
     for (serial, item, event, seals, checks) in [
@@ -138,7 +138,7 @@ pub async fn enter_equipment(rehearsal: &Rehearsal) {
 /// Records the arrival of a printer at station 2. This does not affect anything recorded earlier.
 ///
 /// # Panics
-/// If the record is refused.
+/// If the record is rejected.
 pub async fn enter_printer(rehearsal: &Rehearsal) {
     custody(rehearsal, 2, piece(SERIALS[2], EquipmentKind::Printer, CustodyEvent::Enter)).await;
 }

@@ -28,7 +28,7 @@ pub struct Person {
 }
 
 impl<'a> Desk<'a> {
-    /// Creates a desk that talks to node 1.
+    /// Creates a workstation whose commands connect to node 1.
     #[must_use]
     pub fn new(rehearsal: &'a Rehearsal) -> Self {
         let url = format!("http://{}", rehearsal.public(1));
@@ -63,7 +63,8 @@ impl<'a> Desk<'a> {
         Person { folder: folder.into(), public: text("public_key"), id: text("key") }
     }
 
-    /// Signs a draft with each key and merges the signatures, using a group of subcommands such as `day`.
+    /// Signs a draft with each key and merges the signatures, by running `tamga FAMILY sign` and `tamga FAMILY merge`.
+    /// `family` is a command group such as `day`.
     ///
     /// # Panics
     /// If a command fails.

@@ -28,7 +28,7 @@ pub struct AcknowledgedRecord {
 
 type Kept = Arc<Mutex<Vec<AcknowledgedRecord>>>;
 
-/// A running load on all stations.
+/// A background workload in which every station keeps identifying voters.
 #[derive(Debug)]
 pub struct Load {
     kept: Kept,
@@ -37,7 +37,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Starts the load on all stations, spread across the nodes.
+    /// Starts identifying voters at all stations in the background, spreading the requests across the nodes.
     #[must_use]
     pub fn begin(rehearsal: &Rehearsal) -> Self {
         let kept = Kept::default();

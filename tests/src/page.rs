@@ -416,8 +416,8 @@ impl Default for Reader {
 }
 
 impl Node {
-    /// Returns the HTTP status of `/readyz` and then of the checkpoint, which is unavailable until the first one is
-    /// published.
+    /// Returns 200 if every node that this command started is ready, or else the failing HTTP status. It checks
+    /// `/readyz` and then `/checkpoint`, which is unavailable until the first checkpoint is published.
     async fn readiness_status(&self) -> Result<u16, String> {
         for addresses in &self.addresses {
             let status = self.readiness_status_at(addresses).await?;
@@ -460,7 +460,7 @@ fn replace_word(text: &str, word: &str, value: &str) -> String {
     whole + rest
 }
 
-/// Returns the first of `lines` that does not appear in `printed` after the previous one.
+/// Checks that `lines` appear in `printed` in order, and returns the first one that does not.
 fn first_missing_line<'a>(lines: &'a [String], printed: &str) -> Option<&'a str> {
     let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let printed = plain(printed);

@@ -346,7 +346,7 @@ impl Rehearsal {
     /// Like [`judged`](Self::judged), but requires the record to be accepted.
     ///
     /// # Panics
-    /// If it is refused.
+    /// If it is rejected.
     pub async fn accepted(&self, record: &Submission) -> Judgement {
         let judged = self.judged(record).await;
         assert!(judged.verdict.is_accepted(), "leaf {}: {}", judged.leaf, judged.verdict);
@@ -356,7 +356,7 @@ impl Rehearsal {
     /// Like [`accepted`](Self::accepted), but also requires that the record has no flags.
     ///
     /// # Panics
-    /// If it is refused or flagged.
+    /// If it is rejected or flagged.
     pub async fn clean(&self, record: &Submission) -> Judgement {
         let judged = self.judged(record).await;
         assert_eq!(judged.verdict, Verdict::Accepted(Vec::new()), "leaf {}", judged.leaf);
@@ -374,7 +374,7 @@ impl Rehearsal {
     /// Identifies a voter, requires that they are admitted, and casts their ballot.
     ///
     /// # Panics
-    /// If the voter is refused.
+    /// If the identification is rejected.
     pub async fn admit(&self, station: u32, voter: Voter) -> (Submission, Judgement) {
         let record = self.world.identification(station, voter);
         let judged = self.accepted(&record).await;

@@ -163,8 +163,8 @@ impl World {
         cells
     }
 
-    /// Builds the records that open each nationwide sum of hidden cells that is empty or has enough ballots to be
-    /// shown.
+    /// Builds a record that opens each nationwide sum of hidden cells. Sums that have some ballots, but too few to be
+    /// shown, are skipped.
     ///
     /// # Panics
     /// If no station was closed.

@@ -66,7 +66,7 @@ impl Plan {
     }
 
     /// Returns a plan in which units close, and voting is sealed, hours before the official closing hour. It uses rules
-    /// version 1, because version 2 flags such closings and refuses the seal.
+    /// version 1, because version 2 flags such closings and rejects the seal.
     #[must_use]
     pub const fn closing_early(nodes: u32) -> Self {
         Self { rules: 1, ..Self::with_nodes(nodes) }

@@ -25,13 +25,15 @@ use super::key_cache::KeyCache;
 use super::lock::ReadOnly;
 use crate::view::Views;
 
-/// This node's ledger: files, judging state, published checkpoint.
+/// This node's copy of the ledger: its files, the state that records are judged against, and the latest published
+/// checkpoint.
 pub(crate) struct Ledger {
     pub(crate) context: Arc<Context>,
     pub(crate) store: Arc<Store>,
-    /// The damage that reads have found in the store's files.
+    /// The corruption that has been detected while reading the ledger's files.
     pub(crate) damage: Damage,
-    /// A read-only handle to the judging state. Only the code that applies entries or catches up has write access.
+    /// A read-only handle to the state that records are judged against. Only the code that applies entries or catches
+    /// up has write access.
     pub(crate) state: ReadOnly<State>,
     /// The on-disk index, where the state keeps older entries and complete rolls. See [`Ledger::check_disk_index`].
     pub(crate) disk_index: Arc<StateFolder>,
@@ -41,9 +43,9 @@ pub(crate) struct Ledger {
     pub(crate) keys: KeyCache,
     pub(crate) views: Views,
     pub(crate) published: watch::Sender<Option<Arc<PublishedState>>>,
-    /// The size of the latest pending checkpoint.
+    /// The number of entries that the latest pending checkpoint covers.
     pub(crate) last_pending_size: AtomicU64,
-    /// The time of the latest batch, whether or not it produced leaves.
+    /// The timestamp of the latest batch of records, even if that batch added no entries to the ledger.
     pub(crate) last_batch_ms: AtomicU64,
     /// The number of entries that were judged again at startup.
     pub(crate) replayed_entries: u64,
@@ -57,25 +59,26 @@ impl std::fmt::Debug for Ledger {
     }
 }
 
-/// The result of looking up a record by its whole id.
+/// The result of looking up a record by its full id.
 #[derive(Debug)]
 pub(crate) enum RecordStatus {
     Absent,
     Judged(Judgement),
-    /// Another record has an id with the same first half. The rules treat this one as its duplicate, so it can never be
-    /// in the ledger.
+    /// The ledger holds another record whose id has the same first half. The rules treat the requested record as a
+    /// duplicate, so it can never enter the ledger.
     Collides,
 }
 
 impl Ledger {
-    /// Looks a record up by its whole id, and reads its verdict.
+    /// Looks up a record by its full id, and reads its verdict.
     pub(crate) async fn record_status(self: &Arc<Self>, id: RecordId) -> Result<RecordStatus, StoreError> {
         let Some(leaf) = self.stored_leaf(&id) else { return Ok(RecordStatus::Absent) };
         let this = Arc::clone(self);
         self.context.deps.blocking.run(move || this.read_status(&id, leaf)).await
     }
 
-    /// The leaf of the record with this whole id, if it is applied. Reads the entry.
+    /// Returns a record's leaf index if the record is in the ledger. The index holds only half of each id, so this
+    /// reads the entry to compare the full id.
     pub(crate) fn lookup(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.stored_leaf(id)?;
         match self.read_status(id, leaf).inspect_err(|error| self.read_failed(error)) {
@@ -110,7 +113,8 @@ impl Ledger {
         self.catch_up_unfinished.load(Ordering::SeqCst)
     }
 
-    /// Handles a failed ledger read. Damage is handled separately, but any other failure stops this node.
+    /// Stops this node after a failed read from the ledger, unless the error reports corruption, which is handled
+    /// elsewhere.
     pub(crate) fn read_failed(&self, error: &StoreError) {
         if error.damage().is_none() {
             self.context.fail(&error.to_string());
@@ -134,8 +138,8 @@ impl Ledger {
         self.state.read().leaf_of(id).is_some()
     }
 
-    /// Returns a sequence number above all that `author` has used in the ledger. Returns `None` for unregistered keys,
-    /// and for devices and nodes, whose records are not prepared as drafts.
+    /// Returns a sequence number higher than any that `author` has used in the ledger. Returns `None` for unregistered
+    /// keys, and for devices and nodes, whose records are not prepared as drafts.
     pub(crate) fn number_after(&self, author: &KeyId) -> Option<u64> {
         let state = self.state.read();
         let drafted = |class| !matches!(class, HolderClass::Device | HolderClass::Node);
@@ -143,12 +147,12 @@ impl Ledger {
         state.next_number(author)
     }
 
-    /// The registered keys.
+    /// Returns the cache of registered keys.
     pub(crate) fn key_cache(&self) -> KeyCache {
         self.keys.clone()
     }
 
-    /// Calls `read` with the nodes as the ledger records them. Batches and decisions are judged against these.
+    /// Calls `read` with the ledger's current list of nodes, against which batches and decisions are checked.
     pub(crate) fn with_nodes<T>(&self, read: impl FnOnce(&Nodes) -> T) -> T {
         let state = self.state.read();
         if state.size().is_empty() { read(&self.genesis_nodes) } else { read(state.nodes()) }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-/// A burst is over when no batch has been large for this long.
+/// A burst of traffic is considered over once this much time has passed without a large batch.
 const BURST_LASTS: Duration = Duration::from_secs(1);
 /// The length of one pause while a batch waits for more records. Together with the maximum number of pauses per batch,
 /// it bounds the added latency.
@@ -19,7 +19,8 @@ const PAUSES_MAX: u32 = 4;
 /// Decides whether the next batch should wait for more records.
 #[derive(Debug)]
 pub(crate) struct AdaptiveLinger {
-    /// A batch of this many records indicates a burst. Waiting ends once twice as many are queued.
+    /// The batch size, in records, that indicates a burst of traffic. A batch stops waiting for more records once twice
+    /// this many are queued.
     large: usize,
     last_large: Option<Instant>,
 }
@@ -36,7 +37,8 @@ impl AdaptiveLinger {
         }
     }
 
-    /// During a burst, waits while records keep arriving and too few are queued. `waiting` returns the queue length.
+    /// Delays the next batch during a burst of traffic, for as long as the queue is short but still growing. `waiting`
+    /// returns the queue length.
     pub(crate) async fn wait(&self, waiting: impl Fn() -> usize) {
         if self.last_large.is_none_or(|last| last.elapsed() > BURST_LASTS) {
             return;

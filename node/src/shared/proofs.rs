@@ -27,10 +27,10 @@ pub(crate) const SLOTS: usize = 4;
 /// The number of recent proofs whose results are kept. It is large enough for all proofs that have been admitted but
 /// not yet applied.
 const RECENT_MAX: usize = 48;
-/// The number of threads for proofs that are already in the log.
+/// The number of threads that verify cell proofs that are already in the Raft log.
 const SEQUENCED_THREADS: usize = 2;
-/// The longest pause that the verifying thread takes after one proof. Promised proofs must reach the ledger before
-/// their node suspects the leader.
+/// The longest pause that the verifying thread takes after one cell proof. The pause must be short, because a node
+/// suspects the leader if a proof that it has promised is slow to reach the ledger.
 const REST_MAX: Duration = Duration::from_millis(100);
 
 /// Returns whether a record is a CellProof.
@@ -44,8 +44,8 @@ pub(crate) struct ProofVerifier {
     blocking: Arc<dyn BlockingExecutor>,
     /// The recently seen proofs, by digest. Clones of an [`Authentic`] share the result of its verification.
     recent: Mutex<VecDeque<(SubmissionDigest, Arc<Authentic>)>>,
-    /// When the verifying thread's pause ends. It pauses after a proof that is not in the log yet. The lock is held
-    /// during a verification.
+    /// The time until which the verifying thread pauses after checking a cell proof that is not in the Raft log yet.
+    /// The lock is held during a verification.
     rests_until: tokio::sync::Mutex<Option<Instant>>,
     sequenced_threads: Semaphore,
     identifications: AtomicU64,
@@ -62,7 +62,7 @@ impl ProofVerifier {
         }
     }
 
-    /// Notes that this node has seen identifications on their way into the ledger.
+    /// Notes that identifications are arriving, so that proof verification pauses to leave CPU time for them.
     pub(crate) fn note_identifications(&self) {
         self.identifications.fetch_add(1, Ordering::Relaxed);
     }
@@ -81,7 +81,8 @@ impl ProofVerifier {
         shared
     }
 
-    /// Verifies a proof that is not in the log yet, after those that came earlier, and returns whether it is valid.
+    /// Verifies a cell proof that is not in the Raft log yet, and returns whether it is valid. Such proofs are verified
+    /// one at a time, in order of arrival.
     ///
     /// Call this from a task that no client can cancel. Otherwise the next proof would start while this one still runs.
     pub(crate) async fn verify_unsequenced(&self, proof: Arc<Authentic>) -> bool {
@@ -98,7 +99,7 @@ impl ProofVerifier {
         is_valid
     }
 
-    /// Verifies a proof that is in the log, so that the result is ready when the proof is applied.
+    /// Verifies a cell proof that is in the Raft log, so that the result is ready when the proof is applied.
     pub(crate) async fn verify_sequenced(&self, proof: Arc<Authentic>) {
         let _thread = self.sequenced_threads.acquire().await;
         self.verify(proof, "sequenced").await;

@@ -42,7 +42,7 @@ impl Ledger {
         }
     }
 
-    /// Builds the receipt for a leaf that the checkpoint covers. Blocks.
+    /// Builds the receipt for a leaf that the published checkpoint covers. This call blocks.
     fn prove(&self, leaf: LeafIndex, published: &PublishedState) -> Result<Receipt, StoreError> {
         let size = published.checkpoint.size;
         let proof = TwinInclusionProof {

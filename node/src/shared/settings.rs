@@ -38,13 +38,13 @@ pub struct CoreSetup {
 /// A node's secret keys, one per purpose. They are zeroed when dropped.
 #[derive(Clone)]
 pub struct NodeSecrets {
-    /// Cosigns checkpoints.
+    /// The key that cosigns checkpoints.
     pub cosigner: SigningKey,
-    /// The log's key, which signs published checkpoints.
+    /// The log key, which signs published checkpoints in the ledger's name.
     pub log: SigningKey,
-    /// Signs promises and refusals.
+    /// The key that signs promises and refusals of submissions.
     pub promise: SigningKey,
-    /// Signs batches of records.
+    /// The key that signs batches of records.
     pub batch: SigningKey,
 }
 
@@ -62,13 +62,13 @@ pub type NodeSigner = Arc<dyn Signer>;
 /// A node's signers, one per purpose. Each is an in-memory key or a hardware device.
 #[derive(Clone)]
 pub struct NodeSigners {
-    /// Cosigns checkpoints.
+    /// The key that cosigns checkpoints.
     pub cosigner: NodeSigner,
-    /// The log's key, which signs published checkpoints.
+    /// The log key, which signs published checkpoints in the ledger's name.
     pub log: NodeSigner,
-    /// Signs promises, refusals and inquiry answers: thousands per second at peak.
+    /// The key that signs promises, refusals and answers to inquiries: thousands of signatures per second at peak.
     pub promise: NodeSigner,
-    /// Signs batches of records: up to a few dozen per second.
+    /// The key that signs batches of records: up to a few dozen signatures per second.
     pub batch: NodeSigner,
     /// Additional keys that the organisations have registered for this node, or are about to.
     pub other: OtherKeys,
@@ -148,8 +148,8 @@ pub struct Tuning {
     /// Whether this node, as leader, updates Raft membership to follow governance decisions. Only single-node tests
     /// disable this.
     pub reconcile: bool,
-    /// Whether this node waits to sign until its peers have reported what they remember about its cosigner keys. Only
-    /// single-node tests disable this.
+    /// Whether this node holds off cosigning until its peers have reported the latest checkpoint that they saw it sign.
+    /// Only single-node tests disable this.
     pub recall: bool,
     /// The time within which a promised record will be covered by a published checkpoint.
     pub promise_deadline: Duration,
@@ -165,7 +165,7 @@ pub struct Tuning {
     pub admissions_max: usize,
     /// How long a forwarded record may stay unapplied before it is forwarded again.
     pub reforward_after: Duration,
-    /// How long the leader may withhold an accepted record, while the ledger grows, before this node blocks it.
+    /// How long the leader may leave a promised record out of a growing ledger before this node blocks that leader.
     pub starve_after: Duration,
     /// How long this node keeps blocking a leader that has withheld an accepted record.
     pub shun_for: Duration,
@@ -175,9 +175,9 @@ pub struct Tuning {
     pub peer_timeout: Duration,
     /// How often to request missing cosignatures.
     pub cosign_retry: Duration,
-    /// The node logs a warning if its clock differs this much from the time that the leader gives to batches.
+    /// The node logs a warning if its clock differs by this much from the leader's batch timestamps.
     pub skew_warn_ms: u64,
-    /// The clock offset at which this node stops cosigning.
+    /// The node stops cosigning if its clock differs from the cluster's time by more than this.
     pub skew_withhold_ms: u64,
     /// Raft heartbeat interval, in milliseconds.
     pub heartbeat_ms: u64,
@@ -189,15 +189,17 @@ pub struct Tuning {
     pub raft_segment_bytes: u64,
     /// Raft refuses proposals when free disk space falls below this many bytes.
     pub disk_reserve_bytes: u64,
-    /// The judging state is saved after this many new entries, which bounds the replay at startup.
+    /// The node saves a snapshot of its state after this many new entries, which bounds the replay at startup.
     pub save_entries: u64,
-    /// The Raft log is compacted below a published checkpoint after it has grown by this many entries.
+    /// The number of new Raft log entries that triggers compaction. Only entries that a published checkpoint covers are
+    /// removed.
     pub compact_entries: u64,
     /// The Raft log is also compacted after it has grown by this many bytes.
     pub compact_bytes: u64,
-    /// Maximum number of entries kept after compaction, so that a briefly absent node does not need catch-up.
+    /// Maximum number of Raft log entries kept after compaction, so that a node that was briefly offline can catch up
+    /// from the log.
     pub log_entries_kept: u64,
-    /// Maximum total size of the entries kept after compaction.
+    /// Maximum total size of the Raft log entries kept after compaction.
     pub log_bytes_kept: u64,
     /// Submissions are refused when the ledger's disk has fewer free bytes than this. See `shared/disk_space.rs` for
     /// the calculation.
@@ -209,7 +211,7 @@ pub struct Tuning {
     pub executable_sha256: Option<Digest>,
     /// Where the index of the public view (the figures that the site shows) is kept.
     pub index: Index,
-    /// Refuse peers whose connection does not prove which node they are. Only tests switch it off.
+    /// Whether to refuse peers that do not authenticate as a specific node. Only tests disable this.
     pub require_peer_identity: bool,
 }
 

@@ -5,12 +5,12 @@ use std::fmt;
 use serde::Serialize;
 use tamga_platform::planted;
 
-/// Why a running node cannot do its work. A stall ends by itself when its cause does.
+/// The reason why a running node cannot do its work. A stall clears automatically once its cause is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Stall {
-    /// A write to the data folder does not return.
+    /// A write to the data folder is hanging.
     Disk,
     /// Committed entries are not being applied.
     Apply,

@@ -34,8 +34,8 @@ use super::stop::Stop;
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// The maximum delay before a failed task restarts. After a task has run this long without failing, the delay resets.
 const PAUSE_MAX: Duration = Duration::from_secs(300);
-/// A task may end because something it depends on has failed. Wait this long for that failure to be reported, since it
-/// is the root cause.
+/// How long to wait for a root cause after a task ends unexpectedly. The task may have ended only because something
+/// that it depends on has failed.
 const OTHER_REASON: Duration = Duration::from_millis(200);
 
 /// Starts and monitors a node's tasks. Clones share the same state.
@@ -154,8 +154,8 @@ impl Supervisor {
         stop.is_signalled() || self.0.fatal.borrow().is_some()
     }
 
-    /// Runs essential work in the caller's task, as when consensus runs the judge in its own task. A panic stops the
-    /// node and is returned as the error.
+    /// Runs essential work inline in the caller's task, such as judging records in the consensus task. A panic stops
+    /// the node and is returned as the error.
     pub(crate) async fn guard<T>(&self, name: &'static str, work: impl Future<Output = T>) -> Result<T, String> {
         AssertUnwindSafe(work).catch_unwind().await.map_err(|panic| {
             let what = format!("the task \"{name}\" failed: {}", describe_panic(panic.as_ref()));

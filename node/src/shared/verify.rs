@@ -43,7 +43,7 @@ pub(crate) type CheckedItem = (Item, Result<Box<Authentic>, Rejection>);
 /// A Raft payload that has been decoded and verified, and is ready to be applied.
 #[derive(Debug)]
 pub(crate) struct PreparedBatch {
-    /// The batch without its items, or why it is void.
+    /// The signed batch without its items, or the reason why it is invalid.
     pub(crate) batch: Result<SignedBatch, BatchError>,
     /// The batch's items, each with the result of authenticating it.
     pub(crate) items: Vec<CheckedItem>,
@@ -59,7 +59,7 @@ pub(crate) struct PreparedBatches(Mutex<PreparedState>);
 struct PreparedState {
     ahead: BTreeMap<u64, PendingPreparation>,
     bytes: usize,
-    /// The length of each payload in the log that was unapplied at the last call of `backlog_bytes`.
+    /// The length of each Raft payload that had not been applied when `backlog_bytes` was last called, by log index.
     backlog: BTreeMap<u64, usize>,
 }
 
@@ -130,7 +130,7 @@ pub(crate) struct Verifier {
 }
 
 impl Verifier {
-    /// Returns the prepared form of a payload, preparing it now if that was not done in advance.
+    /// Returns the decoded and verified batch for a Raft payload, reusing the result if it was computed in advance.
     pub(crate) async fn prepared(self: Arc<Self>, position: LogPosition, payload: Bytes) -> PreparedBatch {
         match self.prepared.take(position).await {
             Some(prepared) => prepared,
@@ -138,7 +138,7 @@ impl Verifier {
         }
     }
 
-    /// Reads and checks a payload now.
+    /// Decodes a Raft payload into a batch, and verifies the batch's signature and its submissions.
     pub(crate) async fn prepare(self: Arc<Self>, payload: Bytes) -> PreparedBatch {
         let this = Arc::clone(&self);
         let bytes = payload.clone();
@@ -179,12 +179,13 @@ impl Verifier {
         join_all(verifications).await;
     }
 
-    /// Returns whether a proof's signers may file it. If they may not, the rules reject it without verifying it.
+    /// Returns whether a cell proof's signers are authorised to submit it. If not, the rules reject the proof without
+    /// verifying it.
     pub(crate) fn is_worth_verifying(&self, time_ms: u64, proof: &Authentic) -> bool {
         self.ledger.state.read().is_proof_worth_verifying(time_ms, proof)
     }
 
-    /// Checks items in parallel, using more threads for larger batches.
+    /// Authenticates a batch's submissions in parallel, using more threads for larger batches.
     pub(crate) async fn check_items(self: &Arc<Self>, items: Vec<Item>) -> Vec<CheckedItem> {
         let each = if items.len() < LARGE { ITEMS_A_TASK } else { ITEMS_TOGETHER };
         let tasks = items.len().div_ceil(each).clamp(1, TASKS_MAX);
@@ -248,7 +249,7 @@ pub(crate) fn digest(submission: &[u8]) -> SubmissionDigest {
     *blake3::hash(submission).as_bytes()
 }
 
-/// A bounded cache that evicts the oldest records first.
+/// A bounded cache of authenticated records, which evicts the oldest first.
 #[derive(Debug, Default)]
 pub(crate) struct VerifiedCache(Mutex<CacheEntries>);
 

@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 #[derive(Debug, Default)]
 pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>>>>);
 
-/// A registration for one record's verdict.
+/// A subscription to one record's verdict.
 ///
 /// Dropping it unregisters, including when a connection reset cancels the request. Otherwise a record that is never
 /// applied would leak the registration.
@@ -23,7 +23,8 @@ pub(crate) struct VerdictWaiter<'a> {
 }
 
 impl VerdictWaiter<'_> {
-    /// Waits until this node has applied the record, and returns the verdict. Fails if it has already been delivered.
+    /// Waits until this node has applied the record, and returns the verdict. Fails if the verdict was already
+    /// returned.
     pub(crate) async fn verdict(&mut self) -> Result<Judgement, oneshot::error::RecvError> {
         (&mut self.verdict).await
     }

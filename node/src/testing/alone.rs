@@ -69,7 +69,7 @@ pub struct Alone {
     pub core: Arc<Core>,
 }
 
-/// The settings for starting and restarting a lone node.
+/// The settings for starting and restarting a single-node test cluster.
 #[derive(Clone)]
 pub struct AloneSetup {
     /// The genesis record.
@@ -86,7 +86,7 @@ pub struct AloneSetup {
     pub tuning: Tuning,
 }
 
-/// Returns timeouts and sizes suitable for a lone node.
+/// Returns timeouts and sizes suitable for a single-node test cluster.
 #[must_use]
 pub fn alone_tuning() -> Tuning {
     Tuning {
@@ -130,7 +130,7 @@ impl AloneSetup {
         }
     }
 
-    /// Initialises the node's log with itself as the only member. Call this once, before the first start.
+    /// Initialises the Raft log with this node as the only member. Call this once, before the first start.
     ///
     /// # Errors
     /// Returns an error if consensus fails to start or initialise.
@@ -257,7 +257,7 @@ impl Alone {
     }
 }
 
-/// Returns the cosigner keys of all nodes except the lone one.
+/// Returns the cosigner keys of all nodes except node 1, the only one that runs.
 #[must_use]
 pub fn other_cosigners(election: &TestElection) -> Vec<CosignerKey> {
     let key = |node| CosignerKey::new(KeyName::new(&cosigner_name(node)).ok()?, secrets(node).cosigner).ok();

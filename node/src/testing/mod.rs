@@ -58,7 +58,7 @@ pub fn record_key(organisation: u32) -> SigningKey {
     key(1, organisation)
 }
 
-/// The secrets of a node.
+/// Returns a test node's secret keys.
 #[must_use]
 pub fn secrets(node: u32) -> NodeSecrets {
     NodeSecrets { cosigner: key(2, node), log: key(4, node), promise: key(5, node), batch: key(6, node) }
@@ -253,7 +253,7 @@ impl TestElection {
         self.record(Scope::Election, &[&record_key(1)], &bodies::seal(stage, head, admitted, None))
     }
 
-    /// Returns a phase record for a station's unit.
+    /// Returns a signed phase report for a station's unit.
     #[must_use]
     pub fn phase(&self, station: u32, phase: Phase) -> Bytes {
         let chair = public(&member_key(station, 1)).id();

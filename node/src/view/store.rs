@@ -152,7 +152,8 @@ struct Meta {
     pieces: u64,
 }
 
-/// The stored form of a view's extra figures. Those of each unit are left out and stored under separate database keys.
+/// The stored form of a view's supplement (its extra figures). Per-unit figures are stored under separate database
+/// keys.
 #[derive(Debug, Serialize, Deserialize)]
 struct StoredSupplement {
     head: TreeHead,

@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 
 use super::protocol::ANSWER_BYTES_MAX;
 
-/// A witness's submission endpoint, parsed from its submission prefix.
+/// The parsed base URL under which a witness accepts checkpoints. C2SP calls it the submission prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct SubmissionPrefix {
     tls: bool,

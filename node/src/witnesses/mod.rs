@@ -53,7 +53,7 @@ const AUTHORITIES_BYTES_MAX: u64 = 4 << 20;
 const WITNESSES_MAX: usize = 16;
 /// The first retry delay after a failure. It doubles each time, up to the configured interval.
 const RETRY: Duration = Duration::from_secs(15);
-/// How long to wait for all of the log's keys to sign before asking a witness anyway.
+/// How long to wait for all log keys to sign a checkpoint before sending it to a witness anyway.
 const LOG_SIGNED_WITHIN: Duration = Duration::from_secs(2);
 /// The maximum number of requests in one attempt while a witness keeps answering with HTTP 409 (Conflict). A second 409
 /// means that another node is submitting for this log at the same time.
@@ -87,7 +87,7 @@ pub struct WitnessStanding {
 /// The status of all witnesses.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct WitnessesStanding {
-    /// The log's keys in the notation of C2SP, for the operators of witnesses.
+    /// The ledger's log keys in C2SP verifier key format, which witness operators need for their configuration.
     pub log_keys: Vec<String>,
     /// The size of the largest checkpoint whose cosignatures satisfy the witnesses' policy, or 0 for none.
     pub satisfied_size: u64,
@@ -101,7 +101,7 @@ struct Witness {
     place: SubmissionPrefix,
 }
 
-/// The configured witnesses, loaded and validated. Clones share their status.
+/// The configured witnesses, loaded and validated. All clones share the same status.
 #[derive(Clone)]
 pub struct Witnesses {
     inner: Arc<WitnessSet>,
@@ -195,7 +195,8 @@ impl Witnesses {
         }
     }
 
-    /// Keeps the log's current keys in the status, where witness operators look them up after every change.
+    /// Keeps the log keys in the node's status up to date, so that witness operators can look them up after a key
+    /// change.
     async fn show_log_keys(&self, core: &Core) {
         let mut published = core.published();
         loop {

@@ -13,7 +13,7 @@ pub(super) const ANSWER_BYTES_MAX: usize = 16 * 1024;
 /// Maximum number of signature lines in a response.
 const ANSWER_LINES_MAX: usize = 16;
 
-/// Builds the body of `POST <prefix>/add-checkpoint`. Returns `None` for a proof that no real tree could have.
+/// Builds the body of `POST <prefix>/add-checkpoint`. Returns `None` if the consistency proof has an impossible length.
 pub(super) fn request(old: TreeSize, proof: &[[u8; 32]], note: &str) -> Option<String> {
     if proof.len() > PROOF_LINES_MAX || (old.is_empty() && !proof.is_empty()) {
         return None;

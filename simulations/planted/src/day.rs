@@ -45,7 +45,7 @@ pub(crate) enum Lie {
     OtherTally,
     /// A forgery planted in the election day that runs under rules version 4.
     Version4(Forgery),
-    /// A vote is counted for the wrong candidate. The rules cannot detect this lie or the variants listed after it.
+    /// A vote is counted for the wrong candidate. The rules cannot detect this falsification or the variants after it.
     SwappedVotes,
     BelowZero,
     NobodyThere,
@@ -60,10 +60,10 @@ pub(crate) struct Day {
     pub(crate) trust: Trust,
     /// The ledger's size at each published checkpoint.
     pub(crate) published: Vec<u64>,
-    /// The leaf that contains the planted lie.
+    /// The index of the leaf that holds the falsified record.
     pub(crate) place: Option<u64>,
     lie: Option<Lie>,
-    /// The station at which the lie is planted.
+    /// The station whose record is falsified.
     liar: u32,
     random: RandomStream,
 }
@@ -95,7 +95,8 @@ fn parts() -> Vec<DefinitionPart> {
 }
 
 impl Day {
-    /// Runs the whole day. It ends early if a lie makes it impossible to continue.
+    /// Simulates the whole election day, planting `lie` if one is given. The day ends early if the falsified record
+    /// makes it impossible to continue.
     pub(crate) fn run(seed: &str, lie: Option<Lie>) -> Self {
         let parts = parts();
         let mut random = RandomStream::new(seed, "day");
@@ -401,7 +402,7 @@ impl Day {
         }
     }
 
-    /// Records the seals, totals, protocols and winners. Returns `None` if a lie ended the day early.
+    /// Records the seals, totals, protocols and winners. Returns `None` if a falsified record ended the day early.
     fn count(&mut self, ballots: &[BallotCounts; 4]) -> Option<()> {
         let seal = VotingSeal { seal: self.world.seal_of(Stage::Voting), units: vec![] };
         let other = |body: &mut VotingSeal| body.seal.admitted_root = Maybe(Some(Digest([5; 32])));
@@ -474,7 +475,8 @@ impl Day {
         self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
-    /// Appends a seal. A false seal ends the day, because nothing can build on it, and the result is then `None`.
+    /// Appends a stage seal, falsified by `change` if `lie` is the one to plant. Returns `None` in that case, because
+    /// the election cannot continue after a false seal.
     fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
         if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {
             return Some(());

@@ -16,7 +16,7 @@ use tamga_ledger::note::{CosignerKey, KeyName, UnverifiedCheckpoint};
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election::copy::{Copy, Files};
 
-/// An error that can be planted.
+/// An error that can be deliberately planted in a copy of a ledger, to test an auditor.
 #[derive(Debug)]
 pub struct Error {
     /// The error's machine-readable name.
@@ -33,7 +33,7 @@ pub struct Error {
 /// The expected outcome of auditing a ledger with a planted error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// The audit must report this finding first.
+    /// The audit's first finding must come from this check.
     Found(Check),
     /// The audit must report nothing, because no audit can detect this kind of error.
     Nothing(NotProven),
@@ -436,7 +436,7 @@ fn checkpoint_gone(honest: &HonestLedger<'_>, random: &mut RandomStream, files: 
     Some(size - 1)
 }
 
-/// Returns the size of the second-to-last checkpoint. No decision of the organisations is new in that checkpoint.
+/// Returns the size of the second-to-last checkpoint, which adds no decision of the organisations to the one before it.
 fn second_to_last_size(honest: &HonestLedger<'_>) -> u64 {
     honest.day.published[honest.day.published.len() - 2]
 }

@@ -34,7 +34,8 @@ pub struct PlantedCopy {
 }
 
 impl Set {
-    /// Builds the set for rules version 3. The seed determines every byte, including which copy has which error.
+    /// Builds an honest ledger and its faulty copies under rules version 3. The seed determines every byte, including
+    /// which copy has which error.
     #[must_use]
     pub fn from_seed(seed: &str) -> Self {
         Self::with_errors(seed, Day::run(seed, None), &ERRORS)
@@ -141,7 +142,8 @@ impl Set {
 }
 
 impl Due {
-    /// Returns whether the finding blames the ledger itself, for a false verdict, time or record.
+    /// Returns whether the expected audit finding shows misconduct in the ledger itself: a false verdict, time or
+    /// record.
     #[must_use]
     pub fn accuses(self) -> bool {
         matches!(self, Self::Found(check) if check.class() == Class::Consistency)

@@ -13,7 +13,7 @@ use crate::plan::{Direction, Fault, Target};
 use crate::world::{Failure, World};
 
 const NOT_READY_WITHIN_MS: u64 = 8_000;
-/// A disk whose syncs take this long on average still counts as healthy.
+/// The longest average sync time at which a disk still counts as healthy.
 const HEALTHY_SYNC_MS: u64 = 500;
 /// The interval between checks of readiness and leadership, in ms.
 const CHECK_EVERY_MS: u64 = 100;

@@ -39,5 +39,6 @@ pub const ALL: &[Bug] = &[
     Bug { name: "records-not-relayed", what: "a node that cannot call the leader tries no other route", seeds: 1_000 },
 ];
 
-/// Bugs that need more seeds than this are searched for before a release, not in every test run.
+/// The most seeds that a regular test run spends on one planted bug. Bugs that need more are tested only before a
+/// release.
 pub const SEEDS_IN_TESTS: u64 = 40;

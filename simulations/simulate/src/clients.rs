@@ -24,7 +24,7 @@ use crate::trace::Trace;
 pub const STATIONS: u32 = 2;
 /// The time that a client waits for an answer before it tries another node, in ms.
 const PATIENCE_MS: u64 = 3_000;
-/// The maximum number of records in one read.
+/// The maximum number of records that a client looks up in one read request.
 const READ_MAX: usize = 40;
 /// How often, per thousand, a client that gets a pending promise relies on it instead of resubmitting the record.
 const BELIEVE_PERMILLE: u64 = 400;
@@ -37,7 +37,7 @@ struct ClientRecord {
     what: Purpose,
 }
 
-/// The purpose of a record.
+/// The role of a client's record in the election, such as opening a station or identifying a voter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Purpose {
     Preparation,
@@ -342,7 +342,8 @@ impl Clients {
         }
     }
 
-    /// Decides whether the client relies on a pending promise and never asks again. The node must keep it anyway.
+    /// Randomly decides whether the client trusts a pending promise and never resubmits the record. The node must keep
+    /// the promise either way.
     fn relies_on_promise(&mut self, client: usize) -> bool {
         let identifies = matches!(&self.activities[client], Activity::Submitting { wish, .. } if wish.what == Purpose::Identification);
         identifies && self.rng.permille(BELIEVE_PERMILLE)

@@ -59,7 +59,7 @@ pub struct Process {
     pub ended: Option<ProcessExit>,
 }
 
-/// The way in which a process ended by itself.
+/// The reason why a node's process exited without being killed.
 #[derive(Debug, Clone)]
 pub enum ProcessExit {
     /// It failed to start.

@@ -15,12 +15,12 @@ use crate::world::World;
 /// The time within which a verdict is guaranteed, in ms. The device gives up after that.
 pub(crate) const VERDICT_WITHIN_MS: u64 = 10_000;
 const VOTER_EVERY_MS: u64 = 1_000;
-/// The time after which the device also asks the next node, in ms: the two seconds that a node waits for a verdict,
-/// plus a round trip.
+/// How long the device waits for one node before it also tries the next, in ms. This allows for the node's two-second
+/// wait for a verdict, plus a round trip.
 const STEP_MS: u64 = 2_300;
 const ASK_ALL_MS: u64 = 7_500;
 const REQUEST_TIMEOUT_MS: u64 = 6_000;
-/// The pause before the next node is asked after an answer without a verdict.
+/// How long the device waits before trying the next node when a node replies without a verdict.
 const NEXT_NODE_MS: u64 = 50;
 
 /// A record that is waiting for its verdict.
@@ -52,15 +52,15 @@ impl Device {
         self.open.is_empty()
     }
 
-    /// Exempts the open submissions from the deadline when a new fault begins. They have already used part of their
-    /// time, so no choice of timeouts could guarantee them a timely verdict.
+    /// Exempts the outstanding submissions from the verdict deadline when a new fault begins. They have already used
+    /// part of their time, so no choice of timeouts could guarantee them a timely verdict.
     pub(crate) fn excuse_open_submissions(&mut self) {
         self.open.iter_mut().for_each(|submission| submission.promised = false);
     }
 }
 
 impl World<'_> {
-    /// Runs the device for one step. Returns a record whose promised verdict did not arrive in time.
+    /// Runs the device for one step. Returns a record that missed its guaranteed verdict deadline, if any.
     pub(crate) fn step_device(&mut self) -> Option<RecordId> {
         let now_ms = self.time.ms();
         if self.clients.open && !self.clients.quiet && now_ms >= self.device.next_voter_ms {

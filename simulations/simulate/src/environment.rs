@@ -56,7 +56,8 @@ impl Clock for SimClock {
     }
 }
 
-/// Runs one node's blocking work. Simulated time passes before and after the work, so a crash can fall on either side.
+/// Runs one node's blocking work. Simulated time passes before and after each job, so a crash can happen just before or
+/// just after it.
 #[derive(Debug, Clone)]
 pub struct SimBlocking {
     rng: Arc<Mutex<SplitMix>>,
@@ -106,7 +107,7 @@ impl BlockingExecutor for SimBlocking {
     }
 }
 
-/// Makes blocking work that writes to the disk wait for that disk.
+/// An executor that charges simulated disk delays to the blocking jobs that write to the disk.
 ///
 /// A simulation has only one thread, so a write cannot block. Instead, the write takes effect and the work's completion
 /// is delayed.

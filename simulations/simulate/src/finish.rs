@@ -14,7 +14,7 @@ use crate::world::{Failure, World};
 
 /// The time limit for the cluster to converge, in ms.
 const CONVERGE_MS: u64 = 90_000;
-/// The time limit for serving one request on every node and publishing it, in ms.
+/// The time limit for the final liveness check, in which each node must accept one record and publish it, in ms.
 const SERVE_MS: u64 = 30_000;
 /// The interval between checks of the state, in ms.
 const POLL_MS: u64 = 20;
@@ -125,7 +125,7 @@ impl World<'_> {
         self.seen.leaves.iter().any(|leaf| leaf.record == *record)
     }
 
-    /// Creates a new record for each node.
+    /// Creates one new record to submit to each live node in the final liveness check.
     fn create_final_records(&mut self) -> Vec<(u32, RecordId, Bytes)> {
         let mut wishes = Vec::new();
         for node in self.alive() {

@@ -117,7 +117,8 @@ impl Faults {
         }
     }
 
-    /// Adds short spells of the faults that [`half_dead_plan`] sustains for a whole run, mixed with all other faults.
+    /// Adds brief faults that leave a node running but impaired, alongside the plan's other faults. [`half_dead_plan`]
+    /// sustains the same faults for a whole run.
     fn half_dead(&mut self) {
         for _ in 0..self.times(2) {
             let node = Target::Node(self.one());

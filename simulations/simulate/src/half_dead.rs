@@ -30,14 +30,14 @@ impl HalfDead {
         self.effects().map(time).max().unwrap_or(0)
     }
 
-    /// Whether the device's requests arrive at `to`.
+    /// Returns whether the simulated polling device's requests reach node `to`.
     pub(crate) fn device_requests_arrive(&self, to: u32) -> bool {
         !self
             .effects()
             .any(|effect| matches!(effect, Effect::DeviceReachesOnly { node, requests_arrive: false } if node != to))
     }
 
-    /// Whether the device gets replies from `from`.
+    /// Returns whether the simulated polling device receives replies from node `from`.
     pub(crate) fn device_hears(&self, from: u32) -> bool {
         !self.effects().any(|effect| matches!(effect, Effect::DeviceReachesOnly { node, .. } if node != from))
     }

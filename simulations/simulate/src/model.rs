@@ -8,7 +8,7 @@ use tamga_ledger::promise::Judgement;
 /// A voter, identified by home station and position on that station's roll.
 pub type Voter = (u32, u32);
 
-/// The clients' knowledge of one record.
+/// Everything that the clients have been told about one record.
 #[derive(Debug, Clone, Default)]
 pub struct RecordKnown {
     /// The voter that the record identifies, if it is an identification.

@@ -159,7 +159,8 @@ impl NodeSeen {
         true
     }
 
-    /// Updates our copy of the log. Logs change at their end, so this searches backwards for the last matching entry.
+    /// Updates the observed copy of the node's Raft log. A log changes only at its end, so this searches backwards for
+    /// the last matching entry.
     fn observe_entries(&mut self, consensus: &Consensus, trace: &mut Trace) {
         let range = consensus.log_range();
         if self.restarted || range.start < self.first {
@@ -238,7 +239,7 @@ impl NodeSeen {
         changed
     }
 
-    /// Returns the term in which the node leads, according to its own vote.
+    /// Returns the Raft term in which the node considers itself the leader, if any.
     #[must_use]
     pub fn leads(&self) -> Option<u64> {
         match self.ballot {

@@ -11,7 +11,7 @@ pub use crate::compat::plan::Timed;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// A note for readers that explains the plan's purpose.
+    /// A free-text note that explains the plan's purpose.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub story: String,
     /// The random seed. It determines everything that the plan leaves open: delays, election timeouts and the order of
@@ -262,7 +262,7 @@ pub enum Fault {
         node: Target,
         /// The connections that are dropped.
         drops: Direction,
-        /// The number of peers that are not affected: those with the highest ids.
+        /// The number of peers that the firewall does not block. The peers with the highest ids are chosen.
         #[serde(default)]
         spared: u32,
         /// The duration of the fault, in ms.

@@ -40,10 +40,10 @@ const STEP: Duration = Duration::from_millis(1);
 const OPENING_MS_MAX: u64 = 60_000;
 /// All nodes start within this time of each other, in ms.
 const START_SPREAD_MS: u64 = 300;
-/// The time that a process takes to exit by itself, in ms. Its supervisor restarts it `RESTART_MS` later.
+/// How long a failing process takes to exit, in ms. Its supervisor restarts it `RESTART_MS` later.
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
-/// The probability, per thousand, that a message restores a link that random packet loss has broken.
+/// The chance per thousand, for each message sent, that a link broken by random packet loss recovers.
 const REPAIR_PERMILLE: u64 = 50;
 
 /// The reason why a simulation failed.
@@ -122,7 +122,7 @@ pub(crate) struct World<'a> {
     down: BTreeMap<u32, u64>,
     /// The number of faults that block each directed link.
     pub(crate) blocked: BTreeMap<(u32, u32), u32>,
-    /// The processes that are exiting by themselves, each with the time at which it is gone.
+    /// The nodes whose processes are exiting on their own, each with the time at which the exit completes.
     ending: BTreeMap<u32, u64>,
     /// For each node, the faults that its disk had injected before its current process started. Only a later fault
     /// justifies the process's exit.

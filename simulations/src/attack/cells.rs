@@ -23,7 +23,8 @@ pub struct ExposedBallots {
     pub papers: u64,
 }
 
-/// Returns every set of ballots below the secrecy minimum that the attack can open.
+/// Returns every set of ballots whose counts the attack can recover, although the set is too small for them to be
+/// published.
 #[must_use]
 pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = open_by_subtraction(seen);
@@ -40,8 +41,9 @@ pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     found
 }
 
-/// Searches each published total for sets of ballots that are too small to be shown. It tries the total itself, the
-/// total minus another that it contains, and the total minus all single units that it contains.
+/// Tries to recover the counts of sets of ballots that are too small to be published. For each published total, it
+/// tries the total itself, the total minus a smaller total that it includes, and the total minus all the single-unit
+/// counts that it includes.
 fn open_by_subtraction(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for whole in &seen.statements {

@@ -42,7 +42,7 @@ pub struct AdmittedVoter {
     pub voter: Option<(Tag, u32)>,
 }
 
-/// One of a unit's cells, with its commitment.
+/// One unit's ballots for one constituency, with the commitment to their counts.
 #[derive(Debug, Clone)]
 pub(super) struct CommittedCell {
     pub(super) basis: Basis,

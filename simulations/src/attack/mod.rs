@@ -32,7 +32,7 @@ pub use crate::compat::attack::{Identified, Named, Opened, Seen, named, opened};
 /// The attack's results, before they are scored.
 #[derive(Debug, Default)]
 pub struct Claims {
-    /// The sets of ballots below the secrecy minimum whose counts the attack has learned.
+    /// The sets of ballots whose counts the attack has recovered, although they are too small to be published.
     pub opened: Vec<ExposedBallots>,
     /// The people whom the attack has found on a voter roll.
     pub named: Vec<NamedPerson>,

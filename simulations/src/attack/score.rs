@@ -26,10 +26,10 @@ pub struct Report {
     pub voters: u64,
     /// The number of votes that the attack guessed correctly.
     pub right: u64,
-    /// The number of votes that anyone gets right by guessing the most frequent choice in the published result that
-    /// includes the voter.
+    /// The baseline score: the number of votes that anyone could get right by assigning each voter the most popular
+    /// choice in the published result that includes their ballot.
     pub by_guessing: u64,
-    /// The number of sets of ballots below the secrecy minimum that the attack opened.
+    /// The number of sets of ballots whose counts the attack recovered, although they are too small to be published.
     pub opened: u64,
     /// The techniques that opened at least one set of ballots.
     pub how: BTreeSet<&'static str>,

@@ -27,8 +27,8 @@ pub struct CapturedHolder {
 }
 
 impl CapturedHolder {
-    /// Creates a captured holder from the seed of a holder's share key, and the contents of its other files, such as
-    /// its journal.
+    /// Creates the knowledge that an attacker gains by compromising a holder: the seed of its share key, and the
+    /// contents of its other files, such as its journal.
     #[must_use]
     pub fn new(share_seed: [u8; 32], mut files: Vec<Vec<u8>>) -> Self {
         files.push(share_seed.to_vec());
@@ -55,7 +55,7 @@ struct ProofRecord {
     ciphertexts: Vec<u8>,
 }
 
-/// A cell, and everything that might be one holder's share of it.
+/// A hidden cell under attack, with the shares of it that the attacker has decrypted or guessed.
 struct Target<'s> {
     unit: UnitId,
     cell: &'s ProvenCell,
@@ -101,8 +101,8 @@ impl ShareRecords {
         Some((counts.as_slice().to_vec(), blinding))
     }
 
-    /// Returns the cells of one proof, with the shares that `keys` decrypt and guessed shares, which are obtained by
-    /// reading the ciphertexts as plaintext.
+    /// Returns the cells of one cell proof, each with two kinds of shares: those that `keys` decrypt, and guesses made
+    /// by reading the ciphertexts as plaintext.
     fn collect_shares<'s>(
         &self,
         seen: &'s ProofRecord,
@@ -159,7 +159,7 @@ impl Target<'_> {
     }
 }
 
-/// Returns every hidden cell that the shares give away.
+/// Returns every hidden cell whose counts can be recovered from the compromised holders' shares.
 pub(super) fn open_with_shares(seen: &AttackerKnowledge, captured: &[CapturedHolder]) -> Vec<ExposedBallots> {
     // Without any holder's help, the attack stays cheap enough to run at every checkpoint.
     let Some(holders) = seen.shares.holders.as_ref().filter(|_| !captured.is_empty()) else { return Vec::new() };

@@ -46,7 +46,8 @@ pub struct NodeProcess {
     addresses: Option<Addresses>,
     /// The port that peers dial. It stays reserved while the node is down.
     _peer_port: ReservedPort,
-    /// The port that clients dial. It is reserved once a node with a fixed public port has stopped.
+    /// Holds the port that clients dial, so that no other program takes it while the node is down. It is set only if
+    /// the node has a fixed public port.
     public_port: Option<ReservedPort>,
 }
 

@@ -158,14 +158,15 @@ impl Day {
         self.open_stations(console).await
     }
 
-    /// Submits a commission record that must be accepted, and returns its leaf. The commission's devices take turns.
+    /// Submits a record from the commission, requires it to be accepted, and returns its leaf index. The commission's
+    /// devices are used in rotation.
     async fn send(&self, what: &'static str, submission: &Submission) -> Result<LeafIndex, DayError> {
         let device = self.next_office.fetch_add(1, Ordering::Relaxed) % self.nodes.offices().max(1);
         self.send_through(device, what, submission).await
     }
 
-    /// Submits a record of a station's members through that station's device, and returns its leaf. It must be
-    /// accepted.
+    /// Submits a record signed by a station's members through the station's device, requires it to be accepted, and
+    /// returns its leaf index.
     async fn send_from(&self, desk: &Desk, what: &'static str, submission: &Submission) -> Result<LeafIndex, DayError> {
         self.send_through(self.nodes.device_of(desk.unit.station), what, submission).await
     }

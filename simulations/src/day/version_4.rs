@@ -59,8 +59,8 @@ impl Day {
         Ok(ProvenDay { last, proofs, holders })
     }
 
-    /// Has a holder audit the ledger up to the last record submitted so far, and continues until `is_ready` accepts the
-    /// state.
+    /// Runs a holder's audit up to the last record submitted so far, and keeps auditing until `is_ready` returns true
+    /// for the state.
     fn audit(
         &self,
         office: &mut HolderOffice,
@@ -115,7 +115,8 @@ impl Day {
         Ok(())
     }
 
-    /// Has each holder catch up with the ledger, and then all of them release the totals at the same time.
+    /// Brings each holder up to date with the ledger, and then runs the release of the totals on all holders
+    /// concurrently.
     async fn release_totals(
         &self,
         mut offices: Vec<HolderOffice>,

@@ -32,9 +32,9 @@ impl Population {
         self.expected_after_races(cell_papers_min, &BTreeMap::new())
     }
 
-    /// Like [`expected`](Self::expected). `race_winners` has the station that admitted each voter who was identified at
-    /// two stations at once. The seed does not determine that, and it matters where stations show their visitors'
-    /// ballots.
+    /// Like [`expected`](Self::expected), but accounts for voters who were identified at two stations at once.
+    /// `race_winners` maps each of them to the station that admitted them. The seed does not determine the winner,
+    /// which affects the counts of stations that publish their visitors' ballots.
     pub(crate) fn expected_after_races(
         &self,
         cell_papers_min: u64,

@@ -166,7 +166,7 @@ impl Population {
         }
     }
 
-    /// Returns the range of positions, in the order of arrival, of the voters who arrive in `interval`.
+    /// Returns the range of indices into the day's arrival order for the voters who arrive during `interval`.
     #[must_use]
     pub fn places(&self, interval: usize) -> std::ops::Range<u64> {
         let start = interval.checked_sub(1).map_or(0, |before| self.cumulative[before]);

@@ -32,7 +32,7 @@ pub struct Report {
     pub lost: u64,
     /// The number of voters who tried to vote at two online stations at the same time.
     pub asked_online: u64,
-    /// The number of times that an online station admitted a voter who tried to vote at two stations at the same time.
+    /// The total number of admissions granted to voters who tried to vote at two online stations at the same time.
     pub admitted_online: u64,
     /// The number of voters who tried to vote at two online stations at the same time and were admitted by both.
     pub admitted_twice: u64,

@@ -19,7 +19,7 @@ use tokio::time::sleep;
 
 /// The time after which a device gives up. Its remaining records then count as waiting.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(240);
-/// The interval between voters who try to vote at two stations at once.
+/// The interval between simulated attempts to vote at two stations at once.
 const VOTER_EVERY: Duration = Duration::from_millis(50);
 /// The maximum number of problems to describe in the report.
 const PROBLEMS_MAX: usize = 10;
@@ -152,8 +152,8 @@ struct OnlineRaces {
     problems: Vec<String>,
 }
 
-/// Has voters who were identified offline try to vote at two online stations at the same time, while the spools are
-/// being delivered.
+/// Simulates voters who were already identified offline trying to vote again at two online stations at once, while the
+/// spools are being delivered.
 async fn race_online_stations(
     day: &crate::day::Day,
     voters: &[Voter],

@@ -18,7 +18,7 @@ const SCALE_MIN: f64 = 0.002;
 const INTERVAL: Duration = Duration::from_secs(1_800);
 const WITHIN: Duration = Duration::from_secs(60);
 
-/// The benchmark's election while its nodes are stopped.
+/// The benchmark's cluster in its stopped state, ready to be started again.
 #[derive(Debug)]
 pub(super) struct StoppedCluster {
     test_bed: TestBed,
@@ -66,7 +66,7 @@ impl StoppedCluster {
     }
 }
 
-/// The benchmark's election while its nodes are running.
+/// The benchmark's running cluster, with its clients and the records to submit.
 #[derive(Debug)]
 pub(crate) struct RunningCluster {
     test_bed: TestBed,

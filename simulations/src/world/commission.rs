@@ -25,7 +25,8 @@ impl Sums {
         self.0[basis as usize].get((constituency as usize).checked_sub(1)?)
     }
 
-    /// Adds the opening of one unit's commitment to the sum for the same kind of count and constituency.
+    /// Adds the opening of one unit's commitment to the running sum for its constituency and its kind of count (machine
+    /// or hand).
     ///
     /// # Errors
     /// Fails if the constituency is unknown, or if the opening does not fit the sum.

@@ -18,7 +18,7 @@ pub const HOLDERS: usize = 3;
 pub const THRESHOLD: u8 = 2;
 
 impl World {
-    /// Gives the world the organisations' record keys, which rules version 4 needs for second signatures.
+    /// Stores the organisations' record keys, which rules version 4 needs for countersigning the commission's records.
     #[must_use]
     pub fn with_organisations(mut self, founded: &FoundedElection) -> Self {
         self.organisations = founded.organisations.iter().map(|organisation| organisation.record.clone()).collect();
@@ -61,7 +61,8 @@ impl World {
         grants
     }
 
-    /// Builds the records in which a territory's commission, or else the central one, registers these keys.
+    /// Builds the records that register these keys. Their author is the commission of `territory`, or the central
+    /// commission if that is `None`.
     ///
     /// # Errors
     /// [`WorldError`] if a record cannot be signed.

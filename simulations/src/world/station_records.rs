@@ -36,7 +36,7 @@ impl World {
         u32::try_from(roll.end - roll.start).unwrap_or(u32::MAX)
     }
 
-    /// Builds the zero report, with which a station opens.
+    /// Builds a station's zero report, the record that it submits when it opens.
     ///
     /// # Errors
     /// Returns [`WorldError::Author`] if the record cannot be built.

@@ -6,7 +6,7 @@ use tamga_ledger::kinds::Election;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_ledger::trust::Trust;
 
-/// Returns the world's current checkpoint, cosigned by the first `cosigners` organisations.
+/// Returns the test ledger's current checkpoint, cosigned by the first `cosigners` organisations.
 pub fn publish(trust: &Trust, world: &World, cosigners: u32) -> String {
     let head = world.state.head();
     let checkpoint = Checkpoint { origin: trust.origin().clone(), size: head.size, roots: head.roots };
@@ -21,7 +21,7 @@ pub fn publish(trust: &Trust, world: &World, cosigners: u32) -> String {
     note.note().to_string()
 }
 
-/// Publishes a world's current state and audits it, with or without the confidential bodies.
+/// Publishes a test ledger's current state and audits it, with or without the confidential bodies.
 pub fn audited(election: &Election, world: &World, with_bodies: bool) -> Report {
     let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
     let mut auditor = Auditor::new(trust.clone());

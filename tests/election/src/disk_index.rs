@@ -29,8 +29,8 @@ pub(crate) fn twin(state: &State) -> Option<State> {
     Some(twin)
 }
 
-/// Judges the world's entries again as a node does: the index is flushed while records arrive, and the state is saved
-/// and loaded in between. The seed determines when that happens.
+/// Replays the test ledger's entries as a node would, periodically flushing the on-disk index and saving and reloading
+/// the state. The seed determines when those happen.
 pub fn judge_again(world: &World, seed: u64) {
     let mut dice = blake3::Hasher::new().update(&seed.to_le_bytes()).finalize_xof();
     let mut one_in = |sides: u8| {

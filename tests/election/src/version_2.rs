@@ -20,7 +20,7 @@ pub fn election_under(rules_version: u32) -> Election {
 }
 
 impl World {
-    /// Returns a world that contains only the genesis record.
+    /// Returns a test ledger under rules version 2 that contains only the genesis record.
     pub fn new_2() -> Self {
         Self::new_under(2)
     }

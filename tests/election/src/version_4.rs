@@ -61,7 +61,7 @@ impl Plan4 {
         }
     }
 
-    /// Returns the legal choices for editing, and adds their part to the definition.
+    /// Returns a mutable reference to the legal choices, adding them to the definition if it has none yet.
     pub fn choices(&mut self) -> &mut LegalChoices {
         self.extra.choices.get_or_insert_default()
     }

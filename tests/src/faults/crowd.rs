@@ -23,7 +23,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::{OsEntropy, SeededEntropy, random_bytes};
 use tokio::task::JoinSet;
 
-/// The number of voters in progress at the same time.
+/// The number of voters that the clients process concurrently.
 const AT_ONCE: usize = 8;
 /// The maximum number of records created for one voter. After that, existing records are resubmitted.
 const RECORDS_MAX: usize = 4;
@@ -76,7 +76,7 @@ struct CrowdState {
     acknowledged: Mutex<Vec<AcknowledgedRecord>>,
 }
 
-/// A running crowd of clients.
+/// A group of concurrent clients that identify voters and record every request and answer.
 #[derive(Debug)]
 pub struct Crowd {
     shared: Arc<CrowdState>,
@@ -225,7 +225,7 @@ impl CrowdState {
         self.read(voter).await;
     }
 
-    /// Asks a node, as the registry, whether the voter has been admitted. The read is linearizable.
+    /// Sends a linearizable query, signed by the registry, that asks a node whether the voter has been admitted.
     async fn read(&self, voter: Voter) {
         let place = self.draw(self.clients.len());
         let question = Question { home_station: voter.home, tag: self.world.tag(voter), standing: None };

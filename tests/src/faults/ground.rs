@@ -28,7 +28,7 @@ const PEER_PORT: u16 = 7_000;
 enum Wires {
     /// Plain loopback.
     Plain,
-    /// A namespace for each node, connected by our switch.
+    /// A network namespace for each node, connected by the test's software switch.
     Switched { namespaces: BTreeMap<u32, Arc<Namespace>>, _switch: Switch },
     /// Loopback, with a proxy in front of each node.
     Proxied { listens: BTreeMap<u32, ReservedPort>, proxies: Proxies },
@@ -72,7 +72,7 @@ impl FaultyGround {
         Self::new(Wires::Plain)
     }
 
-    /// Creates a namespace for each of `nodes` nodes, connected by our switch.
+    /// Creates a network namespace for each of `nodes` nodes, connected by the test's software switch.
     ///
     /// # Errors
     /// If the system does not permit it.

@@ -24,7 +24,7 @@ pub(super) fn add(disk: &dyn Disk, outbox: &Path, number: u64) {
     let _ = disk.create_dir_all(&folder).and_then(|()| disk.open(&segment::path(&folder, number), Open::ReadWrite));
 }
 
-/// Removes a segment's marker, durably.
+/// Durably removes the marker file that records a segment's existence.
 pub(super) fn remove(disk: &dyn Disk, outbox: &Path, number: u64) -> io::Result<()> {
     let folder = marker_folder(outbox);
     // Also sync if the marker is gone: the process that removed it may have died before its own sync.
@@ -32,7 +32,7 @@ pub(super) fn remove(disk: &dyn Disk, outbox: &Path, number: u64) -> io::Result<
     removed.and_then(|()| disk.sync_dir(&folder)).or_else(ignore_not_found)
 }
 
-/// Returns the numbers of the segments that have a marker but whose file is missing.
+/// Returns the numbers of the segments that are missing, although a marker file says that they exist.
 pub(super) fn missing_segments(disk: &dyn Disk, outbox: &Path) -> io::Result<Vec<u64>> {
     let list = |folder: &Path| segment::numbers(disk, folder).or_else(ignore_not_found);
     let present = list(outbox)?;

@@ -45,8 +45,8 @@ use self::segment::{FRAME_BYTES, OutboxSegment, SEGMENT_BYTES, StoredRecord};
 
 /// The maximum number of segment files. It bounds the disk space taken up by records that are never applied.
 const SEGMENTS_MAX: usize = 64;
-/// A record that is still unapplied after this long is written even if no promise needs it, so that it is forwarded
-/// after a restart.
+/// A record that is still unapplied after this long is written to disk even if no promise depends on it, so that it is
+/// still forwarded to the leader after a restart.
 const WRITE_AFTER: Duration = Duration::from_millis(500);
 /// The maximum size of one write.
 const WRITE_BYTES_MAX: usize = 1 << 20;
@@ -60,10 +60,10 @@ pub(crate) struct Outbox {
     folder: PathBuf,
     bytes_max: u64,
     inner: Mutex<OutboxState>,
-    /// Every record numbered below this is durable or applied.
+    /// Every record whose outbox number is below this value is already on disk or in the ledger.
     durable: watch::Sender<u64>,
     write: Notify,
-    /// Notified when a record is ready to be forwarded.
+    /// Notified when a record is ready to be forwarded to the leader.
     pub(crate) ready: Notify,
 }
 
@@ -74,7 +74,8 @@ struct OutboxState {
     bytes: u64,
     next: u64,
     unwritten: VecDeque<u64>,
-    /// Every record numbered below this must be written, because a promise is waiting for it to be durable.
+    /// Every record whose outbox number is below this value must be written to disk, because a promise is waiting for
+    /// that write.
     wanted: u64,
     ready: VecDeque<u64>,
     handed: VecDeque<(Instant, u64)>,
@@ -102,13 +103,14 @@ pub(crate) enum OpenError {
 /// The result of [`Outbox::put`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Put {
-    /// The record was added or was already present. The fields give its number and when it was first accepted.
+    /// The record was added or was already present. The fields give its number in the outbox and the time when it was
+    /// first accepted.
     Kept { number: u64, accepted_ms: u64 },
     /// The outbox is full.
     Full,
 }
 
-/// Usage figures for the node's status.
+/// The outbox's size and the age of its oldest record, for the node's status report.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct OutboxUsage {
     pub(crate) records: u64,
@@ -264,7 +266,7 @@ impl Outbox {
         self.durable.subscribe().wait_for(|durable| *durable > number).await.is_ok()
     }
 
-    /// Removes records that are in the ledger, or can never be.
+    /// Removes records that have entered the ledger or can never enter it.
     pub(crate) fn remove<'a>(&self, ids: impl Iterator<Item = &'a RecordId>, now_ms: u64) {
         let mut inner = self.inner.lock();
         for id in ids {
@@ -274,7 +276,7 @@ impl Outbox {
         }
     }
 
-    /// Returns whether a checkpoint of `size` lacks a record whose promised deadline has come, so that cosigning it
+    /// Returns whether a checkpoint of `size` omits a record whose promised deadline has passed, so that cosigning it
     /// would break the promise. `applied` returns the ledger's size, and is called while no record can be removed.
     pub(crate) fn is_missed_by(&self, size: TreeSize, applied: impl FnOnce() -> TreeSize, now_ms: u64) -> bool {
         let mut inner = self.inner.lock();
@@ -397,7 +399,7 @@ impl Outbox {
         Some(due)
     }
 
-    /// Writes and syncs. Runs on a blocking thread.
+    /// Appends the records in `due` to the current segment and syncs it. Runs on a blocking thread.
     fn write_due(&self, mut writer: OutboxWriter, due: PendingWrite) -> io::Result<OutboxWriter> {
         let bytes = due.records.iter().map(|(_, stored)| stored.bytes.len() + FRAME_BYTES).sum();
         if !writer.segment.as_ref().is_some_and(|segment| segment.fits(bytes)) {
@@ -521,8 +523,8 @@ impl OutboxState {
         }
     }
 
-    /// Counts the segments that have a live record. Empty ones must not count, because only a write deletes them, and a
-    /// write only happens after a record is accepted.
+    /// Counts the segments that hold at least one unapplied record. Other segments must not count, because only a write
+    /// deletes them, and a write only happens after a record is accepted.
     fn segments_in_use(&self) -> usize {
         self.segments.values().filter(|live| **live > 0).count()
     }

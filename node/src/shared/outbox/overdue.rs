@@ -5,12 +5,13 @@
 //! the deadline, cosigning therefore waits for the overdue records. Otherwise the first checkpoint would convict honest
 //! nodes.
 
-/// An upper bound on the time between this check and the cosignature.
+/// An upper bound on the time between checking a checkpoint for overdue records and cosigning it.
 const SIGNING_MS: u64 = 5_000;
 /// If checkpoints have waited this long for one record, a fault is assumed to be blocking it, and publication
 /// continues.
 const HELD_BACK_MS_MAX: u64 = 600_000;
-/// At most this much time is counted between two checks, because no record can enter the ledger during an outage.
+/// The most waiting time that one gap between checks for overdue records can add. A longer gap means an outage, during
+/// which no record could enter the ledger.
 const CHECK_GAP_MS_MAX: u64 = 100_000;
 
 /// Tracks promises whose deadline has passed.
@@ -18,9 +19,9 @@ const CHECK_GAP_MS_MAX: u64 = 100_000;
 pub(super) struct Overdue {
     /// The time from accepting a record to its deadline.
     deadline_ms: u64,
-    /// Whether a record entered the ledger late since the last check.
+    /// Whether a record has entered the ledger after its deadline since a checkpoint was last checked.
     came_late: bool,
-    /// Checkpoints smaller than this may omit a late record.
+    /// The smallest checkpoint size that is sure to include every record that entered the ledger after its deadline.
     from: u64,
     waiting: Option<OverdueRecord>,
 }
@@ -31,7 +32,7 @@ struct OverdueRecord {
     /// When the record was accepted.
     since_ms: u64,
     checked_ms: u64,
-    /// How long checkpoints have waited for it.
+    /// The time that checkpoints have been held back for this overdue record.
     waited_ms: u64,
 }
 

@@ -37,7 +37,7 @@ const HEADER_BYTES: usize = 24;
 pub(super) const FRAME_BYTES: usize = 20;
 const FRAME_BYTES_1: usize = 16;
 const SECTOR_BYTES: usize = 512;
-/// Size of a segment.
+/// The size of an outbox segment file.
 pub(super) const SEGMENT_BYTES: u64 = 4 << 20;
 
 /// A record as the outbox keeps it.
@@ -163,8 +163,8 @@ pub(super) struct Contents {
     pub(super) damages: Vec<Damage>,
 }
 
-/// Reads all intact frames of a segment, including those after a bad one, and reports damaged regions. A torn last
-/// group is not damage, because its records had not been promised yet.
+/// Reads all intact frames of a segment, including those after a bad one, and reports damaged regions. A torn final
+/// write does not count as damage, because its records had not been promised yet.
 pub(super) fn read(disk: &dyn Disk, path: &Path) -> io::Result<Contents> {
     let bytes = Bytes::from(disk.read(path, SEGMENT_BYTES)?);
     let written = written_bytes(&bytes);
@@ -264,8 +264,8 @@ impl Format {
         whole.then_some(OutboxFrame { stored, durable: durable.unwrap_or(0), end })
     }
 
-    /// Returns whether a bad region lacks its end or a sector, as a write torn by a crash does. `bytes` must end at the
-    /// last non-zero byte.
+    /// Returns whether an unreadable region looks like a write torn by a crash: it is truncated, or a sector is
+    /// missing. `bytes` must end at the last non-zero byte.
     fn is_torn(&self, bytes: &[u8], gap: &Range<usize>) -> bool {
         let lacks_end = self.length(bytes, gap.start).map_or(gap.start + self.head_bytes() > bytes.len(), |length| {
             gap.start + self.head_bytes() + length > bytes.len()

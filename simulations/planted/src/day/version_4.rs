@@ -38,12 +38,12 @@ pub(crate) enum Forgery {
 const REMOTE_STATIONS: [u32; 3] = [4, 5, 6];
 const CONSTITUENCIES: [u32; 2] = [1, 2];
 
-/// The ballots cast at each station for remote voters. In constituency 1 they put candidate 3 ahead of candidate 1 by
-/// four votes, a margin smaller than the number of ballots at any one of these stations.
+/// The ballots cast at each station that serves only remote voters. In constituency 1 they put candidate 3 ahead of
+/// candidate 1 by four votes, a margin smaller than the number of ballots at any one of these stations.
 const REMOTE_CELLS: [Hidden; 2] = [(1, [0, 1, 4, 0, 0]), (2, [2, 1, 0, 1, 0])];
 
 impl Day {
-    /// Runs the day to its end. The ledger stays consistent around the forgery, which is its only error.
+    /// Simulates a whole election day under rules version 4. If `forgery` is given, it is the only error in the ledger.
     pub(crate) fn version_4(seed: &str, forgery: Option<Forgery>) -> Self {
         let mut random = RandomStream::new(seed, "day of version 4");
         let mut plan = Plan4::new();

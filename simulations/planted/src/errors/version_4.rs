@@ -10,7 +10,7 @@ const fn forgery(name: &'static str, class: &'static str, forgery: Forgery, said
     lie(name, class, Lie::Version4(forgery), Check::VerdictDiffers, said)
 }
 
-/// The forgeries of hidden counts, by class.
+/// All errors that can be planted under rules version 4, grouped by class. They are forgeries of hidden counts.
 pub static ERRORS_V4: [Error; 12] = [
     forgery(
         "holders-by-commission",
