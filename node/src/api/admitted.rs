@@ -53,7 +53,7 @@ fn file(bytes: Vec<u8>) -> Response {
     ([(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, IMMUTABLE)], bytes).into_response()
 }
 
-/// `GET /admitted/index`.
+/// `GET /admitted/index` returns the first roll leaf of each group of 256 in the list of admitted voters.
 pub(super) async fn index(State(site): SiteState) -> Result<Response, Problem> {
     let site = buckets(&site).await?;
     Ok(file(site.buckets()?.index()))
@@ -69,7 +69,7 @@ fn parse(path: &str, size: TreeSize) -> Result<TilePath, Problem> {
     }
 }
 
-/// `GET /admitted/leaves/{*path}`.
+/// `GET /admitted/leaves/{*path}` returns a group of up to 256 roll leaves from the list of admitted voters.
 pub(super) async fn leaves(State(site): SiteState, Path(path): Path<String>) -> Result<Response, Problem> {
     let site = buckets(&site).await?;
     let found = site.buckets()?;
@@ -77,7 +77,7 @@ pub(super) async fn leaves(State(site): SiteState, Path(path): Path<String>) -> 
     read(&site, tile, Buckets::bucket).await
 }
 
-/// `GET /admitted/tile/{*path}`.
+/// `GET /admitted/tile/{*path}` returns a tile of the admitted voters' Merkle tree.
 pub(super) async fn tile(State(site): SiteState, Path(path): Path<String>) -> Result<Response, Problem> {
     let site = buckets(&site).await?;
     let found = site.buckets()?;

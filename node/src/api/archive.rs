@@ -52,7 +52,7 @@ impl CheckpointJson {
 #[derive(Debug, Serialize)]
 struct CheckpointPage {
     checkpoints: Vec<CheckpointJson>,
-    /// The `from` value for the next page, or `None` on the last page.
+    /// The `from` query parameter that requests the next page of checkpoints, or `None` on the last page.
     next_from: Option<u64>,
 }
 
@@ -127,7 +127,7 @@ pub(super) async fn history(State(site): SiteState) -> Result<Response, Problem>
     Ok((headers, history.as_ref().clone()).into_response())
 }
 
-/// Returns the exclusive upper bound of a range that includes `size`.
+/// Returns the exclusive upper bound for a range of checkpoint sizes that ends with `size`.
 fn end(size: TreeSize) -> TreeSize {
     TreeSize::new(size.get().saturating_add(1)).unwrap_or(size)
 }

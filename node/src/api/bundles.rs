@@ -23,8 +23,8 @@ use super::problem::Problem;
 use super::{Site, tiles};
 use crate::server::Caller;
 
-/// The size limit for sending a bundle of ledger entries in one piece instead of streaming it. Bundles of
-/// identifications are smaller.
+/// The size up to which an entry bundle is sent in one piece instead of being streamed. Bundles of identification
+/// records stay below it.
 const WHOLE_BYTES_MAX: usize = 256 * 1024;
 /// The memory limit for the cache of entry bundles.
 const CACHE_BYTES_MAX: usize = 4 << 20;
@@ -78,7 +78,7 @@ impl Default for BundleCache {
 }
 
 impl BundleCache {
-    /// Returns a full bundle if it is in memory.
+    /// Returns a full-width entry bundle (256 entries) if its bytes are cached.
     pub(super) fn whole(&self, path: &TilePath) -> Option<Bytes> {
         let is_full = path.width() == TileWidth::Full;
         is_full.then(|| self.whole.lock().by_index.get(&path.index()).cloned()).flatten()
@@ -119,7 +119,7 @@ impl WholeBundles {
     }
 }
 
-/// `GET /tile/entries/…`, for a bundle within the published checkpoint.
+/// `GET /tile/entries/…` serves an entry bundle that the published checkpoint covers.
 pub(super) async fn respond(
     site: Arc<Site>,
     caller: Option<Caller>,

@@ -37,7 +37,8 @@ pub(super) fn is_canonical(route: &str, uri: &Uri) -> bool {
         })
 }
 
-/// Returns whether a query parameter is worth caching. Free text and list positions have too many values.
+/// Returns whether responses to URLs with this query parameter are worth caching. Free text and list offsets have too
+/// many possible values.
 fn is_cacheable_parameter(route: &str, name: &str, value: &str) -> bool {
     let number = value.parse::<u64>().ok().filter(|number| number.to_string() == value);
     match (route, name) {

@@ -15,7 +15,7 @@ use super::problem::Problem;
 use super::quota::Quota;
 use crate::server::Caller;
 
-/// The size of each memory quota: for responses, downloads, tables and polling devices.
+/// The size of each of the four memory quotas (responses, downloads, tables and polling devices), in bytes.
 const QUOTA_BYTES: usize = 8 << 20;
 /// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
@@ -78,8 +78,8 @@ impl Capacity {
         tokio::task::yield_now().await;
     }
 
-    /// Waits for the right to run a heavy job, such as building a table. Returns the 503 problem if the queue is full
-    /// or too slow. Check again whether the job is still needed: the previous holder may have done it.
+    /// Waits for a permit to run an expensive job, such as building a table. Returns a 503 error if the queue is full
+    /// or the wait times out. Afterwards, check whether the job is still needed: another request may have done it.
     pub(super) async fn heavy_turn(&self, caller: Option<Caller>) -> Result<HeavyTurn, Problem> {
         let _place = self.heavy_queue.lease(caller, 1)?;
         let permit = timeout(HEAVY_WAIT_MAX, self.heavy_thread.reserve()).await.map_err(|_| Problem::busy())?;

@@ -25,7 +25,7 @@ use tamga_platform::calendar::iso_utc;
 const PAGE_DEFAULT: u64 = 50;
 const PAGE_MAX: u64 = 200;
 
-/// The start and length of a page.
+/// The offset and length of one page of a paginated list.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Range {
     pub(super) from: u64,
@@ -51,8 +51,8 @@ pub(super) fn small(name: &str, text: &str) -> Result<u32, Problem> {
     Ok(u32::try_from(number(name, text)?).unwrap_or(u32::MAX))
 }
 
-/// Responds with JSON that depends only on the published entries, or with "not modified". The ETag is based on the
-/// published size.
+/// Responds with JSON that depends only on the published entries, or with 304 Not Modified. The ETag is derived from
+/// the size of the published checkpoint.
 pub(super) fn figures(headers: &HeaderMap, published: &PublishedState, what: &str, answer: Value) -> Response {
     lazy_figures(headers, published, what, || answer)
 }
@@ -242,7 +242,7 @@ fn kind_name(kind: Kind) -> Option<String> {
     Some(serde_json::to_value(kind).ok()?.as_str()?.to_owned())
 }
 
-/// `GET /api/v1/irregularities?from=&limit=`: every entry with a flag, and every refused one.
+/// `GET /api/v1/irregularities?from=&limit=` lists all flagged and rejected entries.
 pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, _) = range(&uri, &[])?;
     list(&site, &headers, "irregularities", range, Lists::irregular)

@@ -32,7 +32,7 @@ struct Summary {
     note: String,
 }
 
-/// `GET /checkpoint`.
+/// `GET /checkpoint` returns the latest published checkpoint as a signed note.
 pub(super) async fn note(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.latest_published()?;
     let answer = || ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], published.note.clone()).into_response();

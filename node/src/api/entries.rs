@@ -120,7 +120,7 @@ fn refusal_json(verdict: &Verdict) -> Value {
     }
 }
 
-/// Returns a refusal as JSON: its number, machine-readable name and message.
+/// Converts the reason for a record's rejection to JSON: its numeric code, machine-readable name and message.
 pub(super) fn code_json(refusal: Refusal) -> Value {
     json!({ "code": refusal.number(), "name": refusal.slug(), "text": refusal.text() })
 }

@@ -59,7 +59,7 @@ struct Feed {
     site: Arc<Site>,
     published: watch::Receiver<Option<Arc<PublishedState>>>,
     covered: watch::Receiver<u64>,
-    /// Every protocol before this leaf has been sent.
+    /// The leaf index from which to resume. All protocols in earlier entries have been sent to the reader.
     next_leaf: u64,
     /// The size of the last checkpoint sent to the reader.
     size: Option<TreeSize>,

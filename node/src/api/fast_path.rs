@@ -32,7 +32,7 @@ pub(crate) struct FastPath {
     inclusion: RouteMetrics,
 }
 
-/// A response body with its own headers, before the headers common to all responses are added.
+/// A cached response body and its specific headers. The headers common to all responses are added later.
 struct CachedResponse {
     content_type: &'static str,
     cache: &'static str,

@@ -23,8 +23,8 @@ pub(super) struct Cumulative<'a> {
     label: &'a str,
     /// The time of the reporting hour, or `None` for the total so far.
     at_ms: Option<u64>,
-    /// Whether the hour is still in the future at this checkpoint, so that its figures are the current ones and will
-    /// grow.
+    /// Whether the reporting hour is still in the future at this checkpoint. If so, its figures are the totals so far
+    /// and can still grow.
     to_come: bool,
     local: u64,
     remote: u64,

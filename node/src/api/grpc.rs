@@ -32,7 +32,7 @@ use crate::proto::{
 };
 use crate::server::{Caller, Meter, RefusalMark};
 
-/// The cost of each call against the rate limit. The costs are the same as over HTTP.
+/// The rate-limit cost of a checkpoint request. Each gRPC call costs the same as its HTTP equivalent.
 const CHECKPOINT_COST: u32 = 1;
 const HISTORY_COST: u32 = 2;
 pub(super) const RECEIPT_COST: u32 = 5;
@@ -58,7 +58,7 @@ impl SubmissionService {
     }
 }
 
-/// The connection that a submission came from.
+/// The client connection on which a submission arrived.
 #[derive(Debug, Clone)]
 struct Sender {
     caller: Option<Caller>,

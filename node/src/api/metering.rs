@@ -33,12 +33,12 @@ const GRPC_STREAM_BYTES: usize = 320 * 1024;
 #[derive(Debug, Clone)]
 pub(super) struct StreamLease(pub(super) Arc<Lease>);
 
-/// Which quota a request uses.
+/// The kind of a request, which determines the quota that it counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Traffic {
-    /// A submission. It uses no quota, because admission has its own limits.
+    /// A record submission. It uses no quota, because the submission path has its own limits.
     Submission,
-    /// A call that a polling device or an author depends on, with the memory to reserve for it.
+    /// A call that a polling device or a record's author depends on, with the bytes of memory to reserve for it.
     Device(usize),
     /// A load balancer's long-running health check stream.
     HealthWatch,

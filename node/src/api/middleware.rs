@@ -37,7 +37,7 @@ tokio::task_local! {
     static CURRENT: Cell<u64>;
 }
 
-/// A counter that numbers requests from the start of the process.
+/// A counter that generates request ids. It restarts with the process.
 #[derive(Debug, Default)]
 pub(crate) struct Requests(AtomicU64);
 
@@ -73,7 +73,7 @@ pub(super) fn with_id(number: u64, answering: impl Future<Output = Response>) ->
     CURRENT.scope(Cell::new(number), named)
 }
 
-/// The router's metrics for one route, for successful responses that bypass the router.
+/// The metric handles for one route, used to count successful responses that bypass the router.
 pub(super) struct RouteMetrics {
     pub(super) route: &'static str,
     requests: Counter,

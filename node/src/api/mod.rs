@@ -163,8 +163,8 @@ impl Site {
         Self::with_address(core, blocking, clock, limits, stop, None)
     }
 
-    /// Like [`new`](Self::new), with the address that pages show in QR codes and commands. Without one they show the
-    /// address of each request, and shared caches may not store them.
+    /// Like [`new`](Self::new), but sets the site's public address, which pages show in QR codes and commands. Without
+    /// it, pages use the address from each request, and shared caches must not store them.
     #[must_use]
     pub fn with_address(
         core: Arc<Core>,
@@ -214,7 +214,8 @@ impl Site {
         site
     }
 
-    /// Fails if this node has found damage in its ledger. Nothing is served from it until it is repaired.
+    /// Returns an error if this node has found damage in its ledger. A damaged ledger is not served until it is
+    /// repaired.
     pub(crate) fn serves(&self) -> Result<(), Problem> {
         if self.core.is_damaged() { Err(Problem::damaged()) } else { Ok(()) }
     }
@@ -258,8 +259,8 @@ impl Site {
         self.core.receipt(leaf, Duration::ZERO).await
     }
 
-    /// Returns the saved past state with this ledger size, if there is one. Loading it from disk waits in the queue for
-    /// expensive jobs.
+    /// Returns the saved past state of the election at this ledger size, if there is one. If it must be loaded from
+    /// disk, the load is queued as an expensive job.
     pub(crate) async fn moment(
         &self,
         size: u64,
@@ -442,7 +443,7 @@ async fn report(reporter: &HealthReporter, reads: bool, is_ready: bool) {
     }
 }
 
-/// Limits the time until a response starts, and records the request's metrics.
+/// Middleware that fails a request if its response does not start in time, and records the request's metrics.
 async fn with_timeout(State(site): SiteState, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();
     let grpc = is_grpc(&request);

@@ -13,7 +13,7 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 use super::middleware;
 use crate::core::ReceiptError;
 
-/// An error response for a caller.
+/// An API error, sent to the caller as an HTTP problem document or a gRPC status.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Problem {
     pub(crate) status: StatusCode,
@@ -56,7 +56,7 @@ impl Problem {
         Self::new(StatusCode::METHOD_NOT_ALLOWED, "wrong-method", "Not a way to use this address", detail)
     }
 
-    /// Creates the problem for a request that was rejected before reaching a handler.
+    /// Creates the error for a request that was rejected before it reached a handler.
     pub(crate) fn unreadable(status: StatusCode) -> Self {
         let detail =
             "The request cannot be read: its address is no UTF-8 behind the percent signs, or its body is too long.";
@@ -117,8 +117,8 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
-    /// Returns this error if `read` says that the record index has caught up, and otherwise asks the caller to retry.
-    /// The index is rebuilt after a restart, and until then a missing item may well exist.
+    /// Returns this error if the record index has caught up (`read` is true), and otherwise an error that asks the
+    /// caller to retry. The index is rebuilt after a restart, so until then an item that is not found may still exist.
     pub(crate) fn if_all_is_read(self, read: bool) -> Self {
         if read {
             return self;

@@ -43,7 +43,8 @@ pub(super) fn inclusion_from_memory(site: &Site, uri: &Uri) -> Option<(Vec<u8>, 
     Some((json, cache_of(asked.named)))
 }
 
-/// The buffer size for a response. It comfortably holds two paths of 23 hashes, as needed for eight million entries.
+/// The buffer size for a proof response. It comfortably holds two Merkle paths of 23 hashes, which is enough for eight
+/// million entries.
 const ANSWER_BYTES: usize = 4 << 10;
 
 /// A validated request for an inclusion proof.
@@ -72,8 +73,8 @@ fn parse_inclusion_request(site: &Site, uri: &Uri) -> Result<InclusionRequest, P
     Ok(InclusionRequest { leaf, size, named: given.contains_key("size"), published: head })
 }
 
-/// An inclusion proof, serialised directly. A JSON value in between would allocate a string for each of about fifty
-/// hashes.
+/// An inclusion proof that is serialised directly. Building a JSON value first would allocate a string for each of
+/// about fifty hashes.
 #[derive(Serialize)]
 struct Inclusion {
     blake3: TreeProof<Blake3Tree>,

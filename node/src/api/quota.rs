@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use super::problem::Problem;
 use crate::server::{Caller, caller_network};
 
-/// A limited amount of bytes or slots that callers borrow.
+/// A limited pool of bytes or slots from which callers borrow.
 ///
 /// An address gets more only while it holds at most half as much as is still free. A single address therefore stops at
 /// about a third of the quota, a second one at a third of the rest, and so on.

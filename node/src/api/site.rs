@@ -38,12 +38,12 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     others.into_iter().chain(pages).collect()
 }
 
-/// Returns the explanation of a refusal in the caller's language, which defaults to English.
+/// Explains the reason for a record's rejection in the caller's language, which defaults to English.
 pub(crate) fn refusal_text(headers: &HeaderMap, refusal: Refusal) -> &'static str {
     tamga_site::refusal_text(preferred_language(headers), refusal)
 }
 
-/// Returns a sentence in the caller's language that names the field at fault in an invalid body.
+/// Returns a sentence in the caller's language that names the invalid field in a record's body.
 pub(crate) fn field_hint(headers: &HeaderMap, field: &str) -> String {
     tamga_site::field_hint(preferred_language(headers), field)
 }
@@ -67,7 +67,7 @@ async fn short(Path(code): Path<String>, headers: HeaderMap) -> Response {
     in_own_language(&headers, &format!("p/{}", encoded(&code)))
 }
 
-/// Redirects to `rest` in the caller's language.
+/// Redirects to the page at path `rest`, in the caller's language.
 fn in_own_language(headers: &HeaderMap, rest: &str) -> Response {
     let place = format!("/{}/{rest}", Lang::accepted(headers).code());
     let fields = [

@@ -22,12 +22,12 @@ use crate::server::Caller;
 
 /// The maximum number of table files in the cache. A memory quota limits their total size.
 const CACHED_MAX: usize = 64;
-/// Bytes of a CSV file that are decompressed at once.
+/// The number of bytes of a cached CSV file that are decompressed at a time.
 const PIECE_BYTES: usize = 16 * 1024;
 /// The estimated memory for a download that is decompressed on the fly: the decoder and the chunks in flight.
 const DECODER_BYTES: usize = 96 * 1024;
 
-/// Which table a reader wants.
+/// The cache key that identifies a requested table file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Key {
     file: TableFile,
@@ -43,7 +43,7 @@ struct CachedTable {
     size: u64,
     headers: HeaderMap,
     bytes: Bytes,
-    /// Length after decompression, if `bytes` are compressed.
+    /// The table file's decompressed length in bytes, if it is cached in compressed form.
     plain_length: Option<usize>,
     _memory: Lease,
 }
@@ -53,7 +53,7 @@ struct CachedTable {
 pub(super) struct TableCache(Mutex<Vec<Arc<CachedTable>>>);
 
 impl TableCache {
-    /// Returns a table that shows the ledger at `size` or later.
+    /// Returns the cached table for `key` if it was built at a ledger size of at least `size`.
     fn get(&self, key: &Key, size: u64) -> Option<Arc<CachedTable>> {
         self.0.lock().iter().find(|table| table.key == *key && table.size >= size).cloned()
     }
@@ -75,7 +75,7 @@ impl TableCache {
     }
 }
 
-/// A request for a table.
+/// A reader's request to download a table file.
 pub(crate) struct TableRequest {
     pub(crate) file: TableFile,
     pub(crate) caller: Option<Caller>,

@@ -102,8 +102,8 @@ pub(crate) fn cache_of(tile: &TilePath) -> &'static str {
     if tile.width() == TileWidth::Full { IMMUTABLE } else { PARTIAL }
 }
 
-/// Builds a bundle of the confidential bodies with voters' tags (class V) for a tile's entries, each with a length
-/// prefix. An entry without one has length 0.
+/// Builds a bundle with the confidential bodies (class V: voters' tags) of a tile's entries. Each body has a length
+/// prefix, which is 0 if the entry has none.
 fn confidential_bundle(store: &Store, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
     let first = tile.index() * TILE_WIDTH;
     let mut bundle = Vec::new();

@@ -26,10 +26,10 @@ use crate::shared::ledger::Ledger;
 
 /// Maximum number of pending checkpoints whose log positions are remembered.
 const PENDING_MAX: usize = 4_096;
-/// Delay between attempts while consensus is busy.
+/// The delay between attempts to compact the Raft log while consensus is busy.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// A published checkpoint and its log position.
+/// A published checkpoint and the Raft log position at which it was created.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Snapshot {
     pub(crate) position: LogPosition,
@@ -41,7 +41,7 @@ pub(crate) struct Snapshot {
 #[derive(Debug, Default)]
 pub(crate) struct Compaction {
     inner: Mutex<CompactionState>,
-    /// Bytes of payloads applied since the last compaction.
+    /// The total size of the Raft log payloads applied since the last compaction, in bytes.
     applied_bytes: AtomicU64,
 }
 
@@ -79,8 +79,8 @@ impl Compaction {
         self.inner.lock().latest.clone()
     }
 
-    /// Records that `size` is published and durable, forgets smaller pending checkpoints, and returns its log position
-    /// if known.
+    /// Records that the checkpoint of size `size` is published and durable, and forgets smaller pending checkpoints.
+    /// Returns the checkpoint's Raft log position, if known.
     pub(crate) fn record_published(&self, size: TreeSize, note: &str) -> Option<LogPosition> {
         let mut inner = self.inner.lock();
         let place = inner.pending_checkpoints.get(&size).copied();
@@ -94,7 +94,7 @@ impl Compaction {
     }
 }
 
-/// The task that purges the log below published checkpoints.
+/// The task that purges the Raft log entries that a published checkpoint covers.
 #[derive(Debug)]
 pub(crate) struct Compactor {
     pub(crate) context: Arc<Context>,
@@ -103,7 +103,7 @@ pub(crate) struct Compactor {
 }
 
 impl Compactor {
-    /// Compacts the log after a publication whenever it has grown enough. Runs until the node stops.
+    /// Compacts the Raft log after a checkpoint is published, if the log has grown enough. Runs until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut published = self.ledger.published.subscribe();
         let mut compacted = 0;

@@ -33,7 +33,8 @@ impl DiskIndexWriter {
         Self { folder, named, entries, reserve_bytes: tuning.disk_reserve_bytes }
     }
 
-    /// Moves data to disk if the state holds too much, and returns whether it did. On error the state is unchanged.
+    /// Moves data from the judging state to the on-disk index if too much is in memory, and returns whether it did. On
+    /// error, the state is unchanged.
     pub(crate) fn move_to_disk(&self, state: &Lock<State>) -> io::Result<bool> {
         let Some(flush) = state.read().prepare_flush(self.entries) else { return Ok(false) };
         let disk = self.folder.disk();

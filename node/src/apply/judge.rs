@@ -152,7 +152,7 @@ impl Machine {
 struct BatchOutcome {
     leaves: Vec<(NewLeaf, u64)>,
     pending_checkpoints: Vec<PendingCheckpoint>,
-    /// The unauthentic records in the batch, which can never enter the ledger.
+    /// The records in the batch that failed authentication, and so can never enter the ledger.
     dropped: Vec<(RecordId, Item)>,
     duplicates: Vec<RecordId>,
 }
@@ -293,7 +293,8 @@ impl Apply {
         Ok(())
     }
 
-    /// Makes the final decision on an item's authenticity, using the keys registered at exactly this point in the log.
+    /// Decides whether a record in a batch is authentic, using the keys registered at exactly this point in the Raft
+    /// log. This check is final.
     fn check_again(
         &self,
         state: &State,
@@ -384,8 +385,8 @@ impl Apply {
         PendingCheckpoint { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
     }
 
-    /// Compares this node's clock with the batch's time, and decides whether the difference reflects the leader's
-    /// clock.
+    /// Computes the skew between this node's clock and a batch's timestamp, and decides whether it is a real clock
+    /// difference with the leader rather than a delay.
     fn timing(&self, batch_ms: u64, index: u64) -> Timing {
         let now_ms = self.context.now_ms();
         let skew_ms = i64::try_from(i128::from(now_ms) - i128::from(batch_ms)).unwrap_or(i64::MAX);

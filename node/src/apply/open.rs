@@ -31,7 +31,7 @@ pub(crate) struct OpenLedger {
     pub(crate) view_store: Arc<dyn ViewStore>,
     pub(crate) replayed: ReplayOutcome,
     pub(crate) published: Option<Arc<PublishedState>>,
-    /// Writes later saves of the judging state to disk.
+    /// Writes future changes of the judging state to disk.
     pub(crate) saver: Saver,
     /// The latest published checkpoint and its log position.
     pub(crate) snapshot: Option<Snapshot>,
@@ -155,7 +155,7 @@ fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, deps: &CoreD
     Saver::new(index_writer, mark)
 }
 
-/// Finds the log position of the latest published checkpoint. The log is not needed below that position.
+/// Finds the Raft log position of the latest published checkpoint. Earlier log entries are no longer needed.
 async fn find_snapshot(
     deps: &CoreDeps,
     store: &Arc<Store>,

@@ -19,7 +19,7 @@ use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use crate::shared::key_cache::KeyCache;
 use crate::shared::proofs::is_cell_proof;
 
-/// Number of verification threads.
+/// The number of threads that verify signatures when entries are re-judged.
 const TASKS: usize = 4;
 /// Minimum number of entries per thread. Batch verification is faster per signature for larger batches.
 const ENTRIES_A_TASK: usize = 512;
@@ -69,7 +69,7 @@ pub(crate) struct Rejudge<'a> {
     pub(crate) blocking: &'a Arc<dyn BlockingExecutor>,
 }
 
-/// An entry that came out differently when its record was judged again.
+/// A mismatch between an existing entry and the result of judging its record again.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("ledger entry {leaf}: {what}")]
 pub(crate) struct EntryMismatch {
@@ -78,7 +78,7 @@ pub(crate) struct EntryMismatch {
 }
 
 impl Rejudge<'_> {
-    /// Verifies the signatures of a group of entries with the keys known now.
+    /// Verifies the signatures of a group of entries against the currently registered keys.
     pub(crate) async fn verify(&self, round: Vec<ParsedEntry>, keys: &KeyCache) -> Vec<VerifiedEntry> {
         let size = round.len().div_ceil(TASKS).max(ENTRIES_A_TASK);
         let mut rest = round.into_iter();

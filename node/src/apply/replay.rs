@@ -29,7 +29,7 @@ const ROUND_BYTES: usize = 8 << 20;
 /// How often a long replay logs its progress.
 const PROGRESS: Duration = Duration::from_secs(5);
 
-/// The results of a replay, other than the state itself.
+/// The results of replaying the ledger, apart from the rebuilt judging state.
 #[derive(Debug, Default)]
 pub(crate) struct ReplayOutcome {
     /// The public figures at the ledger size given in `Replay::view_at`.
@@ -40,7 +40,7 @@ pub(crate) struct ReplayOutcome {
     pub(crate) entries: u64,
 }
 
-/// Replays the stored entries that a state does not include yet.
+/// Replays the stored ledger entries that the judging state does not include yet.
 #[derive(Debug)]
 pub(crate) struct Replay<'a> {
     pub(crate) store: &'a Arc<Store>,

@@ -36,8 +36,8 @@ use crate::shared::lock::Lock;
 
 /// How often to check whether the judging state needs saving.
 const TICK: Duration = Duration::from_secs(1);
-/// How long a save of the judging state waits for its ledger size to be published. Waiting lets the replay at startup
-/// pass through the published size and compute the public figures there.
+/// How long to delay committing a saved state until a checkpoint of its ledger size is published. This lets the replay
+/// at startup pass through the published size and compute the public figures there.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
 /// A cell proof counts as this many entries towards the next save, because an unsaved one must be verified again at
 /// startup. With the default tuning that is at most 100 proofs, or about four seconds on one core.
@@ -71,7 +71,8 @@ pub(crate) struct Saver {
 }
 
 impl Saver {
-    /// Creates a saver that continues after `mark`, which is the start of the journal if nothing was loaded.
+    /// Creates a saver that appends to the state's journal file. `mark` records how much earlier saves have written,
+    /// and is empty if no saved state was loaded.
     pub(super) const fn new(index_writer: DiskIndexWriter, mark: Mark) -> Self {
         Self { index_writer, mark }
     }
@@ -115,7 +116,7 @@ pub(crate) fn nodes(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Op
     nodes.inspect_err(|why| tracing::info!(%why, "the saved state does not tell who the nodes are")).ok()
 }
 
-/// The reason a save failed. The previous save remains valid.
+/// Why the judging state could not be saved. The previously saved state remains valid.
 #[derive(Debug, thiserror::Error)]
 enum SaveError {
     #[error("writing it: {0}")]
@@ -133,7 +134,7 @@ pub(crate) struct StateSaver {
     pub(crate) ledger: Arc<Ledger>,
     /// Write access to the judging state, for moving data to the on-disk index.
     pub(crate) state: Arc<Lock<State>>,
-    /// Locked so that only one save runs at a time.
+    /// The writer for the judging state, behind a mutex so that only one save runs at a time.
     pub(crate) saver: tokio::sync::Mutex<Saver>,
 }
 

@@ -29,17 +29,20 @@ use crate::shared::stall::Stall;
 const TICK: Duration = Duration::from_millis(250);
 /// The pause between two probes of the disk, and between two probes of the quorum.
 const PROBE_PAUSE: Duration = Duration::from_secs(1);
-/// The longest time between two finished disk probes: the pause, and three seconds for one sync.
+/// The disk counts as stalled if no test write finishes within this time. It allows for the pause between test writes
+/// plus three seconds for one sync.
 const DISK_LIMIT: Duration = Duration::from_secs(4);
-/// The longest time to apply one batch. Closing a segment of the ledger takes several syncs in a row.
+/// The node counts as stalled if applying one batch takes this long. It allows for the several consecutive syncs needed
+/// to close a ledger segment.
 const APPLY_LIMIT: Duration = Duration::from_secs(6);
 /// How long the node may go without evidence of a Raft quorum before it counts as stalled. An ordinary leader election
 /// is shorter.
 const QUORUM_LIMIT: Duration = Duration::from_secs(5);
-/// Nodes announce themselves every two seconds, so a node that can call this one has done so within this time.
+/// The period within which every peer that can reach this node should have called it. Nodes announce themselves every
+/// two seconds.
 const RECENT_CALL: Duration = Duration::from_secs(3);
-/// How long most voters must keep answering this node without calling it, beyond `RECENT_CALL`, before it counts as
-/// unreachable.
+/// This node counts as unreachable if most Raft voters answer its calls but do not call it for this long, in addition
+/// to `RECENT_CALL`.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
 
 /// Measures how long a value has stayed the same although it was expected to change.
@@ -88,8 +91,8 @@ struct Detector {
 }
 
 impl Detector {
-    /// Adds a sample and returns the detected stall, if any. Of several, it returns the one closest to the root cause,
-    /// because a hung disk soon triggers the others too.
+    /// Adds a health sample and returns the detected stall, if any. If there are several, returns the one closest to
+    /// the root cause, because a hung disk soon triggers the others too.
     fn tick(&mut self, sample: Sample) -> Option<Stall> {
         let (committed, applied) = sample.log;
         let behind = applied < committed && !sample.paused;
@@ -123,7 +126,7 @@ impl HealthMonitor {
         Self { context, members, disk_probes: AtomicU64::new(0), quorum_probes: AtomicU64::new(0) }
     }
 
-    /// Runs until the node stops.
+    /// Monitors the node's health until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let watch = async {
             tokio::select! {

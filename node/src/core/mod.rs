@@ -128,8 +128,8 @@ impl Core {
         }
     }
 
-    /// Resolves once the caller's `wait` is over and the disk hangs. A pending promise needs a write to that disk, so
-    /// the caller would otherwise get no answer at all.
+    /// Waits for `wait` to elapse, then answers "unavailable" as soon as the disk is reported as hung. A pending
+    /// promise requires a disk write, so the caller would otherwise get no answer at all.
     async fn give_up_on_hung_disk(&self, wait: Option<Duration>) -> Answer {
         let context = &self.parts.context;
         tokio::time::sleep(wait.unwrap_or(context.tuning.wait_default).min(context.tuning.wait_max)).await;
@@ -168,8 +168,7 @@ impl Core {
         self.parts.ledger.damage.is_known() || self.parts.ledger.check_disk_index().is_err()
     }
 
-    /// Returns the keys with which the nodes sign checkpoints on behalf of the log: one per node, limited to those that
-    /// a reader of a checkpoint of this size can know.
+    /// Returns each current node's log key, omitting keys that were not yet registered at this ledger size.
     pub(crate) fn log_keys(&self, size: TreeSize) -> Vec<VerifierKey> {
         self.parts.members.trust_now().log_keys_at(size)
     }
@@ -179,7 +178,7 @@ impl Core {
         self.parts.context.now_ms()
     }
 
-    /// Returns the folder for past published states, or `None` in simulations.
+    /// Returns the disk and folder in which past published states of the election are saved, or `None` in simulations.
     pub(crate) fn past(&self) -> Option<(Arc<dyn Disk>, PathBuf)> {
         let context = &self.parts.context;
         let on_disk = context.tuning.index == Index::Sled;
@@ -268,7 +267,7 @@ impl Core {
         self.parts.status()
     }
 
-    /// Why this node cannot do its work although it is running, if it cannot.
+    /// Returns the reason why this node is stalled (running but unable to do its work), or `None` if it is not.
     #[must_use]
     pub fn stall(&self) -> Option<Stall> {
         self.parts.context.stall()
@@ -498,7 +497,8 @@ impl Core {
         self.parts.checkpoints.cosigning.standing().cosigned_size
     }
 
-    /// Becomes `Some` when this node must stop: storage failed, or it diverged. The process should exit non-zero.
+    /// Subscribes to this node's fatal error, which is set if storage fails or the ledger diverges from a quorum's. The
+    /// process should then exit with a non-zero code.
     #[must_use]
     pub fn watch_fatal(&self) -> watch::Receiver<Option<String>> {
         self.parts.context.fatal.subscribe()

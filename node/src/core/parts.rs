@@ -193,8 +193,8 @@ fn new_members(ledger: Arc<Ledger>, roster: Roster, addresses: Arc<Addresses>) -
     Arc::new(Members { context, ledger, roster, addresses, peer_status: PeerStatuses::default(), peers, trusted })
 }
 
-/// Chooses this node's cluster epoch. A decision to start a new epoch that is not in the ledger yet must be signed by
-/// the organisations.
+/// Determines this node's cluster epoch. If the decision to start a new epoch is not in the ledger yet, it must carry
+/// the organisations' signatures.
 fn choose_epoch(
     opened: &OpenLedger,
     genesis: &Trust,

@@ -140,7 +140,7 @@ async fn start_consensus(
     }
 }
 
-/// Distinguishes a node that needs a new id from other reasons why consensus does not start.
+/// Converts a consensus startup error, distinguishing the case where the node needs a new id from other failures.
 async fn explain_start_error(parts: &Parts, place: LogPlace, error: &StartError) -> CoreError {
     let node = parts.context.node;
     if let StartError::Log(WalError::Gone { path }) = error {

@@ -24,13 +24,13 @@ pub struct NodeStatus {
     pub term: u64,
     /// The leader's node id, if one is known and has recently shown that it has a quorum.
     pub leader: Option<u32>,
-    /// Entries in the ledger of this node.
+    /// The number of entries in this node's ledger.
     pub applied_size: u64,
     /// Size of the latest published checkpoint; 0 for none.
     pub published_size: u64,
     /// Size of the latest pending checkpoint; 0 for none.
     pub cut_size: u64,
-    /// Raft log entries known to be committed and not applied here.
+    /// The number of Raft log entries that this node knows to be committed but has not applied yet.
     pub apply_lag: u64,
     /// The index up to which the Raft log has been purged, or 0 if it was never compacted.
     pub log_purged: u64,
@@ -38,15 +38,16 @@ pub struct NodeStatus {
     pub snapshot_index: u64,
     /// The number of entries that had to be replayed at startup.
     pub replayed_entries: u64,
-    /// Records in the outbox.
+    /// The number of records in the outbox.
     pub outbox_records: u64,
     /// The total size of the records in the outbox, in bytes.
     pub outbox_bytes: u64,
-    /// Age of the oldest record in the outbox, ms.
+    /// The age of the oldest record in the outbox, in ms.
     pub outbox_oldest_ms: u64,
-    /// How long this node's oldest record has waited under the current leader, in ms, or 0 if the wait is still normal.
+    /// How long the oldest record in the outbox has waited for the current leader to sequence it, in ms, or 0 if the
+    /// wait is still normal.
     pub starved_ms: u64,
-    /// The leader that this node is blocking because it keeps this node's oldest record out of the ledger.
+    /// The id of the leader that this node is blocking for keeping its oldest record out of the ledger, if any.
     pub shunned: Option<u32>,
     /// This node's clock minus the timestamp of the last batch that arrived promptly, in ms.
     pub clock_skew_ms: i64,
@@ -61,13 +62,13 @@ pub struct NodeStatus {
     pub missing_cosigners: Vec<MissingCosigner>,
     /// Whether this node is still catching up.
     pub catching_up: bool,
-    /// Whether a quorum has computed different roots from this node.
+    /// Whether this node's Merkle roots differ from those that a quorum has signed.
     pub diverged: bool,
     /// Whether a disk is nearly full. Submissions are then refused, but reads continue.
     pub disk_low: bool,
     /// Whether a disk is so full that this node also refuses entries from the leader.
     pub disk_full: bool,
-    /// Bytes free for the ledger and the outbox, as last measured.
+    /// The free disk space for the ledger and the outbox at the last measurement, in bytes.
     pub disk_free_bytes: u64,
     /// Whether a planned shutdown is in progress.
     pub leaving: bool,
@@ -76,7 +77,7 @@ pub struct NodeStatus {
     /// Nodes that the organisations have removed but that are still Raft voters. Their operators should keep them
     /// running until they disappear from this list.
     pub removed_voters: Vec<u32>,
-    /// The condition that a new node is waiting for before it participates, or `None` once it does.
+    /// The reason why a new node is not taking part in consensus yet, or `None` once it is.
     pub unborn: Option<String>,
     /// The software version of this node.
     pub software: String,

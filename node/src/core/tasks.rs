@@ -110,7 +110,7 @@ impl Tasks<'_> {
         });
     }
 
-    /// Starts a non-essential task by calling `start` with `part`, and restarts it after a failure.
+    /// Starts a non-essential task by calling `start` with the component `part`, and restarts it if it fails.
     fn side<P: Send + Sync + 'static, E: TaskResult, F: Future<Output = E> + Send + 'static>(
         &mut self,
         name: &'static str,

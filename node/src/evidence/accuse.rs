@@ -34,8 +34,8 @@ pub(crate) struct Suspects {
 #[derive(Debug, Clone)]
 struct Suspect {
     note: UnverifiedCheckpoint,
-    /// Set once the final evidence, which uses a published checkpoint, has been produced. Holds the file's path if the
-    /// write succeeded.
+    /// Set once this conflicting checkpoint has been paired with a published one as final evidence. Holds the evidence
+    /// file's path if the write succeeded.
     written: Option<Option<PathBuf>>,
 }
 

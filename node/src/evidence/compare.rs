@@ -19,7 +19,7 @@ use crate::proto::{BatchDigest, CompareBatchesReply, CompareBatchesRequest};
 /// Together they cover the last few seconds to minutes.
 const KEPT_MAX: usize = 512;
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// The maximum number of batch digests compared per request.
+/// The maximum number of batch digests that are compared in one request from a peer.
 const COMPARED_MAX: usize = 1_024;
 
 /// Identifies a batch by its cluster epoch, Raft term, number and proposer.

@@ -146,8 +146,8 @@ pub(crate) struct EvidenceCollector {
 }
 
 impl EvidenceCollector {
-    /// Saves an accusation as evidence if it verifies. Otherwise saves the bytes in `raw`, which prove nothing against
-    /// any key. Blocks.
+    /// Saves an accusation as evidence if it verifies. Otherwise saves only the suspicious bytes in `raw`, without
+    /// accusing any key. Blocks.
     pub(crate) fn keep_evidence(&self, claim: Claim, raw: &[u8]) -> Option<PathBuf> {
         let what = claim.slug();
         let now_ms = self.context.now_ms();
@@ -180,7 +180,8 @@ impl EvidenceCollector {
         some.map(Receipt::to_bytes).collect()
     }
 
-    /// Saves a holder's signed submission if it was rejected for a false complaint or a wrong sum. Blocks.
+    /// Saves a holder's signed submission as evidence if it was rejected for a false share complaint or a wrong sum.
+    /// Blocks.
     ///
     /// The ledger has at most a stub of it, because it contains shares. The file is confidential for the same reason.
     pub(crate) fn accuse_holder(&self, author: Option<KeyId>, refusal: Refusal, submission: &[u8]) {
@@ -191,7 +192,8 @@ impl EvidenceCollector {
         self.files.write(what, &name, &[key.to_string()], self.context.now_ms(), submission);
     }
 
-    /// Saves evidence against the proposer of a committed batch that contains an unauthentic item. Blocks.
+    /// Saves evidence against the proposer of a committed batch that contains a record that fails authentication.
+    /// Blocks.
     pub(crate) fn accuse_proposer(
         &self,
         state: &tamga_ledger::state::State,

@@ -50,20 +50,20 @@ use crate::shared::proofs::is_cell_proof;
 use crate::shared::verify::{Verifier, digest};
 use crate::shared::waiters::{VerdictWaiter, Waiters};
 
-/// Submissions up to this size are checked inline. They have only a few signatures, which take a fraction of a
-/// millisecond.
+/// Submissions up to this size are checked inline instead of on a blocking thread. They have only a few signatures,
+/// which take a fraction of a millisecond to verify.
 const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
 /// How often a submission that waits for earlier records polls the outbox.
 pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 
-/// The result of the admission checks.
+/// The result of the checks that decide whether this node takes a submission.
 enum AdmissionResult {
     Authentic,
-    /// A constituency's total of remote ballots that this node's state accepts. It must stay secret if a protocol is
-    /// corrected first.
+    /// The record reveals a constituency's total of remote ballots and is currently valid. It must stay secret if a
+    /// protocol correction is sequenced before it.
     Total,
-    /// A cell proof that this node's state accepts if it is valid, which has not been verified yet.
+    /// A cell proof record that passes all rules except the cryptographic verification, which is still to be done.
     Proof(Box<Authentic>),
     /// The rules reject the record, and it must stay out of the ledger because it is a cell proof or would reveal
     /// secret counts.
@@ -95,7 +95,7 @@ const fn is_nationwide_total(authentic: &Authentic) -> bool {
     matches!((authentic.content(), authentic.record().scope), (Content::TotalOpening(_), Scope::Constituency(_)))
 }
 
-/// Answers external submissions and inquiries.
+/// Handles the submissions and inquiries that clients send to this node.
 #[derive(Debug)]
 pub(crate) struct Intake {
     pub(crate) context: Arc<Context>,
@@ -111,12 +111,12 @@ pub(crate) struct Intake {
     pub(crate) refusals: RefusalCounts,
     pub(crate) evidence: Arc<EvidenceCollector>,
     pub(crate) proofs: Arc<ProofQueue>,
-    /// Limits the number of submissions being admitted at once.
+    /// Limits the number of submissions that are processed concurrently.
     pub(crate) admissions: Arc<Semaphore>,
 }
 
 impl Intake {
-    /// Admits a submission and returns the answer.
+    /// Processes a submission and returns the answer: a promise, a refusal or "unavailable".
     pub(crate) async fn submit(self: &Arc<Self>, bytes: Bytes, wait: Option<Duration>) -> Answer {
         let started = Instant::now();
         let deadline = started + wait.unwrap_or(self.context.tuning.wait_default).min(self.context.tuning.wait_max);
@@ -302,8 +302,8 @@ impl Intake {
         self.refuse(&bytes, author, refusal.slug(), text).await
     }
 
-    /// Verifies a cell proof. If it may go into the outbox, returns the permit that limits concurrent proofs. Otherwise
-    /// returns the answer for the submitter.
+    /// Verifies a cell proof. If it may enter the outbox, returns its permit from the semaphore that limits concurrent
+    /// proofs. Otherwise returns the answer for the submitter.
     async fn admit_proof(
         &self,
         bytes: &Bytes,
@@ -328,8 +328,8 @@ impl Intake {
         }
     }
 
-    /// Checks the signatures and whether the record may be recorded. If a key is unknown, retries after applying
-    /// everything committed, because another node may have just confirmed its registration.
+    /// Checks a submission's signatures and whether it may enter the ledger. If a key is unknown, retries after
+    /// applying all committed records, because another node may have just confirmed the key's registration.
     async fn check_admission(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         let first = self.check_now(bytes).await;
         if !matches!(first, AdmissionResult::Refused { code: "unknown-key", .. }) {
@@ -444,9 +444,9 @@ impl Intake {
         }
     }
 
-    /// Refuses invalid trust policies, and records signed with a revoked key, whose signer may not be its holder. Any
-    /// other record that the rules reject is recorded with its reason, unless [`check_counts`](Self::check_counts)
-    /// objects.
+    /// Refuses invalid trust policies, and records signed with a revoked key, which may have been stolen. Any other
+    /// record that the rules reject enters the ledger with the reason, unless [`check_counts`](Self::check_counts)
+    /// refuses it.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();

@@ -12,11 +12,11 @@ use tokio::time::sleep;
 
 use super::own_records::OwnRecords;
 
-/// How often to check whether voting is over.
+/// How often to check whether voting has ended, so that the admission table can be written.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// How many polls a follower waits for the leader to write the admission table, and how many any node waits before
-/// writing it again.
+/// The number of polling intervals that a follower waits for the leader to write the admission table. Any node also
+/// waits this long before it retries.
 const RETRY_AFTER_POLLS: u32 = 40;
 
 impl OwnRecords {

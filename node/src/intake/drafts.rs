@@ -39,7 +39,7 @@ pub struct DraftReview {
     pub admitted_root: Option<Digest>,
 }
 
-/// The reason a query about a draft was not answered.
+/// Why a request to review a draft record failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum DraftFailed {
@@ -74,14 +74,14 @@ pub(crate) struct Drafts {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) time: Arc<TimeKeeper>,
-    /// Limits how many submissions and queries are in admission at once.
+    /// Limits the number of submissions and draft reviews that are processed concurrently.
     pub(crate) admissions: Arc<Semaphore>,
     /// Sequence numbers allocated to drafts.
     pub(crate) numbers: Numbers,
 }
 
 impl Drafts {
-    /// Answers a query about a draft.
+    /// Reviews a draft record: assigns its sequence number and previews its verdict.
     ///
     /// `numbers` is how many consecutive sequence numbers to allocate, or 0 if the record already has one.
     /// `reservation` is the optional signature on the query. If the body is invalid, the answer comes with the field at

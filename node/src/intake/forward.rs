@@ -22,11 +22,12 @@ use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
 
-/// A forwarding call with this many records indicates high load to the adaptive batching delay ([`AdaptiveLinger`]).
+/// The number of records in one forwarding call at which the adaptive batching delay ([`AdaptiveLinger`]) considers the
+/// load high.
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);
-/// The delay after the leader has failed to accept records.
+/// How long to wait before forwarding again after the leader has failed to accept records.
 const BACKOFF: Duration = Duration::from_millis(100);
 
 /// The leader to which records are currently forwarded.

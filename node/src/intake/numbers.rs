@@ -30,7 +30,7 @@ pub(crate) const NUMBERS_AHEAD: u64 = 192;
 /// Like `NUMBERS_AHEAD`, for unsigned requests. It is smaller, so that anonymous callers cannot use up all the sequence
 /// numbers.
 const NUMBERS_AHEAD_UNSIGNED: u64 = 128;
-/// How many attempts to make when other nodes claim the same sequence numbers.
+/// The maximum number of attempts to allocate sequence numbers when other nodes claim the same ones.
 const ROUNDS: u32 = 10;
 /// Maximum random backoff between attempts, so that two nodes do not keep colliding.
 const PAUSE_MS_MAX: u8 = 20;
@@ -46,7 +46,8 @@ impl Numbers {
         self.0.lock().get(author).copied().unwrap_or(0)
     }
 
-    /// Claims `first..=last`. Returns false if `first` or any higher number is already allocated.
+    /// Claims an author's sequence numbers `first..=last`. Returns false if `first` or any higher number is already
+    /// allocated.
     fn claim(&self, author: KeyId, first: u64, last: u64) -> bool {
         let mut given = self.0.lock();
         let highest = given.entry(author).or_default();
@@ -57,7 +58,8 @@ impl Numbers {
         free
     }
 
-    /// Adopts a peer's highest allocated number, reported in reply to our claim of numbers up to `asked`.
+    /// Adopts the highest sequence number that a peer has allocated to an author. The peer reported it in reply to this
+    /// node's claim of numbers up to `asked`.
     ///
     /// Values further ahead than an honest node could be are ignored. Otherwise a lying peer could report a number that
     /// the ledger never reaches. This author's drafts would then get no unique numbers from this node, or from the

@@ -41,8 +41,8 @@ pub(crate) struct OwnRecords {
 }
 
 impl OwnRecords {
-    /// Signs an election-scoped record and submits it through normal admission to this node's outbox. Returns `None` if
-    /// it cannot be signed now.
+    /// Signs a record about the election as a whole, with this node as its author, and submits it to this node's outbox
+    /// through the usual checks. Returns `None` if it cannot currently be signed.
     pub(crate) async fn write_own<B: Body>(self: &Arc<Self>, body: &B) -> Option<Answer> {
         let signer = self.members.promise_key();
         let author = signer.public_key().id();

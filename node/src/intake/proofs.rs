@@ -28,8 +28,8 @@ use crate::shared::verify::digest;
 /// The maximum number of cell proofs that are queued or being verified. With their parsed copies they take at most 16
 /// MiB.
 const QUEUED_MAX: usize = 24;
-/// The spacing between the retry times given to stations while the queue is full. It is about the time to verify one
-/// cell proof.
+/// While the cell proof queue is full, stations are given retry times this far apart. It is roughly the time needed to
+/// verify one proof.
 const RETURN_INTERVAL: Duration = Duration::from_millis(50);
 const RETURN_AFTER_MIN: Duration = Duration::from_millis(500);
 const RETURN_AFTER_MAX: Duration = Duration::from_secs(20);
@@ -47,8 +47,8 @@ pub(crate) struct ProofQueue {
 #[derive(Debug, Default)]
 struct UnitQueue {
     queued: BTreeSet<Scope>,
-    /// Each unit's last back-off period and when it ends. Only a unit's own signers can add it here, which bounds the
-    /// size.
+    /// Each unit's last back-off period and its end time. Only a unit's own signers can cause an entry, which bounds
+    /// the map's size.
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
     /// The retry time given to the most recently deferred station.
     last_return: Option<Instant>,
@@ -134,7 +134,7 @@ fn defer(outcome: &'static str, text: &str, after: Duration) -> Answer {
     Answer::Unavailable { code: "busy", text: text.to_owned(), retry_after_ms }
 }
 
-/// The result of queueing a proof.
+/// The result of queueing a cell proof for verification.
 #[derive(Debug)]
 pub(super) enum ProofOutcome {
     /// The cell proof is valid. Pass the permit to [`Intake::hold_until_applied`] once the record is in the outbox.

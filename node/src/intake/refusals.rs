@@ -15,7 +15,8 @@ use tokio::time::sleep;
 use super::own_records::OwnRecords;
 use crate::shared::answer::Answer;
 
-/// Maximum number of (author, code) pairs counted separately. Further pairs are counted without an author.
+/// The maximum number of (author, refusal code) pairs that get their own counter. Further refusals are counted without
+/// an author.
 const REFUSALS_MAX: usize = 10_000;
 
 type Counts = BTreeMap<(Option<KeyId>, String), u64>;
@@ -29,7 +30,7 @@ struct RefusalTally {
     since_start: Counts,
     /// The refusal counts that have not been reported in a summary record yet.
     due: Counts,
-    /// The start of the period that `due` covers.
+    /// The start of the period that the unreported counts in `due` cover, in Unix milliseconds.
     from_ms: u64,
 }
 
@@ -57,7 +58,7 @@ impl RefusalCounts {
         self.0.lock().since_start.clone()
     }
 
-    /// Removes the pending counts and returns them as a summary.
+    /// Removes the unreported refusal counts and returns them as a summary.
     fn take(&self, node: u32, now_ms: u64) -> Option<RefusalSummary> {
         let mut inner = self.0.lock();
         // If the clock was set back, restart the period now and leave the counts for the next summary.
@@ -80,7 +81,8 @@ impl RefusalCounts {
     }
 }
 
-/// Builds a summary's rows. The most frequent pairs get their own rows; the rest are merged without an author.
+/// Builds the rows of a refusal summary. The most frequent (author, code) pairs get their own rows; the rest are merged
+/// into rows without an author.
 fn rows(counts: Counts) -> Vec<RefusalCount> {
     let mut by_count: Vec<_> = counts.into_iter().collect();
     by_count.sort_by(|(a, more), (b, less)| less.cmp(more).then_with(|| a.cmp(b)));
@@ -108,7 +110,8 @@ impl OwnRecords {
         }
     }
 
-    /// Submits the pending counts to this node's outbox. They are only discarded once the summary is durable.
+    /// Submits a summary of the unreported refusals to this node's outbox. The counts are only discarded once the
+    /// summary is durable.
     pub(crate) async fn summarise_now(self: &Arc<Self>) {
         let Some(summary) = self.intake.refusals.take(self.context.node, self.context.now_ms()) else { return };
         match self.write_own(&summary).await {

@@ -17,8 +17,8 @@ use crate::shared::ledger::Ledger;
 use crate::shared::proofs::is_cell_proof;
 use crate::shared::verify::{CheckedItem, Verifier, digest};
 
-/// The number of attempts for a forwarded record with an unknown key. This leader may be slightly behind the node that
-/// admitted it.
+/// How many times the leader checks a forwarded record whose signing key it does not know. The leader may be slightly
+/// behind the node that forwarded the record.
 const KEY_RETRIES: u32 = 5;
 const KEY_RETRY: Duration = Duration::from_millis(50);
 
@@ -29,7 +29,7 @@ pub(crate) struct ForwardedRecords {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) verifier: Arc<Verifier>,
     pub(crate) queue: Arc<Queue>,
-    /// Handles records that are meant for another leader.
+    /// Passes on records that are addressed to a leader other than this node.
     pub(crate) relay: Arc<Relay>,
     pub(crate) proofs: ForwardedProofs,
 }
@@ -67,7 +67,8 @@ impl ForwardedRecords {
         }
     }
 
-    /// Queues an authentic record. Returns the item for a retry if it needs a key that may be registered shortly.
+    /// Queues a forwarded record if it is authentic. Returns it for a retry if its signing key is unknown but may be
+    /// registered shortly.
     fn queue_forwarded(
         self: &Arc<Self>,
         from: u32,

@@ -21,7 +21,8 @@ const PER_PEER_MAX: usize = 2 * SLOTS;
 pub(crate) struct ForwardedProofs(Mutex<BTreeMap<u32, BTreeSet<RecordId>>>);
 
 impl ForwardedProofs {
-    /// Returns false if the proof is already waiting or the peer has reached its limit.
+    /// Registers a peer's cell proof as awaiting verification. Returns false if it is already waiting or the peer has
+    /// reached its limit.
     fn insert(&self, peer: u32, id: RecordId) -> bool {
         let mut by_peer = self.0.lock();
         let waiting = by_peer.entry(peer).or_default();
@@ -34,7 +35,8 @@ impl ForwardedProofs {
 }
 
 impl ForwardedRecords {
-    /// Verifies a proof in the background and then queues it. Other records of the same call do not wait.
+    /// Verifies a forwarded cell proof in the background and then queues it, without delaying the other records that
+    /// were forwarded with it.
     ///
     /// An invalid proof is queued too, because a peer may have promised it. The ledger then records its rejection.
     pub(super) fn queue_proof(self: &Arc<Self>, from: u32, bytes: Bytes, proof: Authentic) {

@@ -11,7 +11,8 @@ use tokio::sync::Notify;
 /// The minimum size charged for a record, so that many tiny records cannot bypass the memory limit.
 const RECORD_BYTES_MIN: usize = 128;
 
-/// The leader's queue. It ignores duplicates of a record from [`push`](Self::push) until [`done`](Self::done).
+/// The leader's queue of records waiting to be batched. It ignores duplicates of a record between [`push`](Self::push)
+/// and [`done`](Self::done).
 #[derive(Debug)]
 pub(crate) struct Queue {
     inner: Arc<Mutex<QueueState>>,
@@ -29,7 +30,7 @@ struct QueueState {
     reserved: usize,
 }
 
-/// A record on its way into a batch.
+/// The id and bytes of a record that is waiting to be put into a batch.
 pub(crate) type QueuedRecord = (RecordId, Bytes);
 
 /// Queue capacity reserved for records that are being checked. It is released on drop.
@@ -58,8 +59,8 @@ impl Queue {
         lock(&self.inner)
     }
 
-    /// Reserves capacity for records that must be checked before they are pushed, because they already use memory.
-    /// Returns `None` if there is not enough.
+    /// Reserves queue capacity for records that are still being checked, since they already use memory. Returns `None`
+    /// if there is not enough capacity.
     pub(crate) fn reserve<'a>(&self, records: impl Iterator<Item = &'a Bytes>) -> Option<QueueReservation> {
         let bytes = records.map(|record| record.len().max(RECORD_BYTES_MIN)).sum();
         let mut inner = self.lock();
@@ -126,7 +127,7 @@ impl Queue {
         }
     }
 
-    /// Releases records that were taken and are now in the ledger, or never will be.
+    /// Stops tracking records that were taken for a batch and are now in the ledger, or never will be.
     pub(crate) fn done(&self, records: &[QueuedRecord]) {
         let mut inner = self.lock();
         for (id, bytes) in records {

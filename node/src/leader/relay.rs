@@ -34,7 +34,8 @@ use crate::shared::verify::Verifier;
 /// How often this node checks whether the leader answers.
 const TICK: Duration = Duration::from_millis(250);
 
-/// Carries records to the leader by way of other nodes, and replaces a leader that most voters cannot call.
+/// Relays records to the leader through other nodes, and forces the replacement of a leader that most Raft voters
+/// cannot reach.
 #[derive(Debug)]
 pub(crate) struct Relay {
     pub(crate) context: Arc<Context>,
@@ -95,7 +96,7 @@ impl Relay {
         false
     }
 
-    /// Answers another node that cannot call the leader, and passes its records on if this node can.
+    /// Handles a relay request from a node that cannot reach the leader, and forwards its records if this node can.
     pub(crate) fn serve(self: &Arc<Self>, request: &RelayRequest) -> RelayReply {
         let RelayRequest { leader, submissions } = request;
         RelayReply { taken: self.pass_on(*leader, submissions), unreachable: self.is_unreachable(*leader) }
@@ -124,12 +125,13 @@ impl Relay {
         true
     }
 
-    /// Whether `node` has been silent for long enough to try another route first.
+    /// Returns whether `node` has been unresponsive for so long that relaying through other nodes should be tried
+    /// first.
     fn is_doubtful(&self, node: u32) -> bool {
         self.members.peers.unanswered_for(node) >= self.context.tuning.peer_timeout / 2
     }
 
-    /// Whether `node` has been silent for longer than one call may take.
+    /// Returns whether `node` has been unresponsive for longer than the timeout of one call.
     fn is_unreachable(&self, node: u32) -> bool {
         self.members.peers.unanswered_for(node) >= self.context.tuning.peer_timeout * 5 / 4
     }

@@ -33,11 +33,11 @@ const REPEAT_PENDING_AFTER: Duration = Duration::from_secs(15);
 const WARN_EVERY: Duration = Duration::from_secs(10);
 /// Batches larger than this are signed on a blocking thread.
 const SIGN_INLINE_BYTES: usize = 64 << 10;
-/// A batch with this many records indicates high load to the adaptive batching delay ([`AdaptiveLinger`]). Other nodes
-/// verify its signatures in bulk.
+/// The number of records in one batch at which the adaptive batching delay ([`AdaptiveLinger`]) considers the load
+/// high. Other nodes verify the signatures of such a batch in bulk.
 const LARGE_BATCH: usize = 96;
 
-/// One term of leadership.
+/// The sequencer's state for one Raft term in which this node is the leader.
 struct LeaderTerm {
     term: u64,
     /// Number of the next batch in this term.
@@ -130,7 +130,7 @@ impl Sequencer {
         tracing::info!(term = term.term, batches = term.number - 1, "this node leads no more");
     }
 
-    /// Proposes one batch, or waits until there is a reason to.
+    /// Proposes one batch, or waits if there is nothing to propose.
     async fn next_batch(self: &Arc<Self>, consensus: &Consensus, term: &mut LeaderTerm) {
         if self.time.batch_time_ms().is_none() {
             // This node's clock is wrong, so leadership is being transferred. Records wait in the queue and in their

@@ -16,9 +16,9 @@ use tokio::time::Instant;
 use super::queue::{Queue, QueuedRecord};
 use crate::shared::ledger::Ledger;
 
-/// If an outdated total of remote ballots is still being resent this long after the leader first dropped it, a node
-/// with older software has promised it. The leader then sequences it, because dropping it for good would make that node
-/// break its promise and would depose this leader.
+/// How long the leader keeps dropping a record with an outdated total of remote ballots. If the record is still being
+/// resent after this time, a node with older software has promised it. The leader then sequences it, because dropping
+/// it permanently would make that node break its promise and would depose this leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
 /// The maximum number of dropped records with outdated remote-ballot totals that a leader remembers.
 const DROPPED_MAX: usize = 4_096;

@@ -13,7 +13,7 @@ use crate::core::CoreError;
 use crate::publish::check_last_signed;
 use crate::roster::incarnation::{Incarnations, rollback};
 
-/// The state of a data folder in which the files that no peer could replace are readable.
+/// The result of successfully checking the files in a data folder that no peer could replace.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnFiles {
     /// Whether the other nodes have confirmed this data folder's identity, in which case it must have a Raft log.

@@ -26,7 +26,7 @@ pub(super) struct SignedTime {
 }
 
 impl SignedTime {
-    /// Takes note of a checkpoint that this node has cosigned at `now_ms`.
+    /// Records that this node cosigned a checkpoint at `now_ms`.
     pub(super) fn observe(&mut self, size: u64, last_entry_ms: u64, now_ms: u64) {
         self.size = size;
         self.confirmed.observe(last_entry_ms, now_ms);
@@ -34,7 +34,8 @@ impl SignedTime {
 }
 
 impl CheckpointSigner {
-    /// Returns the first backdated entry that a checkpoint of this size covers and no signed or published one does.
+    /// Returns the first backdated entry in a checkpoint of this size, ignoring entries that an already signed or
+    /// published checkpoint covers.
     pub(super) async fn find_backdated(
         self: &Arc<Self>,
         inner: &SigningState,

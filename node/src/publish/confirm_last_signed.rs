@@ -38,7 +38,8 @@ const NOTE_BYTES_MAX: usize = 32 * 1024;
 const ARCHIVE_READS_MAX: usize = 2_048;
 
 impl Checkpoints {
-    /// Asks every other node what this node's keys last signed, retrying until each has answered once.
+    /// Asks every other node for the last checkpoint that each of this node's keys signed, retrying until all have
+    /// answered.
     pub(crate) async fn confirm_last_signed(self: Arc<Self>) {
         if self.cosigning.keys.is_empty() {
             return;

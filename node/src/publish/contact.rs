@@ -19,7 +19,7 @@ use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::disk_space::DiskSpaceMonitor;
 
-/// Tracks whether entries have been arriving promptly.
+/// Tracks how long this node has been in uninterrupted contact with the cluster.
 #[derive(Debug)]
 pub(crate) struct ContactTracker {
     contact: Mutex<Contact>,
@@ -39,7 +39,8 @@ impl ContactTracker {
         Self { contact: Mutex::new(Contact { since: now, checked: now }) }
     }
 
-    /// Records whether entries can arrive now. `limit` is the age at which an entry counts as late.
+    /// Records whether this node is currently in contact with the cluster. `limit` is the age at which an entry counts
+    /// as late.
     fn record_check(&self, in_touch: bool, limit: Duration) {
         let mut contact = self.contact.lock();
         let now = Instant::now();
@@ -49,8 +50,8 @@ impl ContactTracker {
         contact.checked = now;
     }
 
-    /// Returns whether contact has been uninterrupted for at least `limit`, so that an entry of that age cannot just
-    /// have been delayed.
+    /// Returns whether contact with the cluster has been uninterrupted for at least `limit`. If so, an outage cannot
+    /// explain why an entry's timestamp is that old.
     pub(crate) fn is_steady(&self, limit: Duration) -> bool {
         let contact = *self.contact.lock();
         let now = Instant::now();
@@ -65,7 +66,7 @@ pub(crate) fn record_skew(skew_ms: i64) {
     metrics::gauge!("tamga_clock_skew_seconds").set(skew_ms as f64 / 1_000.0);
 }
 
-/// Monitors contact with peers, to tell late entries from a wrong clock.
+/// Monitors contact with peers, to distinguish entries that arrive late from entries timestamped by a wrong clock.
 #[derive(Debug)]
 pub(crate) struct PeerContact {
     pub(crate) context: Arc<Context>,

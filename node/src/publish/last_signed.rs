@@ -51,14 +51,14 @@ pub(crate) struct LastSignedState {
     counter: u64,
     signed: Option<CheckpointSummary>,
     floor: u64,
-    /// A checkpoint signed before this process started, or shown by a peer, that has not been compared with this node's
-    /// ledger yet.
+    /// A checkpoint that this key signed before the process started, or according to a peer, and that has not been
+    /// compared with this node's ledger yet.
     unchecked: Option<CheckpointSummary>,
     /// Why this key has stopped signing, if it has.
     silent: Option<String>,
 }
 
-/// How a checkpoint that the key has signed relates to its last-signed state.
+/// The result of comparing a key's last-signed state with a peer's checkpoint that carries the key's signature.
 #[derive(Debug)]
 pub(crate) enum PeerNoteCheck {
     /// The checkpoint is the one recorded as last signed, or a smaller one.
@@ -176,12 +176,12 @@ impl LastSignedState {
         }
     }
 
-    /// Returns the earlier signed checkpoint that still has to be compared with this node's ledger.
+    /// Returns a checkpoint that this key signed earlier and that has not been compared with this node's ledger yet.
     pub(crate) const fn unchecked(&self) -> Option<CheckpointSummary> {
         self.unchecked
     }
 
-    /// Records that the ledger matches the earlier signed checkpoint.
+    /// Records that the ledger matches the checkpoint that `unchecked` returned.
     pub(crate) fn mark_checked(&mut self) {
         self.unchecked = None;
     }
@@ -327,7 +327,7 @@ fn owner(disk: &dyn Disk, path: &Path) -> io::Result<Option<KeyId>> {
     Ok(slots.into_iter().filter_map(|slot| slot.ok().flatten()).map(|slot| slot.key).next())
 }
 
-/// Returns the contents of a new file, which records that nothing has been signed.
+/// Returns the contents of a new last-signed state file, which records that the key has signed nothing.
 fn first_bytes(key: KeyId) -> Vec<u8> {
     let nothing = StateSlot { counter: 0, key, signed: CheckpointSummary { size: 0, text: [0; 32] } };
     let mut bytes = vec![0; 2 * SLOT_BYTES as usize];

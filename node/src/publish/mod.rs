@@ -73,7 +73,7 @@ pub(crate) struct PendingCheckpoint {
     pub(crate) view: Option<Arc<View>>,
     /// This node's clock minus the timestamp of the batch that produced the checkpoint.
     pub(crate) skew_ms: i64,
-    /// Whether `skew_ms` reflects the leader's clock ([`contact`]).
+    /// Whether `skew_ms` is a real clock difference with the leader, rather than a delivery delay ([`contact`]).
     pub(crate) comparable: bool,
 }
 
@@ -82,7 +82,7 @@ pub(crate) struct PendingCheckpoint {
 pub(crate) struct CosignerState {
     /// This node's cosigner keys, with their public keys. The policies in force determine which of them sign.
     keys: Vec<(NodeSigner, PublicKey)>,
-    /// The keys with which this node signs published checkpoints on behalf of the log.
+    /// This node's log keys, with which it signs published checkpoints in the ledger's own name.
     logs: Vec<NodeSigner>,
     /// Serialises signing and publishing, whose file writes must happen in order.
     inner: Mutex<SigningState>,
@@ -109,7 +109,7 @@ pub(crate) struct CosigningStatus {
     pub(crate) cosigned_size: u64,
     pub(crate) withheld: Option<String>,
     pub(crate) diverged: bool,
-    /// A peer has proven that the data folder is an older copy.
+    /// Whether a peer has proven that this node's data folder is an outdated copy, such as a restored backup.
     pub(crate) rolled_back: bool,
     /// Whether enough organisations have reported what this node's keys last signed. Nothing is signed until then.
     pub(crate) confirmed: bool,
@@ -166,8 +166,8 @@ impl CosignerState {
         self.keys.iter().any(|(_, key)| policy.witnesses().iter().any(|one| *one.key.key_bytes() == key.0))
     }
 
-    /// Returns this node's keys for signing on behalf of the log that `policy` names. There may be none, if the node
-    /// lacks its registered key.
+    /// Returns those of this node's log keys that `policy` lists. There may be none, if the node lacks its registered
+    /// key.
     fn logs_under<'a>(&'a self, policy: &'a Policy) -> impl Iterator<Item = &'a NodeSigner> {
         self.logs.iter().filter(|key| policy.logs().iter().any(|log| *log.key.key_bytes() == key.public_key().0))
     }
@@ -235,7 +235,7 @@ impl Checkpoints {
         Checkpoint { origin: self.context.trust.origin().clone(), size: head.size, roots: head.roots }
     }
 
-    /// Registers a pending checkpoint.
+    /// Adds a pending checkpoint to those that are collecting signatures.
     pub(super) async fn register(self: &Arc<Self>, pending: PendingCheckpoint) {
         let withheld = self.withheld(&pending);
         self.cosigning.standing.write().withheld.clone_from(&withheld);
@@ -285,8 +285,8 @@ impl Checkpoints {
         Some(format!("clock skew of {skew} ms against sequenced time"))
     }
 
-    /// Registers the end of the ledger after a restart, because it may be a pending checkpoint that was never
-    /// published. It is only signed once a peer shows its own signature for it.
+    /// After a restart, treats the end of the ledger as a pending checkpoint, because it may be one that was never
+    /// published. This node only signs it after seeing a peer's signature on it.
     pub(super) async fn register_tail(self: &Arc<Self>) {
         let this = Arc::clone(self);
         let (head, time_ms, view) = self

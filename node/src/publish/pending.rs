@@ -10,7 +10,7 @@ use crate::view::View;
 
 /// The maximum number of pending checkpoints kept. Older ones are abandoned.
 const PENDING_MAX: usize = 64;
-/// The maximum number of ledger sizes ahead of this node for which peers' signed checkpoints are kept.
+/// The maximum number of checkpoint sizes that this node has not reached yet but keeps peers' signed checkpoints for.
 /// `EARLY_NOTES_MAX` limits how many are kept per size.
 const EARLY_SIZES_MAX: usize = 16;
 const EARLY_NOTES_MAX: usize = 16;

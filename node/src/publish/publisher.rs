@@ -92,8 +92,8 @@ impl Publisher {
         }
     }
 
-    /// Returns whether the newest pending checkpoint is blocked by a policy change that other nodes have already
-    /// passed. It satisfies the current policy, but this node has no checkpoint that links that policy to the previous
+    /// Returns whether the newest pending checkpoint cannot be published because this node missed a policy change. The
+    /// checkpoint satisfies the current policy, but this node has no checkpoint that links that policy to the previous
     /// one.
     pub(super) async fn lacks_transition_checkpoint(&self) -> bool {
         let inner = self.cosigning.inner.lock().await;
@@ -156,7 +156,7 @@ impl Publisher {
         inner.pending_checkpoints.mark_published(size, &note);
     }
 
-    /// Signs the checkpoint on behalf of the log, and verifies the result as a reader would.
+    /// Signs the checkpoint with this node's log key, and verifies the result as a reader would.
     async fn add_log_signature(&self, mut note: UnverifiedCheckpoint) -> Option<VerifiedCheckpoint> {
         let trust = self.members.trust_now();
         let size = note.claimed().size;
@@ -237,8 +237,8 @@ fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
 const ASKED_MAX: u8 = 8;
 
 impl Publisher {
-    /// Archives the signatures that have arrived since publication. Returns the nodes to ask for missing ones, and the
-    /// checkpoint's size.
+    /// Archives the signatures that have arrived since the newest checkpoint was published. Returns the nodes to ask
+    /// for missing signatures, and the checkpoint's size.
     pub(super) async fn complete(self: &Arc<Self>) -> Option<(Vec<u32>, u64)> {
         let mut inner = self.cosigning.inner.lock().await;
         for size in inner.pending_checkpoints.grown() {
@@ -251,8 +251,8 @@ impl Publisher {
         (!missing.is_empty()).then_some((missing, size.get()))
     }
 
-    /// Returns the peers that have not signed the checkpoint on behalf of the log, although their key for that was
-    /// registered before this size.
+    /// Returns the peers that have not signed the checkpoint with their log key, although that key was registered
+    /// before this ledger size.
     fn silent_logs(&self, note: &SignedNote, size: TreeSize) -> Vec<u32> {
         let trust = self.members.trust_now();
         let lacks = |key: &PublicKey| {

@@ -80,7 +80,8 @@ impl CheckpointSigner {
         true
     }
 
-    /// Whether this node's clock is right and the checkpoint covers no backdated entry. If not, the status says why.
+    /// Returns whether this node's clock is correct and the checkpoint covers no backdated entry. If not, records the
+    /// reason in the node's status.
     async fn check_times(self: &Arc<Self>, inner: &SigningState, size: u64, now_ms: u64) -> bool {
         let off_ms = now_ms.abs_diff(self.time.corrected_ms(now_ms));
         let reason = if off_ms > 0 {
@@ -222,13 +223,12 @@ impl CheckpointSigner {
 // can have other roots. Unlike a cosigner key, a log key has no last-signed state to stop it from signing both, which
 // would convict an honest node.
 
-/// The maximum number of signatures made on behalf of the log in one checkpoint, which leaves space for the
-/// cosignatures.
+/// The maximum number of log key signatures on one checkpoint. The limit leaves space for the cosignatures.
 const LOG_LINES_MAX: usize = 24;
 
 impl CheckpointSigner {
-    /// Returns the keys with which this node can sign a checkpoint of this size on behalf of the log. A node that
-    /// joined later has none, because its key is not in the ledger at that size.
+    /// Returns the log keys with which this node can sign a checkpoint of this size. A node that joined after that size
+    /// has none, because its key was not in the ledger yet.
     pub(super) fn log_signers(&self, size: TreeSize) -> Vec<NodeSigner> {
         let trust = self.members.trust_now();
         let is_log =
@@ -236,8 +236,8 @@ impl CheckpointSigner {
         self.cosigning.logs_under(trust.policy_at(size)).filter(is_log).map(Arc::clone).collect()
     }
 
-    /// Signs the checkpoint on behalf of the log with each of `signers` that has not signed yet. Returns false if a
-    /// signature could not be added, which may be temporary if a hardware key is unavailable.
+    /// Signs the checkpoint with each log key in `signers` that has not signed it yet. Returns false if a signature
+    /// could not be added, which may be temporary if a hardware key is unavailable.
     pub(super) async fn sign_as_log(&self, note: &mut UnverifiedCheckpoint, signers: Vec<NodeSigner>) -> bool {
         for signer in signers {
             let Ok(key) = LogKey::new(self.context.trust.origin().clone(), Arc::clone(&signer)) else { return false };

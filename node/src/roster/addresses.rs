@@ -32,7 +32,7 @@ pub(crate) struct Addresses {
 struct LearnedAddresses {
     announced: BTreeMap<NodeId, String>,
     gossiped: BTreeMap<NodeId, String>,
-    /// Which of a node's addresses is tried next.
+    /// For each node, the index of the address to try next.
     next: BTreeMap<NodeId, usize>,
 }
 

@@ -51,7 +51,7 @@ pub(crate) struct NewEpoch {
     pub(crate) bytes: Bytes,
 }
 
-/// The reason some bytes are not a valid epoch decision.
+/// Why a record is not a valid decision to start a new cluster epoch.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("cluster_epoch")]
 pub(crate) enum NotAnEpoch {

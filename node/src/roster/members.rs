@@ -47,7 +47,8 @@ pub(crate) struct Members {
 }
 
 impl Members {
-    /// Returns this node's promise key, preferring the one that the ledger registers if the node has it.
+    /// Returns the key with which this node signs promises, preferring the one registered in the ledger if the node has
+    /// it.
     pub(crate) fn promise_key(&self) -> NodeSigner {
         let registered = self.roster.now().ledger().get(self.context.node).map(|own| own.keys.promise_key);
         Arc::clone(self.context.secrets.promise_for(registered))

@@ -80,7 +80,7 @@ impl Roster {
         self.ledger.member(id).or_else(|| self.shown.get(&id).filter(|node| node.removed.is_none()))
     }
 
-    /// Whether a node was removed for good.
+    /// Returns whether a node has been permanently removed.
     #[must_use]
     pub fn is_removed(&self, id: u32) -> bool {
         let ever = self.ledger.get(id).or_else(|| self.shown.get(&id));

@@ -48,7 +48,7 @@ pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
     channels: Mutex<BTreeMap<u32, Channel>>,
-    /// For each node, the start of the first call since its last answer.
+    /// For each node, when this node started the oldest call that has gone unanswered since the node last responded.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
     timeout: Duration,
@@ -95,7 +95,8 @@ impl Peers {
         self.limited(to, client.deliver(request)).await
     }
 
-    /// How long this node has been calling `node` without any answer. Announcements keep it up to date.
+    /// Returns how long this node's calls to `node` have gone unanswered. The periodic status announcements keep this
+    /// value current.
     pub(crate) fn unanswered_for(&self, node: u32) -> Duration {
         self.unanswered_since.lock().get(&node).map_or(Duration::ZERO, Instant::elapsed)
     }
@@ -151,7 +152,7 @@ impl Peers {
         self.limited(to, client.compare_batches(request)).await
     }
 
-    /// Asks `to` whether this node may assign sequence numbers of an author.
+    /// Asks node `to` whether this node may allocate a range of an author's sequence numbers.
     pub(crate) async fn claim_numbers(
         &self,
         to: u32,

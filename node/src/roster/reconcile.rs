@@ -43,7 +43,7 @@ const SUCCESSOR_ATTEMPTS: u32 = 3;
 enum MembershipStep {
     /// Add a node as a learner.
     Learn(Member),
-    /// Promote a learner to voter once it has the log.
+    /// Promote a learner to voter once it has caught up with the Raft log.
     Promote(NodeId),
     /// Demote a voter to learner.
     Demote(NodeId),

@@ -22,8 +22,8 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::members::Members;
 use crate::shared::lock::Lock;
 
-/// The maximum number of archived checkpoints searched for one that proves a governance decision. The first one matches
-/// unless this node got its archive from peers.
+/// The maximum number of archived checkpoints to search for one that proves a governance decision. The first one
+/// searched normally does, unless this node got its archive from peers.
 const SEARCHED_MAX: usize = 256;
 
 /// The trust policy in force, and the history that proves it.

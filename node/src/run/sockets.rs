@@ -9,7 +9,7 @@ use super::{ADDRESSES_FILE, Addresses, RunError, disk_error};
 use crate::config::Config;
 use crate::server::{Listener, Network};
 
-/// The three listening sockets.
+/// The node's listening sockets: peer, public and admin.
 pub(super) struct Sockets {
     pub(super) peer: Box<dyn Listener>,
     pub(super) public: Box<dyn Listener>,
@@ -45,12 +45,12 @@ impl Sockets {
 pub(super) struct AddressesFile(PathBuf);
 
 impl AddressesFile {
-    /// Returns a handle to the file in `folder`, whether or not it exists.
+    /// Returns a handle to `addresses.json` in `folder`, whether or not the file exists.
     pub(super) fn new(folder: &Path) -> Self {
         Self(folder.join(ADDRESSES_FILE))
     }
 
-    /// Writes the file. A full disk is not an error, because the file is only a hint.
+    /// Writes `addresses.json`. A full disk is not an error, because the file is only informational.
     pub(super) fn write(disk: &dyn Disk, folder: &Path, addresses: &Addresses) -> Result<Self, RunError> {
         let Self(path) = Self::new(folder);
         // Serialising numbers and addresses cannot fail.
@@ -62,8 +62,8 @@ impl AddressesFile {
         Ok(Self(path))
     }
 
-    /// Removes the file. Also called at startup, to clean up after a killed process. Errors are only logged, because
-    /// the file is only a hint.
+    /// Removes `addresses.json`. Also called at startup, to clean up after a killed process. Errors are only logged,
+    /// because the file is only informational.
     pub(super) fn remove(&self, disk: &dyn Disk) {
         if let Err(error) = disk.remove(&self.0)
             && error.kind() != std::io::ErrorKind::NotFound

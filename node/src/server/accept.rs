@@ -144,7 +144,7 @@ impl GuardedStream {
         Self { meter, ..self }
     }
 
-    /// Like [`limit_stall`](Self::limit_stall), for a write of data.
+    /// Like [`limit_stall`](Self::limit_stall), but also reports a successful write to the connection's meter.
     fn count_write(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<usize>>) -> Poll<io::Result<usize>> {
         if let (Some(meter), Poll::Ready(Ok(1..))) = (&self.meter, &poll) {
             meter.count_write();
@@ -175,7 +175,7 @@ impl GuardedStream {
         }
     }
 
-    /// Fails when `poll` has been pending for too long without a break.
+    /// Returns `poll` unchanged, or a timeout error if the stream has been continuously pending for `stall_max`.
     fn limit_stall<T>(&mut self, cx: &mut Context<'_>, poll: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
         if poll.is_ready() {
             self.stalled = None;

@@ -42,7 +42,7 @@ pub(super) enum Version {
     Two,
 }
 
-/// Serves one router on many streams.
+/// An HTTP server that handles any number of connections with one router.
 #[derive(Clone)]
 pub struct HttpServer {
     router: Router,

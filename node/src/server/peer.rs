@@ -138,7 +138,8 @@ impl Handler for GuardedPeerListener {
     }
 }
 
-/// Counts a refused connection, and logs it if `suppressed`, the number of warnings skipped before it, is given.
+/// Counts a refused connection. Logs a warning only if `suppressed` is `Some`, in which case it holds the number of
+/// warnings skipped since the last one.
 fn report_refusal(from: SocketAddr, reason: &str, suppressed: Option<u64>) {
     metrics::counter!("tamga_peer_connections_refused_total").increment(1);
     if let Some(suppressed) = suppressed {

@@ -47,7 +47,7 @@ impl RefusalMark {
     }
 }
 
-/// The listener for the public.
+/// Serves connections from readers and polling devices.
 pub struct PublicListener {
     /// The public router.
     pub server: HttpServer,

@@ -188,7 +188,7 @@ pub struct CoreTuning {
     pub election_ms_max: Option<u64>,
     /// Raft: size of a log segment, in bytes.
     pub raft_segment_bytes: Option<u64>,
-    /// Raft: free disk space below which proposals are refused, in bytes.
+    /// Raft: the node refuses new proposals when free disk space falls below this many bytes.
     pub disk_reserve_bytes: Option<u64>,
     /// The number of new entries after which the node saves the state that it judges records against. It bounds how
     /// many entries must be judged again at startup.

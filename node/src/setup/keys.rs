@@ -92,7 +92,7 @@ pub enum KeyError {
 /// How new key files are protected.
 #[derive(Clone, Copy, Default)]
 pub struct Protection<'a> {
-    /// The passphrase and the source of salts, or `None` to leave the files unencrypted.
+    /// The passphrase and the randomness source for salts, or `None` to leave the key files unencrypted.
     pub passphrase: Option<(&'a Passphrase, &'a dyn Entropy)>,
     /// The keys held in hardware devices, each with its public key. The file of such a key only refers to the device.
     pub devices: &'a [(Purpose, TokenUri, PublicKey)],

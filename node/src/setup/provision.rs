@@ -231,7 +231,7 @@ pub fn trust_policy(organisations: &[Organisation]) -> Result<String, ProvisionE
     trust_policy_of(organisations, smallest_intersecting_k(organisations.len()))
 }
 
-/// Like [`trust_policy`], but with a quorum of `k` organisations. The genesis record is refused if two such quorums
+/// Like [`trust_policy`], but with a quorum of `k` organisations. The genesis record is rejected if two such quorums
 /// overlap too little.
 ///
 /// # Errors

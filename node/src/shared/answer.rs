@@ -24,7 +24,7 @@ pub enum Answer {
         /// A message that tells the author what to do.
         text: String,
     },
-    /// This node cannot accept submissions now. This says nothing about the record itself.
+    /// This node cannot currently accept submissions. The record itself may well be valid.
     Unavailable {
         /// A machine-readable reason: `disk-full`, `catching-up`, `stopping`, `removed`, `damaged`, `busy`, `failed` or
         /// `stalled`.

@@ -26,7 +26,7 @@ use super::ledger::Ledger;
 /// How long a new leader waits for the other nodes' clocks before it dates its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
 const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
-/// How far a batch's time may lag behind the previous one without setting the ledger's time back (RULES.md §1,
+/// A batch whose timestamp is more than this far behind the previous batch's sets the ledger time back (RULES.md §1,
 /// "Time").
 const SET_BACK_MS: u64 = 600_000;
 /// A clock that was far off only counts as correct again once its offset is below this fraction of the allowed offset,
@@ -42,8 +42,8 @@ pub(crate) struct Clocks {
     off_ms: AtomicI64,
     /// Whether this node's clock was far off at the last comparison.
     far_off: AtomicBool,
-    /// A Raft term, and the instant since which the times of all batches in that term have been far behind the
-    /// cluster's time.
+    /// A Raft term, and the instant since which every batch in that term has had a timestamp far behind the cluster's
+    /// time.
     behind: Mutex<Option<(u64, Instant)>>,
 }
 

@@ -23,7 +23,7 @@ pub(crate) struct Context {
     pub(crate) data_dir: PathBuf,
     /// The election's identity, from the genesis record. For the current cosigning policy, use `Members::trust_now`.
     pub(crate) trust: Arc<Trust>,
-    /// Starts this node's tasks, and knows which have failed.
+    /// Starts this node's tasks and tracks which of them have failed.
     pub(crate) supervisor: Supervisor,
     /// The reason why this node must stop. Shared with the supervisor.
     pub(crate) fatal: watch::Sender<Option<String>>,

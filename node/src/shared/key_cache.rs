@@ -9,8 +9,8 @@ use tamga_ledger::submission::{KeyRing, KeySource, RandomnessSource};
 
 use super::lock::Lock;
 
-/// A key source that takes the state lock only for each lookup. Verifying a signature takes thirty times longer, and
-/// must not block a writer.
+/// A cache of signers' public keys that locks the judging state only for each lookup. Verifying a signature takes
+/// thirty times as long as a lookup, and must not block a writer.
 ///
 /// Keys are only ever added, and an id is the hash of its key, so lookups at different times agree. A key that has been
 /// found is cached with its curve point.

@@ -18,7 +18,8 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::{CatchUp, CatchUpError, marker};
 use crate::apply::rejudge::{ParsedEntry, VerifiedEntry};
 
-/// The number of entries between syncs, which bounds how many must be fetched again after a power cut.
+/// The number of fetched entries written between disk syncs. It bounds how many must be fetched again after a power
+/// failure.
 const SYNC_ENTRIES: u64 = 65_536;
 
 /// A chunk of entries from a peer, proven to belong to the published ledger, with the results of verifying its
@@ -40,7 +41,7 @@ impl CheckedPart {
     }
 }
 
-/// A received entry and the leaf that judging it produced. A stub has no such leaf.
+/// An entry received from a peer, and the leaf produced by judging it locally, which is `None` for a stub.
 type JudgedEntry = (ParsedEntry, Option<NewLeaf>);
 
 impl CatchUp {

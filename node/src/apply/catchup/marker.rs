@@ -19,7 +19,7 @@ use crate::shared::answer::CoreError;
 const MAGIC: &[u8; 8] = b"TAMGACU1";
 const HEADER_BYTES: usize = 8 + 3 * 8 + 4;
 
-/// The published checkpoint that a catch-up is fetching entries up to.
+/// The target of a catch-up: the published checkpoint up to which entries are fetched.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct CatchUpTarget {
     /// The Raft log position of the checkpoint that the node is catching up to.

@@ -93,7 +93,7 @@ impl Default for Transfers {
     }
 }
 
-/// Why a catch-up did not finish. The entries received so far are proven and are kept.
+/// Why a catch-up did not finish. The entries received so far have been verified and are kept.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CatchUpError {
     #[error("this node was stopped while it caught up; it goes on at its next start")]
@@ -323,8 +323,8 @@ impl CatchUp {
         self.context.deps.blocking.run(move || prove(part, frontier, upto, &target, &trust)).await
     }
 
-    /// Saves two contradictory published checkpoints as evidence, along with the sending peer's proof from the smaller
-    /// size to the larger.
+    /// Saves two contradictory published checkpoints as evidence, along with the peer's consistency proof between their
+    /// sizes.
     async fn keep_contradiction(
         self: &Arc<Self>,
         contradiction: Contradiction,

@@ -23,7 +23,7 @@ pub(super) const PART_ENTRIES_MAX: usize = 2_048;
 pub(super) const PART_BYTES: usize = 1 << 20;
 /// The maximum number of published checkpoints in one catch-up message.
 pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
-/// A 16-bit length prefix with this value means that the real length follows as a u32.
+/// An escape value for a confidential body's 16-bit length prefix: the real length follows as a `u32`.
 const LONG_BODY: u16 = u16::MAX;
 
 /// A defect in a catch-up message that an honest peer would never send.
@@ -53,7 +53,7 @@ pub(super) enum InvalidPart {
     Checkpoint(String),
 }
 
-/// A published checkpoint that contradicts another published one: both verify, and their ledgers differ.
+/// A validly signed, published checkpoint that is inconsistent with another published checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Contradiction {
     pub(super) size: u64,
@@ -190,8 +190,8 @@ pub(super) fn put(into: &mut Vec<u8>, bytes: &[u8]) {
     into.extend_from_slice(bytes);
 }
 
-/// Appends a confidential body with a length prefix. For a long body, which can only be one with shares, the prefix is
-/// [`LONG_BODY`] followed by a u32.
+/// Appends a confidential body with a length prefix. For a long body, the prefix is [`LONG_BODY`] followed by a `u32`.
+/// Only bodies that contain encrypted shares can be that long.
 pub(super) fn put_body(into: &mut Vec<u8>, bytes: &[u8]) {
     if bytes.len() < usize::from(LONG_BODY) {
         return put(into, bytes);
@@ -207,7 +207,7 @@ fn take_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
     Some((usize::from(u16::from_be_bytes(*length)), rest))
 }
 
-/// Like [`take_length`], for [`put_body`].
+/// Like [`take_length`], but reads the prefix written by [`put_body`].
 fn take_body_length(bytes: &[u8]) -> Option<(usize, &[u8])> {
     let Some(rest) = bytes.strip_prefix(&LONG_BODY.to_be_bytes()) else { return take_length(bytes) };
     let (length, rest) = rest.split_first_chunk()?;

@@ -32,7 +32,7 @@ pub(super) struct ReceivedPart {
     pub(super) upto: u64,
 }
 
-/// No peer is left to ask.
+/// The error returned when a catch-up has no peers left to fetch entries from.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("no node that could be asked is left; put aside: {0:?}")]
 pub(crate) struct NoPeersLeft(Vec<u32>);

@@ -302,7 +302,7 @@ fn repair_node(path: &Path, dry_run: bool, json: bool, passphrases: Passphrases)
     }
 }
 
-/// Loads a stopped node's configuration, and creates a runtime for working on its files.
+/// Loads a stopped node's configuration, and creates a Tokio runtime for commands that work on its files.
 fn offline(path: &Path) -> Result<(Config, tokio::runtime::Runtime), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     check_modes(&config.keys_dir).map_err(|error| failure(MISUSED)(&error))?;

@@ -38,20 +38,20 @@ use crate::shared::ledger::Ledger;
 use crate::shared::outbox::Outbox;
 use crate::shared::stall::Stall;
 
-/// How often the outbox is checked.
+/// How often the outbox is checked for records that the leader is delaying.
 const TICK: Duration = Duration::from_millis(250);
 /// The maximum number of leaders that may be blamed for delaying the same record.
 const LEADERS_MAX: usize = 2;
 /// The maximum number of delayed records for which the blamed leaders are remembered.
 const ACCUSERS_MAX: usize = 1_024;
-/// How many full leader queues' worth of records may be sequenced ahead of a waiting record. A record that does not fit
-/// into the first queue fits into the second.
+/// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. A record
+/// that finds the queue full fits in once the queue has been drained.
 const QUEUES: u64 = 2;
-/// The timeout is divided by this for a leader that is still in place after this node blocked it, so that the periods
-/// in which different nodes block it overlap.
+/// Divides the time that a leader may delay a record, if it is still the leader after this node has blocked it. This
+/// makes the periods in which different nodes block it overlap.
 const SOONER: u32 = 4;
-/// Multiplies the timeout when this node cannot see the cause of a delay: the leader does not report its commit
-/// position, or its last batch is not applied yet.
+/// Multiplies the time that a leader may delay a record, if this node cannot see the cause: the leader does not report
+/// its commit position, or its last batch is not applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
 /// Tracks how long the leader has kept this node's records waiting, for `/status`, and how much the Raft log has grown.

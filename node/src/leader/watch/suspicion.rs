@@ -17,14 +17,15 @@ use tokio::time::Instant;
 const LEFT_OUT_MIN: u64 = 3;
 /// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
-/// Closer monitoring of the leader starts once a record has waited for the timeout divided by this. Records rarely wait
-/// that long.
+/// Divides the time that a leader may delay a record, giving the wait after which this node starts monitoring the
+/// leader closely. Records rarely wait that long.
 const CLOSER_AFTER: u32 = 2;
 
 /// How far this node's ledger and log have grown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Growth {
-    /// The size of the ledger. Only new leaves are progress: batches that repeat old records add none.
+    /// The number of entries in the ledger. Only new entries count as progress, and batches that repeat old records add
+    /// none.
     pub(super) leaves: u64,
     pub(super) log: LogGrowth,
 }
@@ -47,7 +48,7 @@ impl LogGrowth {
 /// How long a leader may delay a record before it is suspected of withholding it.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Limits {
-    /// How long a record may wait although the leader could have sequenced it.
+    /// How long a record may wait while the leader is evidently able to sequence it.
     pub(super) wait: Duration,
     /// How long a record may wait if there may be a cause that this node cannot see, such as a slow disk or a silent
     /// leader.
@@ -56,14 +57,14 @@ pub(super) struct Limits {
     pub(super) queue_bytes: u64,
 }
 
-/// Tracks the wait of this node's oldest record under one leader.
+/// Tracks how long this node's oldest record has waited for one particular leader to sequence it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct WaitingRecord {
     pub(super) leader: u64,
     pub(super) term: u64,
     pub(super) record: RecordId,
     pub(super) since: Instant,
-    /// The size of the ledger, and since when it has had that size.
+    /// The ledger's size, and the time at which it last changed.
     leaves: (u64, Instant),
     /// How far the ledger and log had grown when closer monitoring of the leader began. This node had applied
     /// everything committed by then.
@@ -75,9 +76,9 @@ pub(super) struct WaitingRecord {
 pub(super) enum WatchAction {
     /// There is no reason to suspect the leader.
     Wait,
-    /// Find out whether this node has applied everything, then call [`WaitingRecord::start_close_watch`].
+    /// Check that this node has applied all committed entries, then call [`WaitingRecord::start_close_watch`].
     StartCloseWatch,
-    /// The leader leaves the record out, or sequences nothing at all.
+    /// The leader is suspected of omitting the record, or of sequencing nothing at all.
     Suspect(&'static str),
 }
 
@@ -86,7 +87,8 @@ impl WaitingRecord {
         Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
-    /// Starts closer monitoring. This node has applied everything, so any further batch counts as omitting the record.
+    /// Starts monitoring the leader closely. This node has applied all committed entries, so any further batch counts
+    /// as omitting the waiting record.
     pub(super) const fn start_close_watch(&mut self, now: Growth) {
         self.closer = Some(now);
     }
@@ -136,7 +138,7 @@ mod tests {
     const LIMITS: Limits =
         Limits { wait: Duration::from_secs(20), wait_max: Duration::from_secs(60), queue_bytes: 64 << 20 };
     const FULL: usize = BATCH_ITEM_BYTES_MAX;
-    /// A batch size that means that the leader sends no batches.
+    /// The batch size that these tests use to simulate a leader that sends no batches.
     const NONE: usize = 0;
     /// The maximum size of a batch without records.
     const EMPTY_BYTES_MAX: usize = 192;

@@ -15,7 +15,7 @@ use crate::roster::epoch::cluster_id;
 
 /// The new copy of the ledger is synced to disk after this many entries.
 const SYNC_ENTRIES: u64 = 1 << 18;
-/// The placeholder log position for copied entries, which are not in the new log.
+/// The placeholder Raft log position for entries copied from the old ledger, which are not in the new Raft log.
 const NOWHERE: LogPosition = LogPosition { term: 0, leader: 0, index: 0 };
 
 pub(super) fn build(recovery: &Recovery, old: &Store, folders: &RecoveryFolders) -> Result<(), RecoverError> {

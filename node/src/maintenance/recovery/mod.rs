@@ -79,7 +79,7 @@ pub enum RecoverError {
     /// The ledger's files could not be read or written.
     #[error("the ledger: {0}")]
     Store(#[from] StoreError),
-    /// A file is invalid in a way that would also stop the node from starting.
+    /// A file in the data folder is invalid in a way that would also stop the node from starting.
     #[error(transparent)]
     Core(#[from] CoreError),
     /// The ledger's node registry does not yield a valid trust policy.
@@ -292,7 +292,7 @@ fn registry_at(store: &Store, size: TreeSize, genesis: &Trust) -> Result<Nodes, 
     Ok(nodes)
 }
 
-/// Returns the position after which the new epoch's log starts, in the store's position type.
+/// Returns the position after which the new cluster epoch's Raft log starts, converted to the store's `LogPosition`.
 fn beginning(epoch: &NewEpoch) -> tamga_ledger::store::LogPosition {
     begins_behind(epoch.number)
 }

@@ -44,7 +44,7 @@ pub struct StoppedNode {
     pub outbox_records: u64,
     /// The ids of the active nodes, according to the stopped node's ledger.
     pub members: Vec<u32>,
-    /// Whether an interrupted recovery must be completed first.
+    /// Whether the node has an interrupted recovery, which must be completed before a new one can start.
     pub unfinished: bool,
     /// The node's data folder.
     pub data_dir: PathBuf,

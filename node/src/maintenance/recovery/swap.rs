@@ -52,7 +52,7 @@ impl RecoveryFolders {
         self.data.join(format!("before-epoch-{}", self.number))
     }
 
-    /// Writes the commit marker. Everything in `recovering/` must already be durable.
+    /// Writes the marker file that commits the recovery. Everything in `recovering/` must already be durable.
     pub(super) fn mark(&self, disk: &dyn Disk, epoch: &NewEpoch) -> Result<(), RecoverError> {
         let path = self.building().join(EPOCH_FILE);
         disk.replace(&path, &epoch.bytes).map_err(io("write", &path))

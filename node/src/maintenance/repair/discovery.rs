@@ -27,7 +27,7 @@ use crate::run::RunError;
 /// Maximum number of addresses taken from a peer's reply.
 const ADDRESSES_MAX: usize = 128;
 
-/// The nodes and addresses that are known without the damaged ledger.
+/// The nodes and addresses that a repair can discover without reading the damaged ledger.
 #[derive(Debug)]
 pub(super) struct KnownNodes {
     pub(super) roster: Roster,
@@ -49,8 +49,8 @@ impl KnownNodes {
         Self { roster, addresses, own: config.node }
     }
 
-    /// Returns whether peers should be asked for more: the roster lacks this node or a node whose address is known, or
-    /// an active node has no address.
+    /// Returns whether to ask peers about more nodes. This is needed if the roster lacks this node or a node whose
+    /// address is known, or if an active node has no address.
     pub(super) fn is_incomplete(&self) -> bool {
         let missing = |id: u32| id != self.own && !self.addresses.contains_key(&id);
         self.roster.get(self.own).is_none()

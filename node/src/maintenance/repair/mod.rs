@@ -95,7 +95,7 @@ struct Repair {
     ledger: PathBuf,
     quarantine: PathBuf,
     trust: Trust,
-    /// The cluster epoch that the log belongs to.
+    /// The cluster epoch that this node's Raft log belongs to.
     epoch: u32,
     peers: GrpcPeers,
     disk: Arc<dyn Disk>,
@@ -170,7 +170,7 @@ impl Repair {
         Ok(examine_log(self.disk.as_ref(), &self.log_place())?)
     }
 
-    /// Checks the files that cannot be repaired, and reads the log.
+    /// Checks the files that no peer could replace, and reads the Raft log.
     fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), RepairFailure> {
         let own = check_own_files(self.disk.as_ref(), &self.data, self.node)?;
         let log = self.examine_log()?;
@@ -283,7 +283,8 @@ impl Repair {
         Ok(())
     }
 
-    /// Repairs the log. Opening the ledger first makes it durable, so the log may drop entries up to its position.
+    /// Repairs the Raft log. The ledger is opened first, which makes it durable, so log entries that it has already
+    /// applied may be dropped.
     fn repair_raft_log(&self) -> Result<LogRemedy, RepairFailure> {
         let (_store, recovery) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         let repair = LogRepair {
@@ -322,7 +323,7 @@ fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), S
     Ok(())
 }
 
-/// Predicts how the Raft log would be repaired, for a dry run. A damaged ledger may show less than was applied, so
+/// Predicts how the Raft log would be repaired, for a dry run. A damaged ledger may appear shorter than it was, so
 /// whether this node needs a new id is only certain after the ledger is repaired.
 fn predict_remedy(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
     match remedy {

@@ -22,7 +22,7 @@ pub enum Outcome {
     Damaged,
     /// Everything that was damaged is repaired; the node can be started.
     Repaired,
-    /// Not everything could be repaired.
+    /// Some of the damage could not be repaired.
     Failed,
     /// This node must not rejoin under its current id.
     NewIdNeeded,
@@ -45,9 +45,9 @@ pub struct Report {
     pub ledger: LedgerView,
     /// The damage found and repaired in the Raft log.
     pub log: LogView,
-    /// Records that this node has promised and that are not in its ledger yet.
+    /// The damage found and repaired in the outbox, which holds promised records that are not in the ledger yet.
     pub outbox: OutboxView,
-    /// The folder that holds the damaged originals.
+    /// The folder that holds the original copies of the damaged files.
     pub quarantine: Option<PathBuf>,
 }
 
@@ -76,9 +76,9 @@ pub struct FileView {
 /// The ledger section of the report.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct LedgerView {
-    /// The faults found before the repair. The list may be truncated.
+    /// The damaged locations found in the ledger before the repair. The list may be truncated.
     pub faults: Vec<FaultView>,
-    /// The total number of faults, including unlisted ones.
+    /// The total number of damaged locations in the ledger, including any omitted from `faults`.
     pub faults_total: u64,
     /// The size of the published checkpoint against which the repaired ledger was verified.
     pub proven_by_size: Option<u64>,

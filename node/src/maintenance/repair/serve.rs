@@ -18,7 +18,7 @@ use crate::proto::{
     RepairTileRequest,
 };
 
-/// Target size of a reply. It may be exceeded by one entry and its body.
+/// The target size of a reply to a repair request, in bytes. It may be exceeded by one entry and its confidential body.
 pub(super) const REPLY_BYTES: usize = 3 << 20;
 /// Maximum number of entries per reply.
 const ENTRIES_MAX: u64 = 2_048;

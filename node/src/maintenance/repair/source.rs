@@ -71,7 +71,8 @@ pub(super) async fn connect(config: &Config, deps: &NodeDeps, runtime: Handle) -
     Ok((learn(trust, history_clients).await, GrpcPeers { runtime, peers }))
 }
 
-/// Asks known nodes for governance decisions and further addresses, until nothing is missing or all have been asked.
+/// Asks the known nodes for governance decisions and addresses, until the list of nodes is complete or all of them have
+/// been asked.
 async fn ask_around(known: &mut KnownNodes, trust: &Trust, pins: &LivePins, dialer: &Arc<dyn Dialer>) {
     let mut asked = BTreeSet::new();
     while known.is_incomplete() {

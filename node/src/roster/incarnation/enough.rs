@@ -29,7 +29,7 @@ pub(super) struct Answers {
 }
 
 impl Answers {
-    /// Starts with no confirmations and the currently known voters.
+    /// Creates an empty set of confirmations for the currently known Raft voters.
     pub(super) const fn nothing(own: u32, voters: BTreeSet<u32>) -> Self {
         Self { own, voters, decisions: 0, yes: BTreeMap::new() }
     }
@@ -39,8 +39,8 @@ impl Answers {
         self.yes.insert(from, takes_part);
     }
 
-    /// Records the voter set after the given number of decisions. Decisions are ordered, so the highest count is the
-    /// newest.
+    /// Records the set of Raft voters that results from the first `decisions` governance decisions, unless a set that
+    /// reflects more decisions is already known.
     pub(super) fn voters(&mut self, decisions: usize, voters: BTreeSet<u32>) {
         if decisions >= self.decisions {
             (self.decisions, self.voters) = (decisions, voters);
@@ -65,8 +65,8 @@ impl Answers {
     }
 }
 
-/// Returns how many of the other voters must confirm this node when those not yet taking part in consensus count too,
-/// as in a new cluster.
+/// Returns how many of the other Raft voters must confirm this node's data folder in a new cluster, where nodes that do
+/// not take part in consensus yet also count.
 const fn at_the_beginning(others: usize) -> usize {
     let minority_max = others / 2;
     (others + minority_max).div_ceil(2)

@@ -63,7 +63,7 @@ use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::settings::CoreDeps;
 
-/// The delay before asking again the peers that have not answered.
+/// How long to wait before retrying peers that have not answered a request to confirm this node's data folder.
 const ASK_AGAIN: Duration = Duration::from_millis(250);
 
 /// The incarnation (random id) of this node's data folder, and the known incarnations of other nodes.
@@ -143,8 +143,8 @@ impl Incarnations {
     }
 }
 
-/// Has peers confirm this data folder's incarnation (its random id) before the node takes part in consensus, and
-/// confirms those of other nodes.
+/// Obtains peers' confirmation of this node's incarnation (the random id of its data folder) before the node takes part
+/// in consensus. Also confirms the incarnations of other nodes.
 #[derive(Debug)]
 pub(crate) struct Incarnation {
     pub(crate) context: Arc<Context>,

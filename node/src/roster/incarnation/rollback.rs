@@ -27,7 +27,7 @@ const MARKER: &str = "rolled-back";
 /// The ledger size and last-signed size that a data folder held when the node started.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FolderProgress {
-    /// Entries in the ledger.
+    /// The number of entries in the ledger at startup.
     pub(crate) ledger_size: u64,
     /// The largest checkpoint size that the key being checked had cosigned, according to the data folder.
     pub(crate) last_signed: u64,

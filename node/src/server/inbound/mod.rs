@@ -66,7 +66,7 @@ struct ConnectionUsage {
     open_bodies: usize,
     /// The sum of all [`request::Reservation`]s.
     reserved: usize,
-    /// When `reserved` last rose from zero.
+    /// When the connection last became busy, that is, when `reserved` last rose from zero.
     busy_since: Option<Instant>,
     /// Whether the connection is closed. Its memory then no longer counts, although its tasks may take a moment to end.
     is_closed: bool,

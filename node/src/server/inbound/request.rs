@@ -102,7 +102,8 @@ impl GrpcBuffer {
         self.largest.min(GRPC_MESSAGE_BYTES_MAX) * self.messages.min(2)
     }
 
-    /// Takes the next bytes of the body and returns by how much the buffer has grown.
+    /// Processes the next bytes of the gRPC body, and returns the number of bytes by which the estimated buffer has
+    /// grown.
     fn feed(&mut self, mut data: &[u8]) -> usize {
         let before = self.bytes();
         loop {

@@ -9,13 +9,13 @@ use tamga_platform::disk::Disk;
 
 use crate::config::{ConfigError, Public, read_text};
 
-/// An origin such as `https://results.example`, without a path. It is printed in QR codes and commands.
+/// The site's public URL without a path, such as `https://results.example`. It is printed in QR codes and commands.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct PublicAddress(String);
 
-/// The table `[public]` as it is written. Unlike [`Public`], it includes `address`: adding that field to `Public` would
-/// break programs that construct one.
+/// The `[public]` table as it appears in the configuration file. Unlike [`Public`], it includes `address`: adding that
+/// field to `Public` would break programs that construct one.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct PublicTable {

@@ -24,7 +24,7 @@ use crate::{FAILED, Failure, MISUSED, cosigner_name_of, failure, make_node_keys,
 
 /// The default port for readers and polling devices.
 const PUBLIC_PORT: u16 = 8443;
-/// The folder that the organisations of a rehearsal share.
+/// The name of the folder that holds the genesis record and other files that a rehearsal's organisations share.
 const FOUNDING: &str = "founding";
 /// A function that returns a title in the given language.
 type TitleFn = fn(Language) -> &'static str;
@@ -45,7 +45,7 @@ struct NodePlan {
     admin: SocketAddr,
     /// The path of the genesis record, relative to the node's folder.
     genesis: String,
-    /// Nodes whose addresses are known already.
+    /// The ids and addresses of the other nodes, if already known.
     others: Vec<(u32, String)>,
 }
 
@@ -259,7 +259,8 @@ address = {address}
         )
     }
 
-    /// Writes the card to hand out. Returns its path and, for an organisation's card, its fingerprint.
+    /// Writes the card (public keys) to share with the other organisations. Returns its path and, for an organisation's
+    /// card, its fingerprint.
     fn card(&self, arguments: &InitArguments, keys: &Path, passphrases: &Passphrases) -> Result<Card, Failure> {
         let failed = |error: &dyn std::fmt::Display| failure(FAILED)(error);
         let node = PublicNode::card_of_folder_at(&OsDisk, keys, passphrases, Some(&self.address));

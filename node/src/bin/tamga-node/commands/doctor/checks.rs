@@ -18,9 +18,9 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use super::CheckResult;
 use super::process::RunningNode;
 
-/// Clock offsets above this are reported. At 60 seconds the node stops leading and cosigning.
+/// `doctor` reports a clock offset larger than this. At 60 seconds, the node stops leading and cosigning.
 const CLOCK_OFF_MS: u64 = 5_000;
-/// A peer that is silent for longer is reported. Nodes exchange status every two seconds.
+/// `doctor` reports a peer that has been silent for longer than this. Nodes exchange status every two seconds.
 const HEARD_WITHIN_MS: u64 = 15_000;
 /// An organisation is reported if it takes longer than this to cosign.
 const SIGNED_WITHIN_MS: u64 = 5_000;
@@ -136,7 +136,8 @@ fn keys(config: &Config) -> CheckResult {
     }
 }
 
-/// Finds root-owned node files in another user's folder. They would stop that user from starting the node.
+/// Checks for files owned by root in a node folder that belongs to another user. Such files would prevent that user
+/// from starting the node.
 fn owner(path: &Path, config: &Config) -> Option<CheckResult> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if folder.metadata().ok()?.uid() == 0 {
@@ -516,8 +517,8 @@ fn open_files(config: &Config, running: &RunningNode) -> Option<CheckResult> {
     Some(CheckResult::to_do("open-files", remark.found, remark.todo))
 }
 
-/// Reports evidence files that prove misbehaviour by a key's owner. The organisations must see them, and nobody would
-/// otherwise check the evidence folder.
+/// Reports evidence files that prove misbehaviour by a key's owner. The organisations must see them, and they would
+/// otherwise go unnoticed.
 fn evidence(config: &Config) -> Option<CheckResult> {
     let files = std::fs::read_dir(config.data_dir.join("evidence")).ok()?.filter_map(Result::ok);
     let found = files.filter(|file| file.path().extension().is_some_and(|end| end == "evidence")).count();

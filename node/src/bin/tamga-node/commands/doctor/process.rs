@@ -9,7 +9,8 @@ use serde_json::Value;
 use tamga_node::config::Config;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 
-/// Timeout for a response. A node normally responds in milliseconds, even while replaying its ledger.
+/// The timeout for a response from the node's admin listener. A node normally responds in milliseconds, even while
+/// replaying its ledger.
 const WITHIN: Duration = Duration::from_secs(10);
 /// Maximum response size. Even metrics with many routes are far smaller.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
