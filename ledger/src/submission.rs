@@ -172,7 +172,8 @@ impl Authentic {
         self
     }
 
-    /// Returns whether the attestation names an unknown key, which may be registered by the time the record is judged.
+    /// Returns whether this is an identification whose attestation was signed with an unknown key. The key may have
+    /// been registered by the time the record is judged.
     #[must_use]
     pub const fn wants_key(&self) -> bool {
         matches!(&self.content, Content::Identification(_, Secret::Known(_, AttestationCheck::UnknownKey(_))))

@@ -70,7 +70,7 @@ impl Coverage {
 pub struct BasisResult {
     /// How many of the constituency's units have reported their local counts, excluding annulled units.
     pub coverage: Coverage,
-    /// Whether the nationwide total of remote ballots is available.
+    /// Whether the nationwide total of the constituency's remote ballots has been opened.
     pub remote_opened: bool,
     /// The counts so far by ballot position, followed by "against all" and invalid ballots.
     pub counts: Vec<u64>,
@@ -107,8 +107,8 @@ pub struct ConstituencyResult {
 }
 
 impl ConstituencyResult {
-    /// Returns the valid votes of the hand count, on which percentages are based. Candidates who were struck off get
-    /// zero, and the final count (invalid ballots) is omitted.
+    /// Returns the valid votes of the hand count, on which percentages are based. Disqualified candidates get zero, and
+    /// the final count (invalid ballots) is omitted.
     #[must_use]
     pub fn valid(&self) -> Vec<u64> {
         self.valid_of(&self.hand)
@@ -366,7 +366,7 @@ pub fn units_missing(state: &State, constituency: u32, basis: Basis, legal: &Leg
     due.filter(|id| !counted(id)).collect()
 }
 
-/// Returns the units that show a constituency's counts, in ascending order.
+/// Returns the units that publish a constituency's counts instead of hiding them, in ascending order.
 fn units_of(state: &State, constituency: u32) -> impl Iterator<Item = UnitId> {
     let definition = state.definition();
     let stations = definition.stations().values();

@@ -11,8 +11,8 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Two times agree if they differ by at most this much. It is well above the 60 seconds by which the clocks of honest
-/// nodes may differ, and well below the ten minutes by which the ledger's time must at least be set back.
+/// The maximum difference at which two timestamps still count as agreeing. It is well above the 60 seconds by which
+/// honest nodes' clocks may differ, and well below ten minutes, the smallest backward step allowed in ledger time.
 const TOLERANCE_MS: u64 = 300_000;
 
 /// An entry that is dated before the previous one.

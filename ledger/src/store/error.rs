@@ -21,7 +21,7 @@ pub enum StoreError {
         /// The underlying error.
         source: io::Error,
     },
-    /// Durable data is corrupt. Nothing was modified.
+    /// Data that was already synced to disk is corrupt. The failed operation modified nothing.
     #[error(
         "damaged: {0}; the node must not serve from this ledger: `tamga-node repair --config FILE` repairs it from its peers"
     )]
@@ -52,7 +52,7 @@ pub enum StoreError {
         /// The body's length in bytes.
         length: usize,
     },
-    /// The batch is too large for one append.
+    /// The batch of entries is too large for one append.
     #[error("a batch of {entries} entries and {bytes} bytes is too large for one append; split it")]
     BatchTooLarge {
         /// The number of entries in the batch.
@@ -105,7 +105,7 @@ pub enum StoreError {
     /// The ledger is full (2⁵³ − 1 entries).
     #[error(transparent)]
     Full(#[from] PositionError),
-    /// The requested proof does not exist.
+    /// The requested Merkle proof does not exist.
     #[error(transparent)]
     NoProof(#[from] ProofError),
 }

@@ -85,7 +85,7 @@ pub(super) struct BodyPlace {
     /// The entry's index in the frame.
     pub(super) entry: u32,
     pub(super) class: u8,
-    /// The offset of the body's header in the segment's file for that confidentiality class.
+    /// The offset of the body's header in the file that holds this segment's bodies of the same confidentiality class.
     pub(super) offset: u32,
     /// The body's length, excluding its header.
     pub(super) length: u32,
@@ -109,7 +109,7 @@ impl<'a> EntryFrame<'a> {
         Some(Self { header, payload, section })
     }
 
-    /// Views a frame with a valid header without verifying the frame's checksum. Used to locate damage within it.
+    /// Parses a frame that has a valid header, without verifying its checksum. Used to locate damage within the frame.
     pub(super) fn unchecked(header: FrameHeader, bytes: &'a [u8]) -> Option<Self> {
         let payload = bytes.get(FRAME_HEADER_BYTES..)?.get(..header.payload_bytes as usize)?;
         Some(Self { header, payload, section: &[] })
@@ -163,8 +163,8 @@ impl<'a> EntryFrame<'a> {
     }
 }
 
-/// Encodes a frame. `body_ends` gives the offset of the next body for each class. A class that has no file yet is
-/// absent from it, and starts at offset `fresh`, after the file header.
+/// Encodes a frame. `body_ends` gives the offset of the next confidential body for each class. A class that has no file
+/// yet is missing from `body_ends`, and starts at offset `fresh`, after the file header.
 pub(super) fn build_frame(
     mut header: FrameHeader,
     entries: &[NewEntry<'_>],

@@ -68,13 +68,13 @@ struct Fsck {
     frontier: TwinFrontier,
     sha256: TileBuilder<Sha256Tree>,
     blake3: TileBuilder<Blake3Tree>,
-    /// Whether the entries have been intact so far, so that the trees can still be recomputed.
+    /// Whether the entries have been intact so far, so that the Merkle trees can still be recomputed.
     unbroken: bool,
     next_leaf: u64,
     /// The file and offset at which the entries end.
     end: (PathBuf, u64),
-    /// Whether the segment being checked is the last one. The Merkle tiles that its entries complete need not be
-    /// durable yet.
+    /// Whether the segment being checked is the last one. If so, the Merkle tiles filled by its entries may not have
+    /// been synced to disk yet.
     in_last: bool,
     position: Option<LogPosition>,
     torn_bytes: u64,
@@ -211,8 +211,8 @@ impl Fsck {
         }
     }
 
-    /// Narrows a fault down to one entry of the frame, if the frame's header is intact and its leaf hashes are in a
-    /// full tile.
+    /// Narrows a fault down to one entry of the damaged frame. This is only possible if the frame's header is intact
+    /// and its leaf hashes are in a full tile.
     fn pinpoint(&self, file: &dyn DiskFile, fault: Fault) -> Fault {
         let mut bytes = vec![0; FRAME_HEADER_BYTES];
         if file.read_exact_at(&mut bytes, fault.offset).is_err() {
@@ -236,7 +236,7 @@ impl Fsck {
         fault
     }
 
-    /// Compares a segment's header with the segments before it.
+    /// Checks that a segment's header matches the size, Raft log position and roots computed from the earlier segments.
     fn header(&mut self, path: &Path, header: &SegmentHeader) {
         if !self.unbroken {
             return;

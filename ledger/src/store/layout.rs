@@ -41,8 +41,7 @@ impl<'a> Fields<'a> {
         Some(field)
     }
 
-    /// Reads an optional log position: a presence flag, then the position's bytes, which are stored even if it is
-    /// absent.
+    /// Reads an optional Raft log position: a presence flag, then a fixed-size field that is there even for `None`.
     pub(super) fn position(&mut self) -> Option<Option<LogPosition>> {
         let present = self.u32()?;
         let position = LogPosition { term: self.u64()?, leader: self.u64()?, index: self.u64()? };
@@ -62,7 +61,7 @@ pub(super) fn put_position(bytes: &mut Vec<u8>, position: Option<LogPosition>) {
     }
 }
 
-/// Appends the CRC-32C of all bytes so far.
+/// Appends a CRC-32C checksum of `bytes` to `bytes`.
 pub(super) fn seal(mut bytes: Vec<u8>) -> Vec<u8> {
     let sum = crc32c::crc32c(&bytes);
     bytes.extend_from_slice(&sum.to_le_bytes());
@@ -133,7 +132,7 @@ pub(super) fn index_start() -> Vec<u8> {
     bytes
 }
 
-/// Consumes the start of an index file and returns whether it matches [`index_start`].
+/// Consumes the magic bytes and format version, and returns whether they are those of a segment's index file.
 pub(super) fn is_index(fields: &mut Fields<'_>) -> bool {
     fields.array::<8>() == Some(*INDEX_MAGIC) && fields.u32() == Some(VERSION)
 }

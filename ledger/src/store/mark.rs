@@ -106,7 +106,7 @@ impl MarkWriter {
         Ok(writer)
     }
 
-    /// Records what a completed sync has made durable.
+    /// Writes a new sync mark after a sync, to record how much of the ledger is now durable.
     pub(super) fn write(&mut self, path: &Path, mark: Mark) -> Result<(), StoreError> {
         self.slot = (self.slot + 1) % SLOTS;
         self.file.write_all_at(&mark.to_bytes(), self.slot * SLOT_STRIDE).map_err(StoreError::io("write", path))

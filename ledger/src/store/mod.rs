@@ -166,7 +166,7 @@ pub struct Store {
     /// sees one consistent size.
     edges: RwLock<Arc<Edges>>,
     erased: RwLock<Erased>,
-    /// Held for the whole of a sync. Lock order: take this before the writer lock, never after it.
+    /// A lock that is held for the duration of each disk sync. Take it before the writer lock, never after.
     syncing: Mutex<()>,
     writer: Mutex<StoreWriter>,
     /// The first write failure. It is set once and never cleared.
@@ -185,8 +185,8 @@ impl Store {
         recovery::open(disk, folder, options).map_err(|error| error.damage().map_or(error, StoreError::Damaged))
     }
 
-    /// Appends the entries from one position of the replicated log as a single frame, and returns the new size and
-    /// roots. After a crash, either all of them are present or none are. An empty batch only advances the position.
+    /// Appends the ledger entries produced by one Raft log entry as a single frame, and returns the new size and roots.
+    /// After a crash, either all of them are present or none are. An empty batch only advances the Raft log position.
     ///
     /// The entries are not durable until [`Store::sync`]. When the segment has reached `segment_bytes`, the next append
     /// first syncs and closes it.
@@ -207,7 +207,7 @@ impl Store {
         self.poison_on_error(done)
     }
 
-    /// Closes the segment if it is full, and returns the locked writer for the next one.
+    /// Starts a new segment if the current one is full, and returns the locked writer.
     fn roll(&self) -> Result<MutexGuard<'_, StoreWriter>, StoreError> {
         let _syncing = self.syncing()?;
         let mut writer = self.writer()?;
@@ -278,7 +278,7 @@ impl Store {
         self.damage.get()
     }
 
-    /// Records any damage in a read's result, because the caller might discard the error.
+    /// Remembers any data corruption that a read reported, because the caller might discard the error.
     fn record_damage<T>(&self, read: Result<T, StoreError>) -> Result<T, StoreError> {
         read.inspect_err(|error| {
             if let Some(fault) = error.damage() {

@@ -16,7 +16,7 @@ use super::segments::ReadEntry;
 use super::tiles::{Edges, TileFiles, flatten, reader, tile_bytes};
 use super::types::{ArchivedCheckpoint, Confidential, DiskUsage, LogPosition};
 
-/// Bytes of length prefix before each entry.
+/// The size in bytes of the length prefix before each entry.
 const PREFIX_BYTES: usize = 2;
 /// Maximum number of entries returned by one call to [`Store::entries`].
 const ENTRIES_MAX: u64 = 65_536;
@@ -51,7 +51,7 @@ mod private {
 }
 
 impl Store {
-    /// Returns the log position of the last append, or `None` for a new ledger.
+    /// Returns the Raft log position of the last append, or `None` for a new ledger.
     #[must_use]
     pub fn position(&self) -> Option<LogPosition> {
         self.edges().position
@@ -63,7 +63,7 @@ impl Store {
         self.edges().head
     }
 
-    /// Number of entries.
+    /// Returns the number of entries in the ledger.
     #[must_use]
     pub fn size(&self) -> TreeSize {
         self.edges().head.size
@@ -298,7 +298,7 @@ impl Store {
         DiskUsage { tiles, checkpoints: self.archive.disk_bytes(), ..usage }
     }
 
-    /// Returns the total size of the entries, excluding framing.
+    /// Returns the total size of the entries in bytes, excluding framing.
     #[must_use]
     pub fn entry_bytes(&self) -> u64 {
         self.segments.entry_bytes()
@@ -320,8 +320,8 @@ fn proof_error(files: &TileFiles, error: ProveError<TileReadError<StoreError>>) 
 }
 
 impl Store {
-    /// Returns the log position of the last append that left the ledger at exactly this size, counting empty appends.
-    /// Returns `None` if no append ended there or the ledger is smaller.
+    /// Returns the Raft log position of the last append that left the ledger at exactly this size, counting empty
+    /// appends. Returns `None` if no append ended there or the ledger is smaller.
     ///
     /// This scans a whole segment, so use it at start-up rather than for every request.
     ///

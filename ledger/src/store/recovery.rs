@@ -98,7 +98,8 @@ fn find_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreEr
     Ok(count)
 }
 
-/// Where a segment must start: the leaf after the previous segment's last, and that segment's last log position.
+/// The values that a segment's header must have to continue the previous segment: the next leaf index and the last Raft
+/// log position.
 type SegmentStart = (u64, Option<LogPosition>);
 
 /// The state of a ledger while its segments are being opened in order.
@@ -339,7 +340,7 @@ impl SegmentOpener {
     }
 }
 
-/// Rebuilds both trees from entries that are already stored.
+/// Rebuilds both Merkle trees from the entries on disk.
 pub(super) struct TreeRebuilder<'a> {
     pub(super) frontier: TwinFrontier,
     pub(super) sha256: TileBuilder<Sha256Tree>,

@@ -149,8 +149,8 @@ fn take_frame(
     Ok(true)
 }
 
-/// Returns whether a later frame records that the bytes at `bad` were durable when it was written. Frames written since
-/// the last sync may reach the disk in any order, so an intact frame after a torn one proves nothing by itself.
+/// Returns whether a later frame's header shows that the bytes at offset `bad` had already been synced. Frames written
+/// since the last sync may reach the disk in any order, so an intact frame after a torn one proves nothing by itself.
 fn durable_beyond(window: &mut Window<'_>, path: &Path, segment: u32, bad: u32) -> Result<bool, StoreError> {
     Ok(find_header(window, path, bad, |header| header.segment == segment && header.synced > bad)?.is_some())
 }

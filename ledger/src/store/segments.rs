@@ -26,7 +26,7 @@ pub(super) struct EntrySegment {
     pub(super) path: Arc<Path>,
     /// The full index for the last segment, or only its [`outline`](SegmentIndex::outline) for a closed one.
     pub(super) index: SegmentIndex,
-    /// The size of the index file, or 0 while the segment is still being written.
+    /// The size of the segment's index file in bytes, or 0 while the segment is still being written.
     pub(super) index_bytes: u64,
 }
 
@@ -78,7 +78,7 @@ impl Segments {
         Ok(inspect(&segment, &*self.closed.load(&segment)?))
     }
 
-    /// Returns the segments that could contain an append which left the ledger at this size.
+    /// Returns the segments that could contain the append that brought the ledger to `size` entries.
     pub(super) fn ending_at(&self, size: u64) -> Vec<EntrySegment> {
         let segments = self.list();
         let after = |leaf: u64| segments.partition_point(|segment| segment.index.first_leaf <= leaf);
@@ -236,8 +236,8 @@ impl Run {
     }
 }
 
-/// The index stores the offset of one in this many confidential bodies of a class, so a read has to skip at most this
-/// many headers.
+/// The sampling interval of the sparse index of confidential bodies: it stores the offset of every Nth body of a class,
+/// so a read skips at most N body headers.
 const BODIES_PER_MARK: u32 = 16;
 /// The low 28 bits of an entry's 32-bit word in the segment index are the offset of its length prefix. The high four
 /// are the class of its confidential body, or 0.
@@ -247,7 +247,7 @@ const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 /// A sparse index of one segment's confidential bodies of one class.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct BodyIndex {
-    /// The indexed bodies in ascending order, each as its leaf relative to the segment and the offset of its header.
+    /// The sampled confidential bodies in ascending order, as (leaf index within the segment, header offset) pairs.
     marks: Vec<(u32, u32)>,
     /// The file offset at which the last confidential body ends.
     pub(super) end: u32,
@@ -264,7 +264,7 @@ pub(super) struct SegmentIndex {
     pub(super) first_leaf: u64,
     /// The offset at which the segment's last intact frame ends.
     pub(super) end: u32,
-    /// The log position of the last frame, or the one in the segment's header if there are no frames.
+    /// The Raft log position of the last frame, or the one in the segment's header if there are no frames.
     pub(super) position: Option<LogPosition>,
     /// The total size of the entries, excluding framing.
     pub(super) entry_bytes: u64,
@@ -342,13 +342,13 @@ impl SegmentIndex {
         Some((class, marks.get(after.checked_sub(1)?)?.1))
     }
 
-    /// Length of the index file.
+    /// Returns the size of the index file in bytes.
     pub(super) fn file_bytes(&self) -> u64 {
         let marks: usize = self.bodies.values().map(|bodies| 12 + 8 * bodies.marks.len()).sum();
         (76 + 4 * self.words.len() + marks) as u64
     }
 
-    /// The bytes of the index file.
+    /// Encodes the index as the contents of its file.
     pub(super) fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = index_start();
         bytes.extend_from_slice(&self.number.to_le_bytes());

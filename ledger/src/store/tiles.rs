@@ -145,7 +145,7 @@ impl TileFiles {
         levels.get(usize::from(level))?.sums.get(usize::try_from(index).ok()?).copied()
     }
 
-    /// Returns the number of tiles at a level that have a checksum.
+    /// Returns the number of tiles at a tree level for which a checksum is stored.
     pub(super) fn count(&self, level: u8) -> u64 {
         let levels = self.levels.read().unwrap_or_else(PoisonError::into_inner);
         levels.get(usize::from(level)).map_or(0, |level| level.sums.len() as u64)
@@ -276,7 +276,8 @@ fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, StoreError> {
     Ok(bytes)
 }
 
-/// An immutable snapshot of both trees at one size. It contains everything that readers need apart from the full tiles.
+/// An immutable snapshot of both Merkle trees at one size. Together with the full tiles on disk, it is all that readers
+/// need.
 #[derive(Debug, Clone)]
 pub struct Edges {
     pub(super) head: TreeHead,

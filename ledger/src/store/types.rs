@@ -17,15 +17,15 @@ pub const SEGMENT_BYTES: u32 = 64 << 20;
 /// frame.
 pub const SEGMENT_BYTES_MAX: u32 = 128 << 20;
 
-/// The position in the replicated log that entries came from. The store only records it and returns it, so that
-/// consensus knows where to resume applying.
+/// The position of the Raft log entry that produced a batch of ledger entries. The store only saves and returns it, so
+/// that Raft knows where to resume applying.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct LogPosition {
-    /// Term of the log entry.
+    /// The Raft term of the log entry.
     pub term: u64,
-    /// Leader of that term.
+    /// The id of the Raft leader that created the log entry.
     pub leader: u64,
-    /// Index in the replicated log (not a leaf index).
+    /// Index in the Raft log (not a leaf index).
     pub index: u64,
 }
 
@@ -38,12 +38,12 @@ impl fmt::Display for LogPosition {
 /// One entry to append.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NewEntry<'a> {
-    /// The bytes that both trees hash. At most 65,535 bytes.
+    /// The encoded entry, which is hashed into both Merkle trees. At most 65,535 bytes.
     pub entry: &'a [u8],
     /// The entry's confidential body, or empty if it has none. At most [`CONFIDENTIAL_BYTES_MAX`] bytes.
     pub confidential: &'a [u8],
-    /// The body's confidentiality class, which selects its file (1 = V, 2 = C, 3 = S, up to [`CLASS_MAX`]). It is
-    /// ignored if there is no body.
+    /// The confidential body's class, which selects the file that stores it: 1 for class V (voter data), 2 for C, 3 for
+    /// S (holders' shares), and so on up to [`CLASS_MAX`]. It is ignored if there is no body.
     pub class: u8,
 }
 
@@ -74,7 +74,7 @@ impl Default for Options {
 /// A summary of the recovery performed on open.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recovery {
-    /// The last log position whose entries are stored, or `None` for a new ledger. Resume applying after it.
+    /// The last Raft log position whose entries are stored, or `None` for a new ledger. Resume applying after it.
     pub position: Option<LogPosition>,
     /// The ledger's size and roots after recovery.
     pub head: TreeHead,
@@ -84,7 +84,7 @@ pub struct Recovery {
     pub cut_checkpoint_bytes: u64,
     /// The number of full tiles, across both trees, that were rewritten because they were missing or incomplete.
     pub tiles_rebuilt: u64,
-    /// Segment indexes rebuilt because they were missing or damaged.
+    /// The number of segment indexes that were rebuilt because they were missing or damaged.
     pub indexes_rebuilt: u64,
 }
 
@@ -129,15 +129,15 @@ pub struct ArchivedCheckpoint {
 /// Disk usage in bytes, broken down by purpose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct DiskUsage {
-    /// The space used by the entry segments, including headers and checksums.
+    /// The bytes used by the entry segments, including headers and checksums.
     pub entries: u64,
-    /// The space used by the tiles of both Merkle trees, including checksums.
+    /// The bytes used by the tiles of both Merkle trees, including checksums.
     pub tiles: u64,
-    /// Index files of closed segments.
+    /// The bytes used by the index files of closed segments.
     pub index: u64,
-    /// The space used by confidential bodies, including headers.
+    /// The bytes used by confidential bodies, including headers.
     pub confidential: u64,
-    /// The checkpoint archive.
+    /// The bytes used by the checkpoint archive.
     pub checkpoints: u64,
 }
 
@@ -150,7 +150,7 @@ pub struct Fault {
     pub offset: u64,
     /// The first affected leaf, if known.
     pub leaf: Option<LeafIndex>,
-    /// A human-readable description.
+    /// A human-readable description of the fault.
     pub what: String,
 }
 
@@ -169,7 +169,7 @@ impl fmt::Display for Fault {
 pub struct FsckReport {
     /// The ledger's size and roots, recomputed from the entries up to the first damaged one.
     pub head: TreeHead,
-    /// The log position of the last intact frame.
+    /// The Raft log position of the last intact frame.
     pub position: Option<LogPosition>,
     /// The size of an unfinished append at the end of the entries. This is not a fault: the next open truncates it.
     pub torn_bytes: u64,

@@ -23,7 +23,7 @@ const PARALLEL_FROM: usize = 64;
 /// The smallest configurable segment size.
 const SEGMENT_BYTES_MIN: u32 = 4096;
 
-/// The state of the single writer.
+/// The state needed to append to the store. Each store has exactly one writer.
 #[derive(Debug)]
 pub(super) struct StoreWriter {
     pub(super) segment_bytes: u32,
@@ -31,7 +31,7 @@ pub(super) struct StoreWriter {
     pub(super) file: Arc<dyn DiskFile>,
     /// The end of the last frame, where the next one will be written.
     pub(super) end: u32,
-    /// The known durable length of the segment. It is always at a frame boundary.
+    /// How many bytes of the current segment are known to be durable. This is always at a frame boundary.
     pub(super) synced: u32,
     pub(super) bodies: BodyWriter,
     pub(super) mark: MarkWriter,
@@ -41,7 +41,7 @@ pub(super) struct StoreWriter {
 /// The work for one sync: everything that was written before the sync began.
 #[derive(Debug)]
 pub(super) struct PendingSync {
-    /// The files in sync order. Bodies come first because frames refer to them.
+    /// The files to sync, in order. Files of confidential bodies come first because frames refer to them.
     files: Vec<(PathBuf, Arc<dyn DiskFile>)>,
     /// The offset at which the last frame covered by this sync ends.
     end: u32,
@@ -151,7 +151,7 @@ impl StoreWriter {
         self.end >= self.segment_bytes || self.bodies.largest() >= self.segment_bytes
     }
 
-    /// Collects the work for a sync. The caller must complete it or else stop all writes.
+    /// Collects the files that need syncing. The caller must sync them, or else stop all writes.
     pub(super) fn due(&mut self, store: &Store) -> PendingSync {
         let mut files = self.bodies.take_unsynced();
         if self.synced < self.end {
@@ -219,8 +219,8 @@ impl StoreWriter {
 }
 
 impl PendingSync {
-    /// Syncs the bodies and then the entries. A crash here leaves either bodies without frames, which are truncated, or
-    /// frames that nothing yet records as durable.
+    /// Syncs the confidential bodies and then the entries. A crash here leaves either bodies without frames, which
+    /// recovery truncates, or frames that are not yet marked as durable.
     fn sync_files(&self) -> Result<(), StoreError> {
         self.files.iter().try_for_each(|(path, file)| file.sync_data().map_err(StoreError::io("sync", path)))
     }

@@ -79,7 +79,7 @@ impl Contest<'_> {
         Some(self.candidates.iter().enumerate().map(margin).collect())
     }
 
-    /// Returns all candidates' margins where a tie was broken so that `elected` have the seats.
+    /// Returns all candidates' margins after a tie has been broken. `elected` lists the winners' ballot positions.
     fn margins_after_tie(&self, elected: &[u32]) -> Vec<Margin> {
         let top = self.counts.iter().copied().max().unwrap_or(0).saturating_add(1);
         let margin = |(place, candidate): (usize, &Candidate)| {
@@ -95,7 +95,8 @@ impl Contest<'_> {
         self.candidates.iter().enumerate().map(margin).collect()
     }
 
-    /// Returns whether the candidate at index `place` is elected with `votes` votes, winning or losing every tie.
+    /// Returns whether the candidate at index `place` would be elected with `votes` votes. `wins_ties` says whether
+    /// ties are broken in their favour.
     fn wins_with(&self, place: usize, votes: u64, wins_ties: bool) -> bool {
         let mut counts = self.counts.to_vec();
         if let Some(own) = counts.get_mut(place) {
@@ -108,7 +109,8 @@ impl Contest<'_> {
         outcome.positions().is_some_and(|elected| elected.contains(&position))
     }
 
-    /// Returns whether the same candidates stay elected if any `papers` ballots are added or removed.
+    /// Returns whether the winners would stay the same if up to `papers` ballots were added or removed, however they
+    /// were marked.
     ///
     /// Adding or removing ballots changes the gap between two candidates by at most the number of ballots, so the
     /// result holds if every candidate's margin is larger than that.

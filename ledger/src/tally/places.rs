@@ -14,7 +14,7 @@ pub struct UnitResult {
     pub unit: UnitId,
     /// The station's own constituency, or 0 if it has none.
     pub constituency: u32,
-    /// Voters admitted here, with any ballot.
+    /// The number of voters admitted at this unit, whichever constituency's ballot they received.
     pub identified: u64,
     /// The number of ballots in the scanner's batches, across all constituencies.
     pub papers: u64,

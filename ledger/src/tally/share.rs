@@ -33,7 +33,7 @@ pub enum Shares {
 pub enum Withheld {
     /// The total is zero.
     NothingCounted,
-    /// A count is larger than the total that it is a share of, so one of the two is wrong.
+    /// A count exceeds the total that it is divided by, so one of the two is wrong.
     PartAboveWhole,
     /// The sum overflows, so the inputs cannot be real counts.
     TooLarge,

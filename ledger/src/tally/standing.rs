@@ -62,7 +62,7 @@ impl LegalStatus {
         }
     }
 
-    /// Returns the candidates who were struck off, or who withdrew before the winners were declared.
+    /// Returns the candidates who were disqualified, or who withdrew before the winners were declared.
     pub(super) fn without_seat(legal: &Legal, constituency: u32) -> Vec<u32> {
         let declared_leaf = legal.declared.get(&constituency).map_or(u64::MAX, |(leaf, _)| *leaf);
         let withdrawn = legal.withdrawn.get(&constituency).into_iter().flatten();

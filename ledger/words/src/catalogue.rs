@@ -25,10 +25,10 @@ thread_local! {
     static USES_SOURCE_ENGLISH: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Builds a message in the English of the source code, without the rewordings of `po/en.po`. Use this for the JSON
-/// fields that programs compare.
+/// Builds a message using the English text exactly as it appears in the source code, ignoring the overrides in
+/// `po/en.po`. Use this for JSON fields that programs compare.
 pub fn source_english<T>(build: impl FnOnce(Language) -> T) -> T {
-    /// A guard that switches the English rewordings back to their previous setting, even if `build` panics.
+    /// A guard that restores the previous setting for English overrides (`po/en.po`), even if `build` panics.
     struct Restore(bool);
     impl Drop for Restore {
         fn drop(&mut self) {
@@ -64,7 +64,7 @@ impl Entry {
         Some(&ENTRIES[CODES[found].1])
     }
 
-    /// Returns the translation in its general plural form, or `None` if it is missing.
+    /// Returns the translation (its last plural form, if it has several), or `None` if it is missing.
     pub(crate) const fn text(&self, language: Language) -> Option<&'static str> {
         match (self.forms[language as usize].last(), language) {
             (Some(text), _) => Some(text),
@@ -73,7 +73,7 @@ impl Entry {
         }
     }
 
-    /// Fills in the plural form that `values` call for. A missing translation falls back to English.
+    /// Selects the plural form for `values` and fills in its placeholders. A missing translation falls back to English.
     pub(crate) fn format(&self, language: Language, values: &[(&str, &dyn Display)]) -> String {
         let language = if self.text(language).is_some() { language } else { Language::En };
         if keeps_source(language) {

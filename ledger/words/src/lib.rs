@@ -76,7 +76,7 @@ impl Language {
         }
     }
 
-    /// Translates an English text, or returns it unchanged if it has no translation. The English rewordings in
+    /// Translates an English text, or returns it unchanged if it has no translation. The English overrides in
     /// `po/en.po` are not applied.
     #[must_use]
     pub const fn say(self, english: &str) -> &str {
@@ -102,7 +102,7 @@ impl Language {
         }
     }
 
-    /// Translates a text like [`say`](Self::say), but also applies the English rewordings in `po/en.po`. Use this to
+    /// Translates a text like [`say`](Self::say), but also applies the English overrides in `po/en.po`. Use this to
     /// display a text that is also part of the JSON output.
     #[must_use]
     pub fn localize(self, english: &str) -> &str {

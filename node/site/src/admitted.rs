@@ -33,7 +33,7 @@ use crate::record_index::{Line, Lists};
 /// The sorted roll leaves of admitted voters, each with the leaf index of the voter's admission.
 #[derive(Debug)]
 enum Rows {
-    /// The rows are in memory, at 24 bytes per voter.
+    /// The list of admitted voters is held in memory, at 24 bytes per voter.
     InMemory(Vec<(RollLeaf, u64)>),
     InFile(AdmittedList),
 }
@@ -78,7 +78,7 @@ impl Buckets {
         Self::build(Rows::InMemory(rows))
     }
 
-    /// Builds the buckets from rows that stay on disk. Returns `None` if they cannot be read.
+    /// Builds the buckets from a list of admitted voters that stays on disk. Returns `None` if it cannot be read.
     #[must_use]
     pub fn from_file(list: AdmittedList) -> Option<Self> {
         Self::build(Rows::InFile(list))
@@ -134,7 +134,7 @@ impl Buckets {
         Some(self.rows(path)?.iter().flat_map(row).collect())
     }
 
-    /// Returns the index file, which has the first roll leaf of each bucket.
+    /// Returns the index file, which lists the first roll leaf of each bucket of admitted voters.
     #[must_use]
     pub fn index(&self) -> Vec<u8> {
         self.index.clone()

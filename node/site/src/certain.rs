@@ -13,7 +13,7 @@ use super::race::Race;
 /// constituency's own page lists all that are available.
 const CARD_UNITS_MAX: usize = 5;
 
-/// Returns the sentence that states the outcome.
+/// Returns a sentence that states a constituency's outcome.
 pub(super) fn describe_outcome(scene: &Scene, result: &CertainResult) -> &'static str {
     if result.outcome == Outcome::Undecided && !result.elected.is_empty() {
         return scene.say("Not all seats are decided: uncounted ballots could change who wins the rest");

@@ -12,7 +12,7 @@ use super::{Response, Scene, decisions, find, lists, words};
 use crate::moments::Changes;
 use crate::view::{DecisionSubject, Supplement};
 
-/// Maximum number of corrections listed next to a constituency. The page's main list has all of them.
+/// The maximum number of corrected protocols listed next to a constituency. The page's main list has all of them.
 const REASONS_MAX: usize = 5;
 
 /// Serves `GET /{lang}/changes?since=`, which shows what has changed since an earlier checkpoint.

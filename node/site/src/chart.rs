@@ -117,8 +117,8 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
     }
 }
 
-/// Wraps a drawing as a standalone picture, with its namespace, colours and title. `note` says what the figures
-/// refer to.
+/// Wraps a chart in a standalone SVG document, with its namespace, colours and title. `note` is a caption that says
+/// what the figures refer to.
 fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: Option<&str>) -> String {
     let (width, height) = size;
     let name = scene.lang.title(&scene.site.core.trust().election().title);
@@ -187,8 +187,8 @@ pub(super) fn picture(scene: Scene) -> Response {
     answer
 }
 
-/// Returns the lines of text under a bar chart. They state the outcome and what the shares are based on, because an
-/// embedded chart has no page around it to do so.
+/// Returns the lines of text under a bar chart. They state the outcome and the denominator of the percentages, because
+/// an embedded chart has no surrounding page to explain them.
 fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String> {
     let mut notes = Vec::new();
     if let Some(result) = race.certain {

@@ -16,7 +16,7 @@ use super::frame::{PageContent, constant, organisation};
 use super::lang::Lang;
 use super::{OPENAPI, Scene, files, lists, with_security_headers, words};
 
-/// The placeholder used when the page does not know a node's address.
+/// The placeholder URL shown when a node's address is unknown.
 const NODE: &str = "https://NODE";
 const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, assets::VERIFY_PAGE];
 
@@ -310,7 +310,7 @@ fn api_reference(scene: &Scene, document: &Value) -> Markup {
 mod tests {
     use super::*;
 
-    /// Tests the browser's signature verification under Node.js, where that code behaves the same.
+    /// Tests the browser script's signature verification by running it in Node.js, where it behaves identically.
     #[test]
     fn the_script_believes_only_what_is_signed() {
         crate::tests::run_script("signatures.mjs");

@@ -5,12 +5,12 @@ use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
 
 use super::lang::Lang;
 
-/// Returns the translated message for a refusal.
+/// Returns the translated reason why a record was rejected.
 pub fn refusal_text(lang: Lang, refusal: Refusal) -> &'static str {
     lang.language().localize(refusal.text())
 }
 
-/// Returns a translated sentence that names the field at fault in an invalid body.
+/// Returns a translated hint that names the invalid field in a record's body.
 pub fn field_hint(lang: Lang, field: &str) -> String {
     tamga_words::say!(lang.language(), "Check this field: {field}.", field)
 }
@@ -39,7 +39,7 @@ pub(super) fn flag(lang: Lang, flag: Flag) -> Markup {
     }
 }
 
-/// Renders the reason a record was refused.
+/// Renders the reason why a record was rejected.
 pub(super) fn refusal(lang: Lang, refusal: Refusal) -> Markup {
     html! { (refusal_text(lang, refusal)) }
 }

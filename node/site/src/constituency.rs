@@ -188,7 +188,7 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the stations that an act has annulled, and the figures before and after.
+/// Renders a constituency's annulled stations, with candidates' votes before and after the annulment.
 fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let units = &race.row.standing.annulled_units;
@@ -227,7 +227,7 @@ pub(super) fn count_caption(scene: &Scene, by_hand: bool) -> &'static str {
     if by_hand { language.say("Votes counted by hand") } else { language.say("Votes counted by machine (preliminary)") }
 }
 
-/// Returns the note shown next to the votes of a candidate who was struck off.
+/// Returns the note shown next to the votes of a disqualified candidate.
 pub(super) const fn struck_out(scene: &Scene) -> &'static str {
     scene.say("struck off: votes do not count")
 }

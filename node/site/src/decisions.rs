@@ -11,11 +11,11 @@ use super::stale_pages::is_late;
 use super::{Response, Scene, find, lists, tables, words};
 use crate::view::{ActView, CaseView, DecisionSubject, TableView};
 
-/// How many of the newest legal acts, and of the newest complaint and incident cases, a page shows. The API lists all
-/// of them.
+/// The maximum number of legal acts shown on a page, newest first. The same limit applies to complaint and incident
+/// cases. The API lists all of them.
 const PAGE: usize = 200;
 
-/// `GET /{lang}/acts`.
+/// Serves `GET /{lang}/acts`, which lists legal acts, complaints, stage seals and the organisations' decisions.
 pub(super) fn page(scene: Scene) -> Response {
     let decisions = &scene.view().decisions;
     let title = scene.t(words::ACTS);

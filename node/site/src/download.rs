@@ -10,7 +10,7 @@ use tamga_tables::write::Form;
 
 use crate::{Lang, Site, tables};
 
-/// Identifies a downloadable table file by everything that determines its content except the ledger size.
+/// The cache key of a downloadable table: everything that determines its content, except the ledger size.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TableFile {
     pub(crate) name: &'static str,

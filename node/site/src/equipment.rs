@@ -13,7 +13,7 @@ use crate::view::{PieceView, UnitView};
 /// The maximum number of events shown on an equipment item's page. The rest are available through the API.
 const PAGE: usize = 100;
 
-/// `GET /{lang}/equipment/{serial}`.
+/// Serves `GET /{lang}/equipment/{serial}`, the page for one equipment item.
 pub(super) fn page(scene: Scene) -> Response {
     let serial = scene.segment("serial").to_owned();
     let (lines, more) = {
@@ -121,7 +121,8 @@ fn has_parts(scene: &Scene, station: u32) -> bool {
     scene.definition.station(station).is_some_and(|station| station.units.len() > 1)
 }
 
-/// Describes an item's location: its station (and unit, if there are several) or constituency, then its store if known.
+/// Describes an item's location: its station (and unit, if there are several) or constituency, then its storage site if
+/// known.
 fn place(scene: &Scene, piece: &PieceView) -> String {
     let about = match (piece.about.station, piece.about.unit) {
         (Some(station), Some(unit)) if has_parts(scene, station) => {
@@ -136,7 +137,7 @@ fn place(scene: &Scene, piece: &PieceView) -> String {
     join_location(&about, &piece.place)
 }
 
-/// Joins the non-empty place and store names.
+/// Joins an item's station or constituency and its storage site into one string, skipping empty parts.
 fn join_location(place: &str, store: &str) -> String {
     let known: Vec<&str> = [place, store].into_iter().filter(|one| !one.is_empty()).collect();
     if known.is_empty() { "–".to_owned() } else { known.join(", ") }

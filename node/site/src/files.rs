@@ -33,10 +33,11 @@ pub use crate::compat::files::*;
 /// Maximum number of pages written, so that the ledger remains the bulk of a mirror. A national election has about
 /// 25,000 pages of 12 KB.
 const FILES_MAX: usize = 40_000;
-/// The sections that a mirror omits because they need a server, by the first path segment after the language.
+/// The site sections that a mirror omits because they need a server. Each is named by the first URL path segment after
+/// the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
-/// The site sections that a mirror also writes for saved past states, along with all tables except the large stations
-/// table. Links to other pages lead to their current version.
+/// The site sections that a mirror also writes for each snapshot of earlier results. All tables except the large
+/// stations table are written too. Links to other pages lead to their current version.
 const PAST_SECTIONS: [&str; 4] = ["", "results", "constituencies", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
@@ -61,8 +62,8 @@ pub(super) fn has_answer(site: &Site, address: &str) -> bool {
     !site.is_mirror || STATIC_API_PATHS.contains(&address)
 }
 
-/// Returns whether a page can be shown for saved past states, which is always true on a node. `path` is the part of the
-/// URL path after the language prefix.
+/// Returns whether a page is available for snapshots of earlier results, which is always true on a node. `path` is the
+/// part of the URL path after the language prefix.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }

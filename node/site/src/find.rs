@@ -49,7 +49,7 @@ struct SearchResults<'a> {
     territories: Vec<&'a Territory>,
 }
 
-/// `GET /{lang}/find?q=`.
+/// Serves `GET /{lang}/find?q=`, the search page.
 pub(super) fn page(scene: Scene) -> Response {
     let asked: String = scene.parameter("q").unwrap_or_default().trim().chars().take(LETTERS_MAX).collect();
     if let Some(code) = paper::code_in(&asked).filter(|code| paper::is_known(&scene, code)) {
@@ -158,7 +158,8 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
         .to_string()
 }
 
-/// Finds everything whose name contains every word of the query. A numeric query matches place numbers.
+/// Finds everything whose name contains every word of the query. A numeric query is looked up as a number, such as a
+/// station's or a constituency's.
 fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     let definition = &scene.definition;
     let number = asked.trim_start_matches(|sign: char| sign == '№' || sign.is_whitespace()).parse::<u32>();

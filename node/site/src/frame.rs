@@ -68,7 +68,7 @@ impl<'a> PageContent<'a> {
         Self { scripts, ..self }
     }
 
-    /// Sets the HTTP status to 404. Use this for a page that tells the reader what to do about a missing item.
+    /// Sets the HTTP status to 404. Use this for a custom "not found" page that tells the reader what to do next.
     pub(super) fn missing(self) -> Self {
         Self { status: StatusCode::NOT_FOUND, ..self }
     }
@@ -173,7 +173,8 @@ pub(super) fn not_found(scene: &Scene) -> Response {
     error_page(&scene.site, scene.lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
-/// Returns the page shown while a freshly started node cannot tell yet whether it has the requested item.
+/// Returns the page shown when a node is still indexing its ledger after startup and cannot yet tell whether the
+/// requested item exists.
 pub(super) fn still_indexing(site: &Arc<Site>, lang: Lang) -> Response {
     error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, words::NOT_READ, words::NOT_READ_TEXT)
 }
@@ -183,7 +184,7 @@ pub fn lost(site: &Arc<Site>, lang: Lang) -> Response {
     error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_FOUND, words::NOT_FOUND_TEXT)
 }
 
-/// Returns the 404 page for a past time whose figures were not saved.
+/// Returns the 404 page shown when no snapshot of the results exists for the requested time.
 pub fn not_kept(site: &Arc<Site>, lang: Lang) -> Response {
     error_page(site, lang, StatusCode::NOT_FOUND, words::NOT_KEPT, words::NOT_KEPT_TEXT)
 }

@@ -142,7 +142,7 @@ impl Lang {
         share(part, whole).map_or_else(|_| "–".to_owned(), |hundredths| self.hundredths(hundredths))
     }
 
-    /// Formats how many of the expected places have reported, as in `12 / 40`.
+    /// Formats how many of the expected units or stations have reported, as in `12 / 40`.
     pub(super) fn coverage(self, coverage: Coverage) -> String {
         format!("{}\u{a0}/\u{a0}{}", self.number(coverage.n.into()), self.number(coverage.of.into()))
     }

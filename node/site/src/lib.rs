@@ -269,14 +269,14 @@ pub trait Ledger: Debug + Send + Sync {
     fn trust(&self) -> &Trust;
     /// Returns the trust configuration after all published decisions of the organisations.
     fn trust_now(&self) -> Arc<Trust>;
-    /// Returns an entry's canonical bytes, or `None` if it cannot be read. Blocks.
+    /// Returns an entry's canonical bytes, or `None` if it cannot be read. May block on I/O.
     fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>>;
     /// Returns a record's leaf index.
     fn lookup(&self, id: &RecordId) -> Option<LeafIndex>;
-    /// Returns whether the ledger's root hashes at the checkpoint's size match the checkpoint. Blocks.
+    /// Returns whether the ledger's root hashes at the checkpoint's size match the checkpoint. May block on I/O.
     fn has(&self, checkpoint: &Checkpoint) -> bool;
     /// Returns the encoded decisions that lead from the genesis record to the current policy, or nothing if they cannot
-    /// be read. Blocks.
+    /// be read. May block on I/O.
     fn history(&self) -> Vec<u8>;
     /// Returns the known nodes.
     fn nodes(&self) -> Vec<SeenNode>;
@@ -306,14 +306,14 @@ pub struct Site {
     pub core: Arc<dyn Ledger>,
     /// Lists of published records.
     pub record_index: Arc<RecordIndex>,
-    /// The saved past states.
+    /// The saved snapshots of earlier results.
     pub moments: Arc<Moments>,
     /// Whether the pages are written as static files, with no server to answer queries.
     pub is_mirror: bool,
 }
 
 impl Site {
-    /// Returns the past state that was saved at this ledger size. Blocks.
+    /// Returns the snapshot of the results that was saved at this ledger size. May block on I/O.
     #[must_use]
     pub fn moment(&self, size: u64) -> Option<Arc<PublishedState>> {
         self.moments.read(size, &*self.core)
@@ -369,7 +369,8 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// Prepares to render a page at the latest checkpoint, or at the saved past state that the query names. Blocks.
+    /// Prepares to render a page at the latest checkpoint, or at the saved snapshot that the query names. May block on
+    /// I/O.
     ///
     /// # Errors
     /// Returns an error page if that state was not saved, or if the node has only just started reading its ledger.
@@ -451,7 +452,8 @@ impl Scene {
         &self.published.view
     }
 
-    /// Returns a link within the site, in the page's language. If the page shows a past state, so does the link.
+    /// Returns a link within the site, in the page's language. If the page shows a snapshot of earlier results, the
+    /// link leads to the same snapshot.
     fn link(&self, rest: &str) -> String {
         let own = format!("/{}/{rest}", self.lang.code());
         match &self.at {
@@ -460,8 +462,8 @@ impl Scene {
         }
     }
 
-    /// Renders a hidden form field that preserves the page's `at` parameter (the past state shown), because submitting
-    /// a form replaces the query string.
+    /// Renders a hidden form field that preserves the page's `at` parameter (the snapshot shown), because submitting a
+    /// form replaces the query string.
     fn same_moment(&self) -> Markup {
         html! { @if let Some(at) = &self.at { input type="hidden" name="at" value=(at); } }
     }
@@ -485,7 +487,7 @@ fn has_rules_4(site: &Site) -> bool {
     site.core.trust().election().rules_version >= 4
 }
 
-/// Returns whether the whole election fills one office, so that no page should speak of constituencies or seats.
+/// Returns whether the election is for a single office, in which case pages do not mention constituencies or seats.
 fn is_single_office(definition: &Definition) -> bool {
     matches!(definition.constituencies(), [only] if only.seats == 1)
 }

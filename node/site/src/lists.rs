@@ -13,16 +13,17 @@ use crate::record_index::{self, Line, Lists};
 
 /// The number of records per page.
 const PAGE: usize = 100;
-/// The kinds of record that concern the election as a whole. Legal acts have their own list (`decisions`).
+/// The kinds of record that concern the election as a whole. Legal acts are listed separately, by the `decisions`
+/// module.
 const DECISIONS: [Kind; 3] = [Kind::Election, Kind::Governance, Kind::Seal];
 
-/// Returns the record summaries that the page's checkpoint covers. `lines` may extend to the newest checkpoint.
+/// Returns the record summaries in `lines` that the page's checkpoint covers, dropping any newer ones.
 pub(super) fn up_to<'a>(scene: &Scene, lines: &'a [Line]) -> &'a [Line] {
     let size = scene.published.checkpoint.size.get();
     lines.get(..lines.partition_point(|line| line.leaf < size)).unwrap_or_default()
 }
 
-/// Counts the flagged and refused records at the page's checkpoint, by record kind and by flag or refusal code.
+/// Counts the flagged and rejected records at the page's checkpoint, by record kind and by flag or rejection code.
 fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
     let mut found = BTreeMap::new();
     if scene.at.is_none() {
@@ -37,7 +38,7 @@ fn remarks(scene: &Scene, lists: &Lists) -> BTreeMap<(u16, u16), u64> {
     found
 }
 
-/// `GET /{lang}/irregularities?from=`.
+/// Serves `GET /{lang}/irregularities?from=`, the list of flagged and rejected records.
 pub(super) fn irregularities(scene: Scene) -> Response {
     let from = scene.number_parameter("from").unwrap_or(0);
     let only = scene.number_parameter("what").and_then(|code| u16::try_from(code).ok());
@@ -83,7 +84,7 @@ pub(super) fn count_after_hours(scene: &Scene) -> u64 {
     remarks(scene, &lists).remove(&(Kind::Identification as u16, FlagCode::OutsideHours as u16)).unwrap_or(0)
 }
 
-/// Renders how often each kind of record was flagged or refused, by reason.
+/// Renders how often each kind of record was flagged or rejected, by reason.
 fn kinds(scene: &Scene) -> Markup {
     let mut rows: Vec<((u16, u16), u64)> = {
         let lists = scene.site.record_index.now();
@@ -110,7 +111,7 @@ fn kinds(scene: &Scene) -> Markup {
     }
 }
 
-/// Returns the explanation of a flag or refusal code. Refusal codes start at 100.
+/// Returns the explanation of a flag or rejection code. Rejection codes start at 100.
 fn remark(lang: Lang, code: u16) -> String {
     match Refusal::from_number(code) {
         Some(refusal) => codes::refusal_text(lang, refusal).to_owned(),

@@ -90,7 +90,7 @@ impl MomentFiles {
         Ok(found)
     }
 
-    /// Saves a snapshot of a published state. Blocks.
+    /// Saves a snapshot of a published state. May block on I/O.
     pub(super) fn put(&self, published: &Arc<PublishedState>, supplements: &Supplements) -> std::io::Result<()> {
         let size = published.checkpoint.size.get();
         let (disk, folder) = match self {
@@ -119,7 +119,7 @@ impl MomentFiles {
     }
 
     /// Loads the snapshot for ledger size `size`, if it exists and is intact, and registers its additional figures in
-    /// `supplements`. Blocks.
+    /// `supplements`. May block on I/O.
     pub(super) fn get(&self, size: u64, supplements: &Supplements) -> Option<Arc<PublishedState>> {
         let bytes = match self {
             Self::Folder(disk, folder) => disk.read(&folder.join(size.to_string()), FILE_BYTES_MAX).ok()?,

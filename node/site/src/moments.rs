@@ -22,24 +22,24 @@ use crate::record_index::{Line, Lists};
 use crate::view::{ActView, Supplements};
 use crate::{CheckpointInfo, Ledger, PublishedState};
 
-/// The maximum number of past states kept on disk. The oldest are removed first.
+/// The maximum number of snapshots kept on disk. The oldest are removed first.
 const KEPT_MAX: usize = 256;
-/// The maximum number of past states kept when they are stored in memory instead of on disk.
+/// The maximum number of snapshots kept when they are stored in memory instead of on disk.
 pub const KEPT_IN_MEMORY_MAX: usize = 96;
-/// How many past states stay in memory after being loaded from disk, besides the current state. A page needs at most
-/// two.
+/// How many snapshots stay in memory after being loaded from disk, besides the current state. A page needs at most two.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
 /// The length of a day, in ms.
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
-/// The store of saved past states ("moments"), such as the results as of 21:00.
+/// Stores snapshots ("moments") of earlier published states, such as the results as of 21:00.
 #[derive(Debug)]
 pub struct Moments {
     files: MomentFiles,
     index: RwLock<MomentIndex>,
     open: Mutex<LruCache<u64, Arc<PublishedState>>>,
-    /// Held while a state is read from disk, which takes several times the memory of the state itself.
+    /// A lock that allows only one snapshot to be loaded at a time, because loading needs several times the memory of
+    /// the snapshot itself.
     loading: Mutex<()>,
     supplements: Arc<Supplements>,
 }
@@ -47,7 +47,7 @@ pub struct Moments {
 #[derive(Debug, Default)]
 struct MomentIndex {
     last: Option<Arc<PublishedState>>,
-    /// A summary of each saved past state, in ascending order of ledger size.
+    /// A summary of each saved snapshot, in ascending order of ledger size.
     moments: Vec<CheckpointInfo>,
 }
 
@@ -65,7 +65,7 @@ impl Default for Moments {
 }
 
 impl Moments {
-    /// Creates a store of past states in `folder`, or in memory if `folder` is `None`, as in simulations.
+    /// Creates a store of snapshots in `folder`, or in memory if `folder` is `None`, as in simulations.
     #[must_use]
     pub fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>) -> Self {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
@@ -85,13 +85,13 @@ impl Moments {
         Self { supplements, ..self }
     }
 
-    /// Returns the additional figures of the current state and of the past states in memory.
+    /// Returns the additional figures of the current state and of the snapshots in memory.
     #[must_use]
     pub fn supplements(&self) -> &Supplements {
         &self.supplements
     }
 
-    /// Finds the past states saved by earlier runs. Blocks.
+    /// Finds the snapshots saved by earlier runs. May block on I/O.
     pub fn open(&self) {
         match self.files.open() {
             Ok(found) => self.index.write().moments = found,
@@ -99,7 +99,8 @@ impl Moments {
         }
     }
 
-    /// Records a newly published checkpoint, and returns the states that should now be passed to [`keep`](Self::keep).
+    /// Records a newly published checkpoint, and returns the states that the caller should save as snapshots with
+    /// [`keep`](Self::keep).
     pub fn follow(&self, next: &Arc<PublishedState>) -> Vec<Arc<PublishedState>> {
         let mut index = self.index.write();
         if index.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
@@ -112,7 +113,7 @@ impl Moments {
         before.into_iter().chain(decided.then(|| Arc::clone(next))).collect()
     }
 
-    /// Saves a published state so that it can be shown later. Blocks.
+    /// Saves a published state so that it can be shown later. May block on I/O.
     pub fn keep(&self, published: &Arc<PublishedState>) {
         let size = published.checkpoint.size.get();
         if self.index.read().moments.iter().any(|moment| moment.size == size) {
@@ -138,7 +139,7 @@ impl Moments {
         self.index.write().last = Some(Arc::clone(latest));
     }
 
-    /// Returns the ledger size of the saved past state that `asked` names.
+    /// Returns the ledger size of the saved snapshot that `asked` names.
     ///
     /// `asked` is an exact size, a time like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`, meaning its
     /// most recent occurrence. A time selects the latest saved state that is not after it.
@@ -161,20 +162,20 @@ impl Moments {
         index.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
-    /// Returns the ledger size from which changes are shown by default: that of the state saved for 21:00, or else of
-    /// the oldest saved state.
+    /// Returns the ledger size that the changes page compares against by default: that of the 21:00 snapshot, or else
+    /// of the oldest one.
     pub fn usual(&self) -> Option<u64> {
         self.find(SINCE).or_else(|| self.index.read().moments.first().map(|first| first.size))
     }
 
-    /// Returns the past state saved at this ledger size, if it is in memory.
+    /// Returns the snapshot saved at this ledger size, if it is in memory.
     pub fn loaded(&self, size: u64) -> Option<Arc<PublishedState>> {
         let latest = self.index.read().last.clone().filter(|latest| latest.checkpoint.size.get() == size);
         latest.or_else(|| self.open.lock().get(&size).cloned())
     }
 
-    /// Returns the past state saved at this ledger size, if its root hashes still match the ledger. Only one state is
-    /// loaded at a time. Blocks.
+    /// Returns the snapshot saved at this ledger size, if its root hashes still match the ledger. Only one state is
+    /// loaded at a time. May block on I/O.
     pub fn read(&self, size: u64, ledger: &dyn Ledger) -> Option<Arc<PublishedState>> {
         if let Some(loaded) = self.loaded(size) {
             return Some(loaded);
@@ -192,7 +193,7 @@ impl Moments {
         Some(found)
     }
 
-    /// Returns a summary of each saved past state, in ascending order of ledger size.
+    /// Returns a summary of each saved snapshot, in ascending order of ledger size.
     pub fn all(&self) -> Vec<CheckpointInfo> {
         self.index.read().moments.clone()
     }
@@ -211,7 +212,7 @@ fn parse_time_of_day(text: &str) -> Option<u64> {
     (hours < 24 && minutes < 60).then_some(hours * HOUR_MS + minutes * 60_000)
 }
 
-/// The default starting hour for showing changes. Polling stations within the country have closed by then.
+/// The time of day that the changes page compares against by default. Domestic polling stations have closed by then.
 const SINCE: &str = "21:00";
 
 /// The changes between two published checkpoints.

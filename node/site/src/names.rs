@@ -22,8 +22,8 @@ impl Lang {
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
     }
 
-    /// Like [`constituency`](Self::constituency), but allows for a single-office election, which has no constituency to
-    /// name.
+    /// Like [`constituency`](Self::constituency), but also handles an election for a single office, where there is no
+    /// constituency to name.
     pub(super) fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
         if super::is_single_office(definition) {
             return self.language().say("The whole election").to_owned();
@@ -68,7 +68,7 @@ impl Lang {
     }
 }
 
-/// Kyrgyz and Russian words that only say what kind of polling station it is.
+/// Generic Kyrgyz and Russian words in the titles of polling stations, such as "precinct" and "abroad".
 const STATION_WORDS: &str = "уик ушк участок участогу участка участкасы избирательный шайлоо чет өлкө өлкөдөгү за рубежом \
                              дистанттык дистанционный";
 

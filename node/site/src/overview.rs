@@ -17,7 +17,7 @@ const NEWEST: usize = 5;
 /// The maximum number of blocked protocols that the home page links to.
 const BLOCKED_MAX: usize = 20;
 
-/// `GET /{lang}/`.
+/// Serves `GET /{lang}/`, the home page.
 pub(super) fn page(scene: Scene) -> Response {
     let races = race::all(&scene);
     let counting = is_counting(&scene);
@@ -40,8 +40,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders an election for a single office: the outcome once it is known, and each candidate's share relative to the 50
-/// % mark.
+/// Renders the result of an election for a single office: the outcome once it is known, and each candidate's vote share
+/// relative to the 50 % mark.
 fn single_office(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section aria-labelledby="votes" {
@@ -141,7 +141,7 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     }
 }
 
-/// Renders the progress of the count, the number of decided seats, and how final they are.
+/// Renders the progress of the count, the number of decided seats, and whether the results are final.
 pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let lang = scene.lang;
     let results = &scene.view().results;
@@ -190,7 +190,7 @@ pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
     }
 }
 
-/// Renders an overview of the country, with one cell per constituency.
+/// Renders a nationwide overview: a grid that shows the status of each constituency.
 fn country(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let state = |race: &Race<'_>| match race.outlook {
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),

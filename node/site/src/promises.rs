@@ -56,8 +56,8 @@ fn a_field_that_is_gone_is_noticed() {
     assert_eq!(gone.len(), 1, "{gone:?}");
 }
 
-/// Adds to `gone` everything that the first schema guarantees and the second does not. Each schema is paired with the
-/// named schemas of its document.
+/// Compares an old OpenAPI schema with the current one, and adds everything that was removed or changed to `gone`. Each
+/// schema is paired with its document's named schemas, for resolving `$ref`.
 fn compare(both: [(&Value, &Value); 2], place: &str, gone: &mut Vec<String>) {
     let named = |(schemas, schema): (&Value, &Value)| {
         let name = schema["$ref"].as_str().and_then(|reference| reference.rsplit('/').next());

@@ -13,7 +13,7 @@ use super::certain::{describe_outcome, explain_open_outcome, folded_causes};
 use super::{Scene, lists, overview, words};
 use crate::view::{ProtocolView, Supplement, View};
 
-/// The status of the leading candidates.
+/// The status of a constituency's leading candidates, such as ahead, elected or in a second round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outlook {
     /// Nothing has been counted yet.
@@ -191,8 +191,8 @@ pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
 }
 
-/// Returns the outcome and the candidates that a certain result establishes, or `None` if it names nobody and the
-/// election may still succeed.
+/// Returns the status and the elected or advancing candidates of a certain result, or `None` if the result is undecided
+/// and names nobody yet.
 fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandidate>)> {
     if !result.elected.is_empty() {
         Some((Outlook::Elected, result.elected.clone()))
@@ -203,7 +203,7 @@ fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandid
     }
 }
 
-/// Returns the ballot positions of a constituency's candidates who were struck off.
+/// Returns the ballot positions of a constituency's disqualified candidates.
 pub(super) fn struck_positions(view: &View, constituency: u32) -> &[u32] {
     let row = view.results.constituencies.iter().find(|row| row.constituency == constituency);
     row.map_or(&[][..], |row| &row.standing.struck)
@@ -428,8 +428,8 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements
 }
 
-/// Explains why a candidate with fewer votes has a seat, or would have one on the current count. Renders nothing if
-/// there is no such candidate.
+/// Explains that the gender quota gives a seat to a candidate with fewer votes, or would do so on the current count.
+/// Renders nothing if there is no such candidate.
 pub(super) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
     let named = |positions: &[u32]| {

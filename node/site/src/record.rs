@@ -16,7 +16,7 @@ use super::{Response, Scene, assets, check, codes, decisions, find, lists, stati
 use crate::body;
 use crate::record_index::check_leaf;
 
-/// `GET /{lang}/records/{leaf}`.
+/// Serves `GET /{lang}/records/{leaf}`, the page for one record.
 pub(super) fn page(scene: Scene) -> Response {
     let size = scene.published.checkpoint.size;
     let Some(leaf) = scene.segment("leaf").parse().ok().and_then(|leaf: u64| check_leaf(leaf, size)) else {
@@ -114,7 +114,7 @@ pub fn qr_svg(text: &str) -> Option<String> {
     Some(svg.split_once("?>").map_or(svg.as_str(), |(_, svg)| svg).to_owned())
 }
 
-/// Renders a verdict's flags and refusal.
+/// Renders a verdict's flags, or the reason for the rejection.
 fn remarks(scene: &Scene, verdict: &Verdict) -> Markup {
     html! {
         @if let Verdict::Refused(refusal) = verdict { p.flag { (codes::refusal(scene.lang, *refusal)) } }

@@ -8,7 +8,7 @@ use super::frame::PageContent;
 use super::lang::Phrase;
 use super::{Response, Scene, constituency, decisions, find, overview, race, tables, territories, words};
 
-/// `GET /{lang}/results`.
+/// Serves `GET /{lang}/results`, the results page.
 pub(super) fn page(scene: Scene) -> Response {
     let races = race::all(&scene);
     if let [only] = &races[..]
@@ -54,7 +54,7 @@ fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     PageContent::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(scene)
 }
 
-/// Renders what decides a seat besides the vote count: a second round, a lot or the majority requirement.
+/// Renders a note on any rule that affects who wins a seat: a second round, drawing lots or the majority requirement.
 pub(super) fn seat_rules(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
     if let Some(SecondRound { tied, took_part, .. }) = &row.standing.second_round {
         return html! {

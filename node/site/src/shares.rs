@@ -33,8 +33,8 @@ impl ShareColumn {
         Self::from_tally(race.row, by_hand, kind, roll)
     }
 
-    /// Computes vote shares from a constituency's tally. `roll` is only used if it is the denominator. A scanner's
-    /// count has no protocol lines, so where `kind` names a line, the total number of ballots is used instead.
+    /// Computes vote shares from a constituency's tally. `roll` is only used if it is the denominator. A machine count
+    /// has no protocol lines, so if `kind` asks for a protocol line, the total number of ballots is used instead.
     fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
         let basis = if by_hand { &row.hand } else { &row.machine };
         let valid = row.valid_of(basis);
@@ -65,7 +65,7 @@ impl ShareColumn {
         self.get(place).map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
     }
 
-    /// Returns the column's heading, which says what the percentages are taken of.
+    /// Returns the column's heading, which names the denominator of the percentages.
     pub(super) fn heading(&self, scene: &Scene) -> &'static str {
         match self.kind {
             BaseKind::ValidBallots => scene.t(words::SHARE_OF_VALID),

@@ -16,12 +16,12 @@ use super::{
 };
 use crate::view::{ActView, ProtocolView, Scanner, UnitView};
 
-/// Stations per page, few enough for a slow phone.
+/// The number of stations per page. It is kept small for slow phones.
 const PAGE: usize = 60;
 /// The number of leading candidates shown above the protocols.
 const MOST: usize = 3;
 
-/// `GET /{lang}/stations?constituency=&territory=&from=&number=`.
+/// Serves `GET /{lang}/stations?constituency=&territory=&from=&number=`, the list of polling stations.
 pub(super) fn list(scene: Scene) -> Response {
     let number = |name| scene.number_parameter(name).map(|number| u32::try_from(number).unwrap_or(u32::MAX));
     let constituency = number("constituency").and_then(|number| scene.definition.constituency(number));
@@ -119,7 +119,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
     }
 }
 
-/// Describes which counts the unit has reported so far.
+/// Describes whether the unit has reported a hand count, a machine count, both or neither.
 fn describe_counts(scene: &Scene, unit: &UnitView) -> &'static str {
     let language = scene.lang.language();
     match (&unit.hand, &unit.machine) {
@@ -155,7 +155,7 @@ pub(super) fn is_excluded(unit: &UnitView) -> bool {
     unit.hand.as_ref().is_some_and(|hand| hand.blocked)
 }
 
-/// `GET /{lang}/stations/{number}`.
+/// Serves `GET /{lang}/stations/{number}`, the page for one polling station.
 pub(super) fn page(scene: Scene) -> Response {
     let Some(station) = scene.segment("number").parse().ok().and_then(|number| scene.definition.station(number)) else {
         return not_found(&scene);
@@ -286,7 +286,7 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
 }
 
 /// Ranks the candidates by their votes in this unit, using the best available count, and returns whether that is the
-/// hand count. Struck-out candidates are omitted. Returns `None` if no counts are shown.
+/// hand count. Disqualified candidates are omitted. Returns `None` if no counts are shown.
 fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<(bool, Vec<(&'a Candidate, u64)>)> {
     let shown = |protocol: &&ProtocolView| !protocol.counts.is_empty() && !protocol.blocked;
     let hand = unit.hand.as_ref().filter(shown);

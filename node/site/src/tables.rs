@@ -18,7 +18,7 @@ use super::{
     Scene, certain, chart, check, constituency, decisions, files, find, lists, station, with_security_headers, words,
 };
 
-/// The maximum number of legal acts, and of protocols, in the Atom feed.
+/// The maximum number of legal acts in the Atom feed. The same limit applies to protocols.
 const FEED_MAX: usize = 50;
 
 /// The names of the tables, as used in URLs.
@@ -58,7 +58,7 @@ pub(super) fn links(scene: &Scene, name: &str) -> Markup {
     }
 }
 
-/// `GET /{lang}/tables`.
+/// Serves `GET /{lang}/tables`, the downloads page.
 pub(super) fn page(scene: Scene) -> Response {
     let main = html! {
         p { (scene.say("Download everything that these pages show, for your own analysis. Figures are stored as numbers, and \
@@ -79,7 +79,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("tables", scene.t(words::TABLES), main).answer(&scene)
 }
 
-/// `GET /{lang}/tables/{file}`.
+/// Serves `GET /{lang}/tables/{file}`, which downloads one table.
 pub(super) fn file(scene: Scene) -> Response {
     let Some(file) = TableFile::parse(&scene.site, scene.lang, scene.segment("file")) else { return not_found(&scene) };
     let TableFile { name, form, .. } = file;

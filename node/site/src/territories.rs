@@ -13,7 +13,7 @@ use super::ranking::RankingTable;
 use super::shares::ShareColumn;
 use super::{Response, Scene, decisions, embargo, overview, race, tables, words};
 
-/// `GET /{lang}/territories`.
+/// Serves `GET /{lang}/territories`, the list of regions.
 pub(super) fn list(scene: Scene) -> Response {
     if scene.definition.territories().is_empty() {
         return not_found(&scene);
@@ -26,7 +26,7 @@ pub(super) fn list(scene: Scene) -> Response {
     PageContent::new("territories", scene.t(words::TERRITORIES), main).json("/api/v1/territories").answer(&scene)
 }
 
-/// `GET /{lang}/territories/{number}`.
+/// Serves `GET /{lang}/territories/{number}`, the page for one region or district.
 pub(super) fn page(scene: Scene) -> Response {
     let number = scene.segment("number").parse().ok();
     let Some(territory) = number.and_then(|number| scene.definition.territory(number)) else {
@@ -158,8 +158,8 @@ fn ranking(scene: &Scene, shown: &TerritoryCounts) -> Markup {
     }
 }
 
-/// Names the candidates with the most published votes in a territory, and their vote count. Candidates who were struck
-/// off are left out.
+/// Names the candidates with the most published votes in a territory, and their vote count. Disqualified candidates are
+/// left out.
 fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
     let [shown] = &result.constituencies[..] else { return None };
     let struck = race::struck_positions(scene.view(), shown.constituency);

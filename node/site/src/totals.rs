@@ -10,7 +10,7 @@ use super::frame::{PageContent, not_found, organisation};
 use super::{Response, Scene, embargo, words};
 use crate::view::{HoldersView, ReleaseStage, ReleaseView, TotalView};
 
-/// `GET /{lang}/totals`.
+/// Serves `GET /{lang}/totals`, which shows the progress towards opening the totals of hidden cells.
 pub(super) fn page(scene: Scene) -> Response {
     if !scene.has_rules_4() {
         return not_found(&scene);
@@ -99,7 +99,7 @@ fn release(scene: &Scene, release: &ReleaseView) -> Markup {
     }
 }
 
-/// Renders the hidden ballots that no opened total covers, or why there is no release.
+/// Renders the number of ballots in hidden cells that are not in any opened total, or explains why there is no release.
 fn remainder(scene: &Scene, total: &TotalView) -> Markup {
     let Some(result) = scene.supplement.certain_result(total.constituency) else { return html! {} };
     let reasons = [Reason::CellUnproven, Reason::NotReleased, Reason::NotReleasable];

@@ -8,7 +8,7 @@ use tamga_words::say;
 use super::{Scene, words};
 use crate::view::Scanner;
 
-/// Renders why a unit has no machine count, or no count at all.
+/// Renders a note if a unit has no working scanner or is a mobile box that was not used.
 pub(super) fn setup(scene: &Scene, unit: UnitId) -> Markup {
     let note = match scene.supplement.unit(unit).map(|details| (details.unused, details.scanner)) {
         Some((true, _)) => scene.say("This mobile box was not used, so it needs no protocol."),
@@ -38,7 +38,7 @@ pub(super) fn describe_block(scene: &Scene, unit: UnitId) -> String {
     text
 }
 
-/// Renders how many of a unit's ballots are hidden, and whether their counts are proven.
+/// Renders how many of a unit's ballots are in hidden cells, and whether those cells have a valid proof.
 pub(super) fn hidden_ballots(scene: &Scene, unit: UnitId) -> Markup {
     let cells = scene.supplement.unit(unit).and_then(|details| details.hidden);
     let Some(cells) = cells.filter(|cells| cells.ballots > 0) else { return html! {} };

@@ -36,7 +36,7 @@ use crate::core::{Core, MissingCosigner, NodeStatus, Stall};
 use crate::listeners::{Handler, HttpServer, Stop};
 use crate::witnesses::Witnesses;
 
-/// How often histograms are drained.
+/// The interval at which buffered samples are drained from the metrics histograms.
 const METRICS_UPKEEP: Duration = Duration::from_secs(5);
 /// An organisation is reported as missing once it takes longer than this to cosign a checkpoint.
 const SIGNED_WITHIN_MS: u64 = 2_000;
@@ -76,7 +76,7 @@ impl Admin {
         let _only_the_first_counts = self.core.set(Arc::clone(core));
     }
 
-    /// Attaches the outside witnesses. Later calls have no effect.
+    /// Attaches the external witnesses, so that the admin endpoints can report on them. Later calls have no effect.
     pub fn set_witnesses(&self, witnesses: &Witnesses) {
         let _only_the_first_counts = self.witnesses.set(witnesses.clone());
     }
@@ -173,7 +173,8 @@ fn missing(status: &NodeStatus, now_ms: u64) -> String {
     status.missing_cosigners.iter().filter(overdue).map(line).collect()
 }
 
-/// Returns a reminder if the commission still has to seal the roll, regardless of the node's state.
+/// Returns a warning line if the Roll seal is still missing, or else an empty string. It does not depend on the node's
+/// health.
 const fn roll(status: &NodeStatus) -> &'static str {
     if status.roll_not_sealed { "roll not sealed: no polling station can open before it is\n" } else { "" }
 }

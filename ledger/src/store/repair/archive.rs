@@ -14,12 +14,12 @@ use super::peers::PeerFetcher;
 use super::swap::Swap;
 use super::{Job, ProvenHead, RepairError, read_around};
 
-/// Maximum size of an archive that repair will read: enough for one checkpoint per second for two weeks.
+/// The maximum size of a checkpoint archive that repair will read: enough for one checkpoint per second for two weeks.
 const ARCHIVE_BYTES_MAX: u64 = 4 << 30;
 /// Maximum size of a damaged range for which single-bit correction is attempted.
 const CORRECTED_BYTES_MAX: usize = 16 << 10;
 
-/// A part of the archive: an intact record or a damaged byte range.
+/// A part of the checkpoint archive: an intact record or a damaged byte range.
 enum ArchivePart<'b> {
     Whole(ArchiveRecord, &'b str),
     Bad(Range<usize>),
@@ -69,7 +69,7 @@ pub(super) fn newest_own(job: &Job<'_>) -> Result<Option<ProvenHead>, RepairErro
     Ok(notes.into_iter().find_map(|(_, note)| job.proofs.checkpoint(note).ok()))
 }
 
-/// Size of the largest checkpoint in the archive.
+/// Returns the largest tree size among the archive's intact checkpoints, or 0 if there are none.
 pub(super) fn largest(job: &Job<'_>, folders: &Folders) -> Result<u64, StoreError> {
     let Some((bytes, _)) = read(job, folders)? else { return Ok(0) };
     Ok(whole(&parts(&bytes)).map(|(record, _)| record.size).max().unwrap_or(0))
@@ -87,7 +87,7 @@ pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, si
     swap.stage(&folders.archive(), &out)
 }
 
-/// Appends an archive record to `out`. Its header is unchanged unless its offset has moved.
+/// Appends a record of the checkpoint archive to `out`. The record's header only changes if its offset has moved.
 fn put(out: &mut Vec<u8>, record: &ArchiveRecord, note: &str) {
     let at = out.len() as u64;
     let record = if record.offset == at { *record } else { ArchiveRecord { offset: at, synced: at, ..*record } };

@@ -37,7 +37,7 @@ pub(super) struct ExpectedBodies<'d> {
     pub(super) at_hand: &'d BTreeMap<u64, Vec<u8>>,
 }
 
-/// The files that were repaired and the number of bodies fetched.
+/// The outcome of repairing confidential bodies: the rebuilt files and the number of bodies fetched from peers.
 #[derive(Debug, Default)]
 pub(super) struct BodyRepairs {
     pub(super) files: Vec<(PathBuf, String)>,
@@ -83,7 +83,7 @@ pub(super) fn repair(
     Ok(done)
 }
 
-/// Returns the local copy of a body, if it is intact.
+/// Returns the local copy of a confidential body, if it is intact.
 fn own<'b>(old: &'b [u8], reference: &BodyReference) -> Option<&'b [u8]> {
     let BodyPlace { offset, class, length, .. } = reference.place;
     let body = whole_body(old.get(offset as usize..)?, reference.leaf, class)?;

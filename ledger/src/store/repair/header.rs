@@ -28,15 +28,15 @@ pub(super) fn correct_one_bit(raw: &[u8], belongs: impl Fn(&FrameHeader) -> bool
 pub(super) struct LostHeaderClues<'a> {
     /// The header, complete except for `position` and `synced`, which must be recovered.
     pub(super) header: FrameHeader,
-    /// The log position of the previous frame.
+    /// The Raft log position of the previous frame.
     pub(super) before: Option<LogPosition>,
-    /// The log position of the next frame.
+    /// The Raft log position of the next frame.
     pub(super) behind: Option<LogPosition>,
-    /// This frame's log position, if it is known from elsewhere.
+    /// This frame's Raft log position, if it is known from elsewhere.
     pub(super) own: Option<LogPosition>,
     /// The end offsets of earlier frames, which are the possible values of the lost header's `synced` field.
     pub(super) ends: &'a [u32],
-    /// The bytes on disk where the frame was, if its size is certain.
+    /// The damaged frame's bytes as found on disk, or `None` if the frame's size is uncertain.
     pub(super) raw: Option<&'a [u8]>,
 }
 

@@ -220,14 +220,15 @@ pub struct Job<'a> {
     pub disk: &'a Arc<dyn Disk>,
     /// The ledger's folder. The caller must hold its lock.
     pub folder: &'a Path,
-    /// A dedicated folder on the same file system, which receives the damaged originals from this repair.
+    /// The folder to which this repair moves the damaged original files. It must be on the ledger's file system and be
+    /// used for nothing else.
     pub quarantine: &'a Path,
     /// The peers to fetch data from.
     pub peers: &'a dyn Peers,
     /// The verifier for checkpoints and bodies.
     pub proofs: &'a dyn Proofs,
-    /// Checks that the replicated log is complete and undamaged after the given position, or from its start for `None`.
-    /// If it is not, the error explains why.
+    /// A callback that checks that the Raft log is complete and undamaged after the given position, or from its start
+    /// for `None`. If it is not, the error explains why.
     pub can_apply_again: &'a dyn Fn(Option<LogPosition>) -> Result<(), String>,
     /// Called at each step, to report progress.
     pub progress: &'a dyn Fn(RepairStep),
@@ -244,11 +245,11 @@ impl fmt::Debug for Job<'_> {
 pub struct Refusal {
     /// The name of the peer that gave the response.
     pub peer: String,
-    /// A description of the request.
+    /// A description of what the peer was asked for.
     pub asked: String,
     /// Whether the response was provably false, rather than missing or impossible to verify here.
     pub forged: bool,
-    /// A description of the problem.
+    /// A description of what was wrong with the peer's response.
     pub what: String,
 }
 
@@ -272,7 +273,7 @@ pub struct RepairSummary {
     pub bodies_fetched: u64,
     /// The number of tiles recomputed.
     pub tiles: u64,
-    /// The size to which the ledger was truncated, if it was. The rest is reapplied from the replicated log.
+    /// The number of entries to which the ledger was truncated, if any. Later entries are reapplied from the Raft log.
     pub cut_to: Option<u64>,
     /// The peer responses that were not used.
     pub refusals: Vec<Refusal>,
@@ -301,8 +302,8 @@ pub enum RepairError {
         "entries are damaged, and neither this node's archive nor a peer has a published checkpoint to prove them against"
     )]
     NothingPublished,
-    /// Neither peers nor the replicated log can replace the damaged data. Either the damage is beyond the newest
-    /// published checkpoint, or the last segment ends too early.
+    /// Neither peers nor the Raft log can replace the damaged data. Either the damage is beyond the newest published
+    /// checkpoint, or the last segment ends too early.
     #[error(
         "the ledger is damaged at leaf {leaf} in a way that other nodes cannot make good (the newest published \
          checkpoint has size {proven}), and cannot be cut there: {why}. This node has to be built again under a new \
@@ -311,9 +312,9 @@ pub enum RepairError {
     BeyondProof {
         /// First damaged leaf.
         leaf: u64,
-        /// Size of the newest published checkpoint.
+        /// The number of entries that the newest published checkpoint covers.
         proven: u64,
-        /// Why the entries from the damaged leaf onwards cannot be reapplied from the replicated log.
+        /// Why the entries from the damaged leaf onwards cannot be reapplied from the Raft log.
         why: String,
     },
     /// A damaged file records a decision that only this node knows. No repair returns this at present: the only such
@@ -482,7 +483,7 @@ impl RepairRun<'_> {
         Ok(())
     }
 
-    /// Recomputes both trees. Returns `false` if they do not have the published roots.
+    /// Recomputes both Merkle trees. Returns `false` if their roots do not match the published checkpoints.
     fn trees(&mut self) -> Result<bool, RepairError> {
         let done = {
             let heads: Vec<TreeHead> = self.published.iter().map(|proven| proven.head).collect();

@@ -77,8 +77,8 @@ impl<'a> PeerFetcher<'a> {
         refusal
     }
 
-    /// Turns a final error about damaged entries into a retryable one, if a peer has a checkpoint that this node cannot
-    /// verify yet but that might cover them. Otherwise a node would be rebuilt under a new id merely because it did not
+    /// Turns a fatal error about damaged entries into a retryable one, if a peer has a checkpoint that might cover them
+    /// but that this node cannot verify yet. Otherwise a node would be rebuilt under a new id merely because it did not
     /// know the current cosigners.
     pub(super) fn make_retryable(&self, error: RepairError) -> RepairError {
         match error {
@@ -133,7 +133,7 @@ impl<'a> PeerFetcher<'a> {
         )
     }
 
-    /// Fetches tiles that can only be verified as a set, all from the same peer.
+    /// Fetches several Merkle tiles from a single peer, because they can only be verified together.
     pub(super) fn tile_set<T>(
         &mut self,
         tree: TreeName,

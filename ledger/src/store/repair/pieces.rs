@@ -11,8 +11,8 @@ pub(super) enum Piece {
     Whole(FrameHeader),
     /// A frame with a valid or corrected header but damaged content.
     Known(FrameHeader),
-    /// The bytes `offset..end`, which held the leaves `first_leaf..next_leaf`. `next_leaf` is `None` if nothing later
-    /// determines it.
+    /// A damaged region without a readable frame header: the bytes `offset..end`, which held the leaves
+    /// `first_leaf..next_leaf`. `next_leaf` is `None` if no later header reveals it.
     Lost { offset: u32, end: u32, first_leaf: u64, next_leaf: Option<u64> },
 }
 
@@ -86,7 +86,8 @@ fn is_whole(start: &[u8], header: &FrameHeader) -> bool {
     frame.is_some_and(|frame| frame.entries().is_some() && frame.bodies().is_some())
 }
 
-/// Returns the range from an unreadable header to the next valid one. A header is only valid at the offset it states.
+/// Returns the damaged region from an unreadable frame header to the next valid one. A header only counts as valid if
+/// it is at the offset recorded in it.
 fn lost(bytes: &[u8], segment: u32, at: usize, (leaf, next_leaf): (u64, Option<u64>)) -> Piece {
     let follows = |header: &FrameHeader| {
         header.segment == segment

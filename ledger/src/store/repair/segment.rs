@@ -58,16 +58,16 @@ pub(super) struct EntryRepairer<'w, 'a> {
     /// The first leaf of the next segment.
     next_leaf: u64,
     position: Option<LogPosition>,
-    /// The end offset of the previous segment's frames.
+    /// The byte offset at which the previous segment's last frame ends.
     end: u32,
     changed: EntryRepairs,
 }
 
-/// The known facts about the segments after the one under repair.
+/// Information recovered from the segments that follow the one under repair.
 struct LaterSegments {
     /// The first leaf known to be in a later segment, or `None` if nothing in them is readable.
     first_leaf: Option<u64>,
-    /// The last log position of the segment under repair, if the next segment's header gives it.
+    /// The last Raft log position of the segment under repair, if the next segment's header gives it.
     position: Option<LogPosition>,
     /// The number of segments, including the one under repair, that hold the leaves before `first_leaf`.
     segments: u32,
@@ -135,9 +135,9 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(self.changed)
     }
 
-    /// Reads up to which segment each class of confidential bodies has been erased, rebuilding any such record that is
-    /// damaged. An erasure removes all files below the recorded segment, so the first remaining file gives the value.
-    /// `last` is the current segment, whose bodies have never been erased.
+    /// Reads the erasure markers, which store the segment below which each class of confidential bodies was erased. A
+    /// damaged marker is rebuilt from the first remaining file of its class, because an erasure removes all earlier
+    /// files. `last` is the current segment, whose bodies have never been erased.
     fn read_erased(&mut self, last: u32) -> Result<(), StoreError> {
         let disk = self.job.disk;
         let folders = self.folders;
@@ -336,7 +336,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(Roots { sha256: self.sha256.root_at(size, self.fetcher)?, blake3: self.blake3.root_at(size, self.fetcher)? })
     }
 
-    /// Returns the offset up to which there is evidence that the segment was durable.
+    /// Returns how many bytes of the segment are known to have been synced to disk.
     fn durable_offset(&self, number: u32, parts: &[Piece]) -> u32 {
         let stated = parts.iter().filter_map(Piece::header).map(|header| header.synced).max().unwrap_or(0);
         // A checkpoint is archived once its entries are durable.
@@ -359,7 +359,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
     }
 
     /// Adds one frame or lost range to the segment's new contents, repairing it if necessary. `next` is the following
-    /// frame's log position, and `own` is this piece's position if the next segment's header gives it.
+    /// frame's Raft log position, and `own` is this piece's position if the next segment's header gives it.
     fn piece(
         &mut self,
         piece: &Piece,
@@ -396,7 +396,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         }
     }
 
-    /// Returns whether those of the entries that the published checkpoint covers match its leaf hashes.
+    /// Returns whether the entries match the leaf hashes of the published checkpoint. Entries beyond it are skipped.
     fn are_published(&mut self, first_leaf: u64, entries: &[(u32, &[u8])]) -> Result<bool, RepairError> {
         for (leaf, (_, entry)) in (first_leaf..).zip(entries) {
             if leaf < self.size && !self.is_published(leaf, entry)? {
@@ -542,7 +542,7 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         self.erased.get(&class).is_some_and(|below| number < *below)
     }
 
-    /// Reads a body from the local disk at its expected offset.
+    /// Reads a confidential body from the local disk at its expected offset.
     fn own_body(&self, number: u32, class: u8, at: u32, leaf: u64) -> Option<Vec<u8>> {
         let path = self.folders.bodies(class, number);
         let file = self.job.disk.open(&path, Open::Read).ok()?;

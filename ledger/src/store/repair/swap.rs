@@ -55,7 +55,7 @@ impl<'a> Swap<'a> {
         Self { disk, folders, quarantine, files: Vec::new() }
     }
 
-    /// Writes a file's new contents next to it.
+    /// Writes a file's new contents to a temporary file beside it, ready to replace the original on commit.
     pub(super) fn stage(&mut self, path: &Path, bytes: &[u8]) -> Result<(), StoreError> {
         let new = staged_path(path);
         if let Some(folder) = path.parent() {

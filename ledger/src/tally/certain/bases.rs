@@ -8,7 +8,7 @@ use crate::state::{State, UnitState};
 use crate::tally::{Shares, share, shares_of, without};
 use serde::{Deserialize, Serialize};
 
-/// Identifies the figure that a [`ShareBase`] holds.
+/// The kind of denominator used for vote shares, such as valid ballots or voters on the roll.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -24,7 +24,7 @@ pub enum BaseKind {
 }
 
 impl BaseKind {
-    /// Returns the name used in JSON and exports.
+    /// Returns the variant's name as used in JSON and exports.
     #[must_use]
     pub const fn slug(self) -> &'static str {
         match self {
@@ -67,12 +67,12 @@ pub struct Turnout {
     pub hundredths: Option<u32>,
 }
 
-/// The sums over a set of units from which the denominators of vote shares and the turnout are computed.
+/// Totals over a set of units, used to compute the turnout and the denominator of vote shares.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Participation {
     pub(super) roll: u64,
     pub(super) identified: u64,
-    /// The ballots in counted protocols, whether shown or hidden.
+    /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,
     /// The sum of the protocol line that vote shares are based on, if they are based on a line.
     pub(super) share_line: Interval,
@@ -112,8 +112,7 @@ impl Participation {
         ShareBase { kind, value }
     }
 
-    /// Returns the figure of which a winner needs more than half, in a form that says how uncounted ballots can change
-    /// it.
+    /// Returns the total against which a majority is measured, together with how uncounted ballots can change it.
     pub(super) const fn majority_base(&self, base: ShareBase) -> MajorityBase {
         match base.kind {
             BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),

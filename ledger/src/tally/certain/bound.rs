@@ -14,12 +14,12 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Bound {
-    /// The most ballots that the counts may lack (`M`).
+    /// The maximum number of ballots that may be missing from the counts (`M`).
     pub missing: u64,
     /// The number of ballots that the counts wrongly include, or that a recount may remove (`X`).
     pub excess: u64,
-    /// The causes of the uncertainty, largest first. A unit can appear under two causes, for example if its released
-    /// cell was replaced.
+    /// The causes of the uncertainty, largest first. A unit can appear under two causes, for example if its hidden cell
+    /// was corrected after being included in an opened total.
     pub causes: Vec<Cause>,
 }
 
@@ -40,7 +40,7 @@ pub struct Cause {
     pub reason: Reason,
     /// Whether these ballots may be missing from the counts, wrongly included in them, or cancelled.
     pub effect: Effect,
-    /// The record that would remove this uncertainty.
+    /// The kind of record that would resolve the uncertainty, such as a corrected protocol.
     pub remedy: Remedy,
     /// The number of uncertain ballots over all units with this cause. A unit without a usable protocol contributes its
     /// capacity.
@@ -146,7 +146,7 @@ pub enum Remedy {
     CellProof,
     /// A release, in which the holders open the total of the hidden cells.
     Release,
-    /// A legal act. No count can remove the uncertainty without revealing votes.
+    /// A legal act is needed, because no count can resolve the uncertainty without revealing votes.
     Act,
 }
 

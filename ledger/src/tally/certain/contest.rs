@@ -9,7 +9,7 @@ use crate::kinds::Candidate;
 use crate::tally::{ElectedCandidate, Seats, seats_with_lots};
 use std::cmp::{Ordering, Reverse};
 
-/// The least and the greatest value of a figure that is not fully known.
+/// The lower and upper bounds of a figure that is not known exactly.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Interval {
     pub(super) min: u64,
@@ -41,7 +41,7 @@ pub(super) enum TieBreak<'a> {
     Order(&'a [u32]),
 }
 
-/// The figure of which a winner needs more than half.
+/// The total against which a majority is measured: the winner needs more than half of it.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum MajorityBase {
     /// The majority is measured against a sum of counts, which changes when ballots are added or removed.
@@ -58,7 +58,8 @@ pub(super) struct Majority {
     pub(super) advancing: u32,
 }
 
-/// The election fails if more than this fraction of all ballots is cancelled. The rule is known from press reports.
+/// The largest fraction of all ballots that may be cancelled before the election fails. The source for this rule is
+/// press reports.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CancellationLimit {
     pub(super) numerator: u32,
@@ -147,7 +148,7 @@ impl Holds {
     }
 }
 
-/// A candidate who may win, with their votes.
+/// An eligible candidate and their vote count.
 type Runner<'a> = (&'a Candidate, u64);
 
 impl<'a> BoundedContest<'a> {
@@ -193,7 +194,7 @@ impl<'a> BoundedContest<'a> {
         }
     }
 
-    /// Names the candidates who win one of `seats` however the uncounted ballots were marked.
+    /// Determines which candidates win one of the `seats` no matter how the uncounted ballots were marked.
     fn allocate(&self, seats: u32, same_sex_max: u32) -> Conclusion {
         let mut elected = Vec::new();
         let mut contenders = Vec::new();

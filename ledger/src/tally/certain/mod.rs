@@ -95,7 +95,8 @@ pub struct CertainResult {
     pub constituency: u32,
     /// Whether this result is only advisory. Under rules versions 1 to 3, the [`Tally`](super::Tally) is the result.
     pub advisory: bool,
-    /// Whether `counts` include a total of hidden cells that were never proven valid. Never true under version 4.
+    /// Whether `counts` includes a total of hidden cells that were never proven valid. Always false under rules version
+    /// 4.
     pub remote_unproven: bool,
     /// The published counts plus the opened total of hidden cells, by ballot position, followed by "against all" and
     /// invalid ballots.

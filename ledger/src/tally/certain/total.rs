@@ -95,7 +95,8 @@ impl<'a> TotalInForce<'a> {
         })
     }
 
-    /// Returns whether enough hidden ballots for a first release are recorded or may still come.
+    /// Returns whether the hidden cells have, or may yet have, the minimum number of ballots needed for a first
+    /// release.
     fn may_reach_the_minimum(&self) -> bool {
         let ballots = |unit: &TallyUnit<'_>| match unit.protocol {
             Ok(protocol) => hidden_ballots(protocol, self.constituency),

@@ -5,7 +5,8 @@ use crate::kinds::{Basis, Stage};
 use crate::record::UnitId;
 use crate::state::{Legal, ProtocolInForce, State, UnitState};
 
-/// All units of the definition, in ascending order. They are classified once for all constituencies.
+/// All units in the election's definition, in ascending order, each with its status in the hand count. This is computed
+/// once and shared by all constituencies.
 pub(super) struct TallyUnits<'a> {
     pub(super) state: &'a State,
     pub(super) legal: &'a Legal,
@@ -18,7 +19,7 @@ pub(super) struct TallyUnits<'a> {
 /// One unit's contribution to the hand count.
 pub(super) struct TallyUnit<'a> {
     pub(super) id: UnitId,
-    /// The constituency whose counts the unit shows, or 0 for none.
+    /// The constituency whose counts the unit publishes instead of hiding them, or 0 for none.
     pub(super) shown: u32,
     pub(super) is_annulled: bool,
     /// The hand protocol that states the unit's ballots, or the reason why there is none.

@@ -10,8 +10,8 @@ use crate::state::{Legal, State};
 use crate::tally::{ElectedCandidate, Flip, Succession, successor};
 use itertools::Itertools as _;
 
-/// Returns whether the candidate `named` succeeds to the seat of `vacated` however the uncounted ballots were marked.
-/// For `seated` and `gone`, see [`successor`].
+/// Returns whether the candidate `named` takes over the seat of `vacated` no matter how the uncounted ballots were
+/// marked. For `seated` and `gone`, see [`successor`].
 pub(crate) fn certainly_succeeds(
     state: &State,
     constituency: &Constituency,

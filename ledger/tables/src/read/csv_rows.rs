@@ -36,7 +36,7 @@ pub(super) struct CsvRows<R> {
     quote: Option<u8>,
     /// The quoting state at the next byte.
     at: QuoteState,
-    /// The line of the last opening quotation mark.
+    /// The line number of the most recent opening quotation mark.
     opened: u64,
     /// Set if an unclosed quotation mark has swallowed rows: the mark that seemed to close it really opens another
     /// cell.
@@ -69,7 +69,7 @@ pub struct BetterSeparator {
     pub said_cells: usize,
 }
 
-/// The first bytes of a file, which are enough to detect its format, and the reader for the rest.
+/// The first bytes of a file, which are enough to detect its format, and a reader for the rest of it.
 pub(super) struct FileHead<R> {
     pub(super) reader: R,
     pub(super) bytes: Vec<u8>,
@@ -254,7 +254,7 @@ impl<R: Read> CsvRows<R> {
         Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding, defect }))
     }
 
-    /// Returns the number of line breaks in a quoted cell whose lines would be whole rows without the quotation marks.
+    /// Detects a quoted cell that has swallowed several rows, and returns the number of line breaks in it.
     ///
     /// That happens when a stray mark opens a cell and another one, rows later, happens to close it.
     fn joined_lines(&self, ends: &[usize]) -> Option<u64> {
@@ -322,8 +322,8 @@ fn separator_of(head: &[u8], quote: Option<u8>) -> u8 {
     best.map_or(b',', |(_, separator)| separator)
 }
 
-/// Splits the first rows with `separator` and finds their most common number of cells, ignoring rows with only one.
-/// Returns the percentage of rows that have this number, and the number.
+/// Measures how consistently `separator` splits the first rows, ignoring rows with only one cell. Returns the
+/// percentage of rows that have the most common cell count, and that count.
 fn likeness(head: &[u8], separator: u8, quote: Option<u8>) -> (usize, usize) {
     let widths = widths(head, separator, quote);
     let alike = |width: usize| widths.iter().filter(|other| **other == width).count();

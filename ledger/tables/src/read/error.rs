@@ -3,7 +3,7 @@
 use super::csv_rows::{COLUMNS_MAX, ROW_BYTES_MAX};
 use std::io;
 
-/// Which of a workbook's quantities exceeds its limit.
+/// The workbook limit that was exceeded, such as file size or number of cells.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("table_limit")]
 pub enum Measure {
@@ -61,7 +61,7 @@ pub enum Defect {
     /// A formula has no stored value.
     #[error("the workbook has formulas that were never computed: open it in a spreadsheet, recalculate and save it")]
     Uncomputed,
-    /// A cell has an error value such as `#N/A`.
+    /// A cell holds an error value such as `#N/A`.
     #[error("column {column} has a spreadsheet error such as #N/A or #REF! instead of a value: fix the formula")]
     ErrorValue {
         /// The number of the column with the error value, counted from 1.
@@ -91,7 +91,7 @@ pub enum TableError {
     /// The file cannot be read.
     #[error("the table cannot be read after line {line}: {error}")]
     Read {
-        /// The last line read.
+        /// The number of the last line that was read.
         line: u64,
         /// The underlying error.
         error: io::Error,
@@ -157,7 +157,7 @@ pub enum TableError {
     /// Required columns are missing.
     #[error("line {line}: the table has no column {missing}; its columns are {there}")]
     Columns {
-        /// The line of the heading, or of the row most likely to be it.
+        /// The line number of the heading row, or of the row most likely to be the heading.
         line: u64,
         /// The names of the missing columns.
         missing: String,
@@ -167,7 +167,7 @@ pub enum TableError {
     /// Two columns have the same name.
     #[error("line {line}: columns {first} and {second} are both called {name}")]
     Twice {
-        /// The line of the heading.
+        /// The line number of the heading row.
         line: u64,
         /// The number of the first column with the duplicate name, counted from 1.
         first: usize,
@@ -187,7 +187,7 @@ pub enum TableError {
     /// One of the imported columns contains a formula error.
     #[error("line {line}: {text} stands there instead of a formula's value: mend the formula and save the table again")]
     Formula {
-        /// The line of the row.
+        /// The line number of the row with the formula error.
         line: u64,
         /// The error value that the spreadsheet shows.
         text: String,
@@ -195,7 +195,7 @@ pub enum TableError {
     /// A row contains bytes that are invalid in the table's encoding.
     #[error("line {line}: a byte is no letter in {encoding}: tables of two encodings were put together")]
     Undecodable {
-        /// The line of the row.
+        /// The line number of the row that cannot be decoded.
         line: u64,
         /// The encoding of the preceding rows.
         encoding: &'static str,
@@ -211,7 +211,7 @@ pub enum TableError {
     /// A ZIP archive that is not a workbook.
     #[error("the file is a ZIP archive, not a workbook: unpack it and use the table inside")]
     Archive,
-    /// The table ends exactly where a spreadsheet cuts off a longer file.
+    /// The table ends exactly at a spreadsheet's row limit, so it was probably truncated.
     #[error(
         "the table ends at row {rows}, the last row of a spreadsheet, so the rest was probably cut off. Use the \
          original file. If the table is complete, confirm that by adding a total as the last line of the CSV file"

@@ -41,7 +41,7 @@ pub enum NotWhole {
     /// The number is too large to be a count.
     #[error("the figure is too large")]
     TooLarge,
-    /// The cell contains letters, or digits in invalid groups.
+    /// The cell contains letters, or its digits are grouped incorrectly.
     #[error("not a whole number")]
     Other,
 }
@@ -69,7 +69,7 @@ impl<'a> Pieces<'a> {
         digits.iter().all(|digits| !digits.is_empty()).then_some(Self { digits, marks })
     }
 
-    /// Returns whether the groups are valid thousands groups: one to three digits, then three each.
+    /// Returns whether the digits are correctly grouped in thousands: one to three digits, then groups of three.
     fn grouped(digits: &[&str]) -> bool {
         let [first, rest @ ..] = digits else { return false };
         first.len() <= 3 && (rest.is_empty() || !first.starts_with('0')) && rest.iter().all(|digits| digits.len() == 3)
@@ -92,7 +92,7 @@ pub(super) fn nearly_whole(value: f64) -> Option<f64> {
     ((value - value.round()).abs() < 1e-9).then(|| value.round() + 0.0)
 }
 
-/// Reads `84.99999999999999` or `2.8e-14`, which programs write when they do not round what they computed.
+/// Parses a whole number with floating-point noise, such as `84.99999999999999` or `2.8e-14`.
 fn parse_unrounded(text: &str) -> Option<u64> {
     let decimals = text.split_once(['.', ',']).map_or(0, |(_, decimals)| decimals.len());
     if (decimals < 10 || text.contains(['E', 'e'])) && !text.contains("e-") && !text.contains("E-") {
@@ -103,7 +103,7 @@ fn parse_unrounded(text: &str) -> Option<u64> {
 }
 
 impl Marks {
-    /// The separators of a workbook's numeric cell, which never has a thousands separator: 1.512 is a fraction.
+    /// The number format of a workbook's numeric cells. They never have a thousands separator, so 1.512 is a fraction.
     pub(super) const NUMERIC_CELL: Self = Self::with_separators(None, Some('.'));
 
     /// Creates a column's number format from separators that are known in advance.
@@ -137,7 +137,7 @@ impl Marks {
         }
     }
 
-    /// Like [`Self::read`], but also accepts a single number among words, as in `УИК № 5`. A number directly followed
+    /// Like [`Self::read`], but also accepts a single number within text, as in `УИК № 5`. A number directly followed
     /// by a letter, such as `5А`, is a name and is rejected.
     ///
     /// # Errors

@@ -33,7 +33,7 @@ pub(super) struct Appearance {
 }
 
 impl Appearance {
-    /// Marks columns as hidden. Those beyond the limit on columns cannot have values, and are ignored.
+    /// Marks columns as hidden. Columns beyond the maximum table width cannot have values, so they are ignored.
     pub(super) fn hide_columns(&mut self, columns: Range<u64>) {
         let end = columns.end.min(COLUMNS_MAX as u64) as usize;
         if columns.start < end as u64 {
@@ -56,7 +56,7 @@ pub(super) struct Grid {
     text: String,
     /// Where each cell ends in `text`.
     cells: Vec<(u32, Kind)>,
-    /// The number of each row, from 1, and where its cells end in `cells`.
+    /// For each row, its 1-based row number and the index in `cells` at which it ends.
     rows: Vec<(u32, u32)>,
     /// The number of cells in the widest row. All rows are padded to it, as in a CSV file that a spreadsheet saves.
     width: usize,
@@ -86,7 +86,7 @@ impl Grid {
         self.rows.len() > 1 && self.width > 1
     }
 
-    /// Adds a workbook's cell, written as a spreadsheet displays it.
+    /// Adds a workbook cell, formatted as a spreadsheet would display it.
     pub(super) fn push_value(&mut self, row: u32, column: u32, value: &Data) -> Result<(), TableError> {
         if self.appearance.uncomputed.contains(&(row, column)) {
             return self.push(row, column, UNCOMPUTED, Kind::Wrong);
@@ -147,8 +147,8 @@ impl Grid {
         Ok(())
     }
 
-    /// Fails if a hidden column has a value. Reading it would import what nobody saw, and skipping it could drop a
-    /// candidate or a status.
+    /// Fails if a hidden column has a value. Reading the column would import data that the user never saw, and skipping
+    /// it could drop a candidate or a status.
     pub(super) fn check_hidden_columns(&self) -> Result<(), TableError> {
         let mut begin = 0;
         let mut found = BTreeSet::new();

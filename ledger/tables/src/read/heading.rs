@@ -55,7 +55,7 @@ impl<'a> Column<'a> {
 pub struct Heading {
     /// The name of each column, with merged cells resolved. Empty if the table has no heading.
     pub names: Vec<String>,
-    /// The index of each requested column, from 0, or `None` if it is absent.
+    /// The zero-based index of each requested column, or `None` if the table lacks it.
     pub places: Vec<Option<usize>>,
     /// The line of the file that has the column names, or 0 if the table has no heading.
     pub line: u64,
@@ -159,8 +159,8 @@ impl<R: Read> Table<R> {
 
 type HeadingMatch = (usize, Vec<String>, Vec<Option<usize>>);
 
-/// Guesses that the heading is the first row with more than half as many values as the fullest row, unless that row is
-/// data.
+/// Guesses which row is the heading: the first that has more than half as many values as the fullest row. Returns
+/// `None` if that row holds data.
 fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Option<HeadingMatch> {
     let widest = rows.iter().map(RowText::filled).max().unwrap_or_default();
     let at = rows.iter().position(|row| row.filled() * 2 > widest)?;
@@ -223,8 +223,8 @@ fn merge_rows(rows: &[&Vec<String>]) -> Vec<String> {
     (0..width).map(|place| name(place).cloned().unwrap_or_default()).collect()
 }
 
-/// Returns whether `row` continues the heading below merged cells. It must contain only words, and only in unnamed
-/// columns or at the start of a group of columns.
+/// Returns whether `row` is the lower row of a heading with merged cells. Such a row contains only words, each in a
+/// column that has no name yet or that starts a merged cell.
 fn continues(names: &[String], row: &RowText) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());
     let mut fills = false;

@@ -3,7 +3,7 @@
 use super::figure::{Marks, NotWhole};
 use super::names::{is_total, same};
 
-/// Words that can accompany any number: `No 5`, `5-й`, `5th`.
+/// Number signs and ordinal suffixes that may accompany any number, as in `No 5`, `5-й` or `5th`.
 const NEUTRAL: &[&str] =
     &["no", "n", "nr", "number", "номер*", "й", "ый", "ой", "ий", "е", "чи", "чү", "чы", "чу", "th", "st", "nd", "rd"];
 const ELECTORAL: &[&str] = &["избирательн*", "шайлоо", "electoral", "polling", "комисси*", "commission"];
@@ -52,7 +52,7 @@ const STATUS: &[&str] = &[
     "closed",
 ];
 
-/// The kind of thing that a number in a cell counts or identifies.
+/// The meaning of a number in a cell, such as a station number or a number of seats.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Noun {

@@ -152,12 +152,12 @@ struct OpenCell {
 struct OpenTable {
     name: String,
     grid: Grid,
-    /// The current row, from 1.
+    /// The 1-based number of the current row.
     line: u32,
     next_column: u32,
     /// The number of columns that `col` or `Column` elements have described so far.
     declared_columns: u64,
-    /// For each column, the last line that a merged cell from above covers.
+    /// For each column, the last row covered by a merged cell that starts in an earlier row.
     covered_until: Vec<u32>,
     cell: Option<OpenCell>,
 }

@@ -35,7 +35,7 @@ impl Record {
         self.cells.get(column).map_or("", |cell| &cell.text)
     }
 
-    /// Like [`Self::figure`], but also accepts a single number among words, as in `Округ № 5`.
+    /// Like [`Self::figure`], but also accepts a single number within text, as in `Округ № 5`.
     ///
     /// # Errors
     /// Returns [`NotWhole`] if the cell does not contain exactly one whole number.
@@ -107,7 +107,8 @@ impl<R: Read> Table<R> {
         }
     }
 
-    /// Reads a table of at most `rows_max` data rows, and accounts for all its rows and columns.
+    /// Reads a table of at most `rows_max` data rows, and reports the rows and columns that were skipped or have
+    /// defects.
     ///
     /// Totals add up `columns[first_summed..]`, or count rows if that is empty.
     ///

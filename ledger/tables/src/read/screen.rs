@@ -13,7 +13,7 @@ use super::table::{Row, Table};
 use super::totals::{Position, Totals};
 use std::io::Read;
 
-/// The maximum number of lines of each kind that [`Omissions`] lists.
+/// The maximum number of line numbers in each list of skipped rows in [`Omissions`].
 const LINES_LISTED_MAX: usize = 100_000;
 /// The number of cells in an unread column that are searched for words such as "withdrawn".
 const CELLS_SEARCHED_MAX: u32 = 10_000;
@@ -80,7 +80,7 @@ pub struct Omissions {
     pub totals: Vec<u64>,
     /// The line numbers of subheadings, such as the name of a district.
     pub subheadings: Vec<u64>,
-    /// Lines that repeat the heading.
+    /// The line numbers of the rows that repeat the heading.
     pub repeated_headings: Vec<u64>,
     /// Columns that have values and were not read.
     pub columns: Vec<UnreadColumn>,
@@ -110,7 +110,7 @@ impl Omissions {
     }
 }
 
-/// The role of a row in its table.
+/// The role of a row in its table, such as data, total or subheading.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Role {
@@ -149,8 +149,8 @@ pub struct Screen {
     usage: Usage,
     /// The number of cells that each data row must have.
     width: usize,
-    /// The number of columns up to the last one that has a heading or is imported. A value further right has slipped
-    /// out of its column.
+    /// The number of columns up to the last one that has a heading or is imported. A value further right is treated as
+    /// misplaced.
     labelled: usize,
     /// Whether each column contains only numbers. A totals row may add up such a column instead of counting rows.
     numeric: Vec<bool>,
@@ -248,7 +248,8 @@ impl Screen {
         Ok(role)
     }
 
-    /// Returns what was left out, and the defects that only the whole table shows, each with its line.
+    /// Returns the skipped rows and columns, and the defects that can only be detected once the whole table has been
+    /// read, such as wrong totals. Each defect comes with its line number.
     #[must_use]
     pub fn finish(mut self) -> (Omissions, Vec<(u64, Defect)>) {
         let mut defects: Vec<_> = self.above_heading.map(|line| (line, Defect::AboveHeading)).into_iter().collect();

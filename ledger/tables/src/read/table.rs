@@ -213,11 +213,11 @@ pub struct Table<R> {
     /// Rows that were read ahead and have not been returned yet.
     ahead: VecDeque<OwnedRow>,
     current: Option<OwnedRow>,
-    /// The line of the last row returned.
+    /// The line number of the last row returned.
     line: u64,
-    /// The number that a spreadsheet would give to the last row read, and whether that row had a value.
+    /// The spreadsheet row number of the last row read, and whether that row had a value.
     last_row: (u64, bool),
-    /// The rows above the heading, with their lines.
+    /// The title rows above the heading, each with its line number.
     pub(super) titles: Vec<(u64, Vec<String>)>,
 }
 
@@ -267,7 +267,7 @@ impl<R: Read> Table<R> {
         })
     }
 
-    /// Continues with the rows of `grid`. All rows of the file must have been read.
+    /// Replaces the table's rows with those of `grid`. All rows of the file must already have been read.
     pub(super) fn replace_rows(&mut self, mut grid: Grid) {
         grid.read_bytes = self.read_bytes();
         self.source = RowSource::Workbook(Box::new(grid));
@@ -387,7 +387,7 @@ impl<R: Read> Table<R> {
         }
     }
 
-    /// Returns the line of the last row returned, or 0 before the first.
+    /// Returns the line number of the last row returned, or 0 if none has been returned yet.
     #[must_use]
     pub const fn line(&self) -> u64 {
         self.line

@@ -6,8 +6,8 @@
 /// The maximum number of running sums that are saved for checking a table's totals rows. Totals rows beyond this limit
 /// are not checked.
 const FIGURES_SAVED_MAX: usize = 4_000_000;
-/// When one totals row is checked, at most this many neighbouring totals rows or subheadings with equal running sums
-/// are tried.
+/// The maximum number of neighbouring totals rows or subheadings with equal running sums to try when working out which
+/// rows a total covers.
 const TIES_MAX: usize = 64;
 
 /// The position of a totals row or a subheading among a table's rows.
@@ -41,7 +41,7 @@ impl RunningSums {
 pub struct Totals {
     current: RunningSums,
     saved: Vec<RunningSums>,
-    /// Columns in which some row had no readable figure. They cannot be compared.
+    /// For each column, whether any row lacked a readable figure in it. Such a column's total cannot be checked.
     unknown: Vec<bool>,
 }
 
@@ -57,7 +57,7 @@ impl Totals {
         }
     }
 
-    /// Adds a data row that appeared at `position` and was at first suspected to be a totals row.
+    /// Adds a row at `position` that looked like a totals row but turned out to be data.
     pub fn insert(&mut self, position: Position, figures: &[Option<u64>]) {
         self.add(figures);
         self.saved.iter_mut().skip(position.0 + 1).for_each(|later| later.add(figures));

@@ -26,7 +26,7 @@ const SHEETS_MAX: usize = 64;
 
 pub(super) type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 
-/// Reads the rest of a file that has to be in memory as a whole.
+/// Reads the rest of a file into memory, for formats that cannot be streamed.
 pub(super) fn read_whole(head: FileHead<impl Read>) -> Result<Vec<u8>, TableError> {
     let FileHead { reader, mut bytes } = head;
     let rest = BOOK_BYTES_MAX + 1 - bytes.len() as u64;
@@ -167,7 +167,7 @@ fn select_sheets(sheets: &[calamine::Sheet], name: Option<&str>) -> Result<Vec<S
     })
 }
 
-/// Reads each sheet and returns the only one that has cells. Fails if several do, rather than joining them.
+/// Returns the only sheet that is not empty. Fails if several sheets have cells, instead of concatenating them.
 fn read_only_filled_sheet(
     names: Vec<String>,
     mut read: impl FnMut(&str) -> Result<Grid, TableError>,

@@ -68,7 +68,7 @@ pub enum Cell {
     Empty,
     /// Text, which may be untrusted. It is never evaluated as a formula.
     Text(String),
-    /// An enumerated value: its code for programs, and its label for people.
+    /// An enumerated value, as a machine-readable code and a human-readable label.
     Code(String, String),
     /// A whole number.
     Number(i64),
@@ -88,8 +88,8 @@ pub enum Form {
     /// A `.csv` file that opens correctly on Russian or Kyrgyz Windows. It has a byte order mark, `;` between columns
     /// and a decimal comma.
     Csv,
-    /// An RFC 4180 `.csv` file for programs. It has keys in the heading, columns in their declared order, and shares
-    /// and times as integers.
+    /// A machine-readable RFC 4180 `.csv` file. The heading has the columns' keys, the columns are in their declared
+    /// order, and percentages and times are integers.
     Plain,
 }
 
@@ -168,7 +168,7 @@ impl Column {
         Self { key: Cow::Borrowed(key), ..Self::from(title.into()) }
     }
 
-    /// Marks the column as identifying the row's subject. Human-readable formats show it first.
+    /// Marks the column as one that identifies the row, such as a name. Human-readable formats show it first.
     #[must_use]
     pub fn name(self) -> Self {
         Self { group: ColumnGroup::Names, ..self }

@@ -80,7 +80,7 @@ impl Table {
     }
 }
 
-/// Writes the rows of `table`, which decide the widths of the columns, and then `more`.
+/// Writes the rows of `table` followed by those of `more`. Only the rows of `table` determine the column widths.
 fn write_workbook(table: &Table, more: impl Iterator<Item = Vec<Cell>>) -> Result<Vec<u8>, WriteError> {
     let mut rows = table.rows.iter().cloned().chain(more);
     let columns = table.columns.len();

@@ -14,14 +14,14 @@ use tamga_platform::disk::Disk;
 
 use super::{Lists, RecordIndex};
 
-/// Identifies the release that wrote the index file, because another release may index differently. Increment the first
-/// number whenever the index's contents change.
+/// Identifies the software release that wrote the index file, because another release may index differently. Increment
+/// the leading number whenever the index's contents change.
 const WRITER: &str = concat!("2 ", env!("CARGO_PKG_VERSION"));
 /// An upper bound on the size of the index file.
 const BYTES_MAX: u64 = 512 << 20;
 
 impl RecordIndex {
-    /// Saves the record index, which must have been built from `store`. Blocks.
+    /// Saves the record index, which must have been built from `store`. May block on I/O.
     ///
     /// # Errors
     /// Returns an error if the ledger cannot be read or the file cannot be written. The old file is then unchanged.
@@ -37,7 +37,7 @@ impl RecordIndex {
     }
 
     /// Loads the saved record index if it matches `store`, covers only published entries and is ahead of the one in
-    /// memory. Blocks.
+    /// memory. May block on I/O.
     pub fn load(&self, disk: &dyn Disk, path: &Path, store: &Store, published: TreeSize) {
         let read = || {
             let bytes = disk.read(path, BYTES_MAX).ok()?;

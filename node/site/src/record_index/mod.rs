@@ -28,8 +28,8 @@ const STEP_BYTES: usize = 4 << 20;
 /// The maximum number of record summaries in the index, at about 40 bytes each. Further records are only counted. A
 /// national election has about 150,000.
 const LINES_MAX: usize = 2_000_000;
-/// The lag, in entries, that is considered normal for the record index behind the checkpoint, or for one node behind
-/// another. It exceeds a few seconds' worth of entries at peak.
+/// How many entries the record index may lag behind the checkpoint, or one node behind another, in normal operation. It
+/// is more than a few seconds' worth of entries at peak load.
 pub const MOMENT_ENTRIES: u64 = 10_000;
 
 /// The summary of one record in a list.
@@ -41,14 +41,14 @@ pub struct Line {
     /// The record's ledger time, in Unix milliseconds.
     #[n(1)]
     pub time_ms: u64,
-    /// The number of the record's kind.
+    /// The record's kind, as a numeric code.
     #[n(2)]
     pub kind: u16,
-    /// The verdict: 0 for accepted, 1 for accepted with flags, 2 for refused.
+    /// The verdict: 0 for accepted, 1 for accepted with flags, 2 for rejected.
     #[n(3)]
     pub verdict: u8,
-    /// The record's subtype, as a number: its unit phase, protocol basis, sealed stage or custody event, or 0 if its
-    /// kind has none. Protocol bases are numbered from 1 here.
+    /// The record's subtype as a numeric code: the unit's phase, how a protocol was counted (numbered from 1 here), the
+    /// sealed stage or the custody event. It is 0 for kinds without subtypes.
     #[n(4)]
     pub detail: u8,
     /// The number of the station that the record concerns, or 0 if there is none.
@@ -57,7 +57,7 @@ pub struct Line {
     /// The number of the unit that the record concerns, or 0 if there is none.
     #[n(6)]
     pub unit: u32,
-    /// The refusal code, or 0 if the record was accepted.
+    /// The rejection code, or 0 if the record was accepted.
     #[n(7)]
     pub refusal: u16,
     /// The record's flags as a bit set, for flag codes below 64. [`Lists::remarks_of`] also returns the higher codes.
@@ -66,7 +66,7 @@ pub struct Line {
 }
 
 impl Line {
-    /// Returns the record's refusal and flag codes. A refusal and a flag never have the same code.
+    /// Returns the record's rejection and flag codes. A rejection and a flag never have the same code.
     pub fn remarks(self) -> impl Iterator<Item = u16> {
         let flags = (0..64_u16).filter(move |code| self.flags & (1 << code) != 0);
         (self.refusal > 0).then_some(self.refusal).into_iter().chain(flags)
@@ -92,7 +92,7 @@ pub struct Lists {
     /// Maps each protocol's printed short code to its leaf.
     #[n(6)]
     by_code: BTreeMap<String, u64>,
-    /// The number of records for each pair of record kind and flag or refusal code.
+    /// The number of records for each pair of record kind and flag or rejection code.
     #[n(7)]
     remarks: BTreeMap<(u16, u16), u64>,
     #[n(8)]
@@ -144,7 +144,7 @@ impl Lists {
         self.by_kind.get(&kind).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns all flagged or refused records, in leaf order.
+    /// Returns all flagged or rejected records, in leaf order.
     pub fn irregular(&self) -> &[Line] {
         &self.irregular
     }
@@ -159,12 +159,12 @@ impl Lists {
         self.by_code.get(code).copied()
     }
 
-    /// Returns the number of records for each pair of kind and flag or refusal code.
+    /// Returns the number of records for each pair of kind and flag or rejection code.
     pub const fn remarks(&self) -> &BTreeMap<(u16, u16), u64> {
         &self.remarks
     }
 
-    /// Returns a record's refusal code and all its flag codes, including those that [`Line::remarks`] cannot return.
+    /// Returns a record's rejection code and all its flag codes, including those that [`Line::remarks`] cannot return.
     pub fn remarks_of(&self, line: &Line) -> impl Iterator<Item = u16> + use<'_> {
         line.remarks().chain(self.high_flags.get(&line.leaf).into_iter().flatten().copied())
     }
@@ -269,7 +269,8 @@ fn detail(record: &Record) -> u8 {
     }
 }
 
-/// The record lists behind a lock, updated as the ledger grows.
+/// An index of published records by station, kind and other keys. It is shared behind a lock and updated as the ledger
+/// grows.
 #[derive(Debug, Default)]
 pub struct RecordIndex(RwLock<Lists>);
 
@@ -297,7 +298,7 @@ impl RecordIndex {
         }
     }
 
-    /// Indexes the next chunk of entries up to `published`, and returns whether more remain. Blocks.
+    /// Indexes the next chunk of entries up to `published`, and returns whether more remain. May block on I/O.
     ///
     /// # Errors
     /// Returns an error if the ledger cannot be read.

@@ -41,7 +41,7 @@ struct ViewCache {
     whole: Option<Arc<View>>,
     /// The additional figures, such as certain results, of the last view that was computed successfully.
     supplement: Arc<Supplement>,
-    /// The ledger time before which no figures are computed, set after a failure.
+    /// After computing the figures has failed, the ledger time (in Unix milliseconds) at which to try again.
     rests_until_ms: u64,
 }
 

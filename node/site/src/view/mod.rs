@@ -69,8 +69,8 @@ pub struct View {
     /// is not (docs/reference/RULES.md §8).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
-    /// Set if computing the figures failed. It is the earlier ledger size that turnout, results, decisions, equipment
-    /// and units then come from. Everything else is current as of [`View::head`].
+    /// If computing the figures failed, the earlier ledger size from which the turnout, results, decisions, equipment
+    /// and units are taken. All other fields are current as of [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
 }
@@ -127,8 +127,8 @@ impl View {
 pub struct Turnout {
     /// Voters on the roll.
     pub roll: u64,
-    /// The official turnout reporting hours, in ascending order. `nation` and each constituency have one count per
-    /// hour, plus one for the time after the last hour.
+    /// The official turnout reporting hours, in ascending order. The nationwide and constituency figures have one count
+    /// per hour, plus one for the time after the last hour.
     pub hours: Vec<Hour>,
     /// The nationwide number of identifications in the interval that ends at each reporting hour.
     pub nation: Vec<HourCount>,
@@ -179,7 +179,7 @@ pub struct UnitView {
     pub identified_local: u32,
     /// Voters admitted with another constituency's ballot.
     pub identified_remote: u32,
-    /// The number of refused identifications.
+    /// The number of rejected identifications.
     pub refused: u32,
     /// The number of offline identifications of voters who had already been admitted.
     pub conflicts: u32,

@@ -14,12 +14,12 @@ use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certai
 use super::unit_details::describe_units;
 use super::{TableView, UnitDetailsView, View};
 
-/// The maximum number of units listed for each reason why a result is uncertain. Right after the Voting seal, every
-/// unit is such a reason in every constituency, so the full lists would dwarf the other figures.
+/// The maximum number of units listed for each cause of uncertainty in a result. Right after the Voting seal, every
+/// unit would be listed for every constituency, so the full lists would dwarf the other figures.
 const CAUSE_UNITS_MAX: usize = 20;
 
-/// Additional figures for a [`View`], at the same ledger size. Like the view, they are a pure function of the entries.
-/// They are empty for views that older programs saved.
+/// Figures that extend a [`View`] at the same ledger size, such as certain results and territory totals. Like the view,
+/// they are a pure function of the entries. They are empty for views saved by older software versions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -156,7 +156,7 @@ impl Supplement {
         self.units.get(self.units.binary_search_by_key(&unit, |details| details.unit).ok()?)
     }
 
-    /// Returns whether the certain results are binding and uncounted ballots can change none of them.
+    /// Returns whether the certain results are official (not advisory) and no uncounted ballots could change them.
     pub(crate) fn is_decided(&self) -> bool {
         !self.certain.is_empty() && self.certain.iter().all(|result| !result.advisory && result.is_decided())
     }

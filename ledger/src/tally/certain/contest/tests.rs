@@ -90,7 +90,8 @@ fn completions(rules: &BoundedContest<'_>) -> BTreeSet<Vec<u64>> {
     all
 }
 
-/// Returns every result that the contest can still have. `ballots` computes a base that is a sum of counts.
+/// Returns every result that the contest can still have. `ballots` computes, from the counts, the total against which a
+/// majority is measured.
 fn possible_results(rules: &BoundedContest<'_>, ballots: impl Fn(&[u64]) -> u64) -> BTreeSet<Exact> {
     let many = rules.candidates.len();
     let orders: Vec<Vec<u32>> = match rules.ties {
