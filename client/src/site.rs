@@ -44,7 +44,7 @@ pub struct MirrorSite {
     files: Option<MirrorFiles>,
     /// The Merkle root over all admitted voters, as recorded in the Voting seal.
     admitted_root: Option<Digest>,
-    /// Whether the files of admitted voters have been written. They never change.
+    /// Whether the files that list the admitted voters have been written. They never change afterwards.
     has_admitted: bool,
     moments: Arc<Moments>,
     /// The state that the mirror currently shows.
@@ -53,7 +53,7 @@ pub struct MirrorSite {
     /// snapshot.
     follows_decision: bool,
     record_index: Arc<RecordIndex>,
-    /// The protocol entries by leaf, for the pages that compare them with paper copies.
+    /// The encoded protocol entries, keyed by leaf index, for the pages that compare protocols with paper copies.
     protocols: Arc<BTreeMap<u64, Vec<u8>>>,
     views: Views,
     /// The time of the last ledger entry read, in Unix milliseconds.
@@ -67,7 +67,8 @@ struct SavedState {
     #[serde(default)]
     has_admitted: bool,
     moments: Vec<SavedSnapshot>,
-    /// The currently shown state in full, since it may become a snapshot when the hour changes.
+    /// A full copy of the state that the site currently shows. It is saved because it may become a historical snapshot
+    /// when the next hour starts.
     shown: Option<SavedSnapshot>,
 }
 
@@ -164,8 +165,9 @@ impl MirrorSite {
         Ok(())
     }
 
-    /// Indexes new entries. Returns the leaves at which a new hour starts or an act or seal is recorded, the latter
-    /// marked `true`. The last state before each becomes a snapshot, and so does the first state after an act or seal.
+    /// Indexes new entries, and returns the leaves at which the site keeps a historical snapshot of the preceding
+    /// state. The flag is `false` at the start of a new hour. It is `true` for a legal act or stage seal, for which the
+    /// following state is kept as well.
     fn read(&mut self, opened: &VerifiedSource<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let size = opened.size();
         let mut next = self.record_index.now().size();

@@ -72,7 +72,8 @@ impl Membership {
     }
 }
 
-/// Narrows a length for encoding. This cannot fail, because lengths are checked on input against the limits in `types`.
+/// Converts a length to a smaller integer type for encoding. This cannot fail, because lengths are checked on input
+/// against the limits in `types`.
 fn narrow<T: TryFrom<usize> + Default>(length: usize) -> T {
     debug_assert!(T::try_from(length).is_ok(), "a length beyond its limit reached the encoder");
     T::try_from(length).unwrap_or_default()

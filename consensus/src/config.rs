@@ -17,8 +17,8 @@ use crate::types::{ClusterId, NodeId};
 #[doc(hidden)]
 pub use crate::compat::config::Seams;
 
-/// The minimum silence before a leader is presumed lost, however short the heartbeat interval. A busy machine can pause
-/// a process for this long.
+/// The minimum time without a message from the leader before it is presumed lost, however short the heartbeat interval
+/// is. A busy machine can pause a process for this long.
 const SILENCE_MIN: Duration = Duration::from_secs(1);
 
 /// A replica's settings. Start from [`Config::new`] and override fields as needed.
@@ -129,7 +129,7 @@ impl Config {
         Ok(Arc::new(valid))
     }
 
-    /// Returns how long a leader may send neither entries nor replies before it is presumed lost.
+    /// Returns how long a replica waits for entries or replies from the leader before presuming that it is lost.
     pub(crate) fn silence_max(&self) -> Duration {
         Duration::from_millis(self.election_ms_min.saturating_mul(2) / 3)
             .max(SILENCE_MIN)

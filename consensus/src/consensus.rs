@@ -74,7 +74,8 @@ struct Replica {
     queue_permits: Semaphore,
 }
 
-/// How long a leader is blocked after its proposal was refused, as a multiple of the maximum election timeout.
+/// How long this replica ignores a leader after refusing one of its proposals, as a multiple of the maximum election
+/// timeout.
 const SHUN_FACTOR: u64 = 4;
 /// The memory that this node's pending proposals may hold, in KiB.
 const QUEUE_KIB_MAX: u32 = 64 * 1024;
@@ -171,7 +172,7 @@ impl Consensus {
         }
     }
 
-    /// Returns the timeout that applies separately to reserving memory for a proposal and to waiting for its outcome.
+    /// Returns a proposal's timeout. It applies twice: once to reserving memory, and once to waiting for the outcome.
     fn time_limit(&self) -> Duration {
         Duration::from_millis(self.0.config.propose_timeout_ms)
     }
@@ -264,7 +265,8 @@ impl Consensus {
         metrics.current_leader.filter(|_| !self.0.local.is_deposed(&metrics)).map(NodeId)
     }
 
-    /// Returns whether [`status`](Self::status) would report `disk_low` or `disk_full`.
+    /// Returns whether this replica is short of disk space, that is, whether [`status`](Self::status) would report
+    /// `disk_low` or `disk_full`.
     #[must_use]
     pub fn lacks_room(&self) -> bool {
         let queue_permits = self.0.local.disk_space();

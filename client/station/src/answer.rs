@@ -58,13 +58,13 @@ pub enum DeskAnswer {
     NoPack,
     /// The station is offline, so it can only identify its own voters.
     OnlyOwn,
-    /// The election's limit on offline identifications has been reached.
+    /// The unit has used up its offline allowance, so it cannot identify more voters without a connection.
     OfflineLimit(u32),
-    /// The ledger refused the identification.
+    /// The ledger rejected the identification.
     Refused(Refusal),
-    /// Every node rejected the record, with this message.
+    /// Every node rejected the record without adding it to the ledger. Holds the error message.
     NotTaken(String),
-    /// The device's disk has failed or is full, with this message.
+    /// The device's disk has failed or is full. Holds the error message.
     Disk(String),
 }
 

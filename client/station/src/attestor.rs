@@ -32,7 +32,8 @@ pub struct AttestationResponse {
 pub type AttestationFuture<'a> =
     Pin<Box<dyn Future<Output = Result<Option<AttestationResponse>, RegistryError>> + Send + 'a>>;
 
-/// A source of attestations. Retrying is always safe: each has its own nonce, and only one is used.
+/// A source of attestations. Retrying a request is always safe, because each attestation has its own nonce and only one
+/// of them is used.
 pub trait Attestor: Send + Sync {
     /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a>;

@@ -36,7 +36,8 @@ pub(crate) struct AnnouncedBallot {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AnswerSubject {
     pub(crate) voter: RollLeaf,
-    /// This voter's ballot was the last one announced, so the clerk may still say that it was not handed out.
+    /// Whether this is the voter for whom the clerk was last told to hand out a ballot. If so, the clerk can still
+    /// report that the ballot was not handed out.
     pub(crate) holds_ballot: bool,
 }
 
@@ -101,7 +102,7 @@ impl Desk {
         self.update_last_visit(late, VisitState::Due, VisitState::Given)
     }
 
-    /// Changes the last voter's state to `to`, if it is currently `from`.
+    /// Changes the state of the most recently admitted voter's visit to `to`, if it is currently `from`.
     pub(crate) fn update_last_visit(
         &self,
         last: Option<AnnouncedBallot>,

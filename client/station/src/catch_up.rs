@@ -56,8 +56,8 @@ struct UnitSummary {
 }
 
 impl Desk {
-    /// Reads this unit's records from the ledger and updates the station journal. Everything except the voter count is
-    /// verified.
+    /// Reads this unit's records from the ledger and updates the station journal. The records are verified, but the
+    /// node's count of admitted voters is taken on trust.
     ///
     /// # Errors
     /// [`DeskError::Device`] if the station is offline.

@@ -69,7 +69,7 @@ pub struct Count {
     /// The protocol's leaf in the ledger, once it is known.
     #[n(5)]
     pub leaf: Option<u64>,
-    /// The ledger's refusal code, or 0 if it did not refuse.
+    /// The ledger's rejection code for the protocol, or 0 if it was not rejected.
     #[n(6)]
     pub refusal: u16,
     /// The protocol that this one replaces.
@@ -139,7 +139,7 @@ impl Count {
         (!self.draft.is_empty()).then(|| RecordId::from_record_bytes(&self.draft))
     }
 
-    /// Returns the signers, each with whether they have signed.
+    /// Returns the key id of each of the protocol's signers, and whether they have signed yet.
     #[must_use]
     pub fn signers(&self) -> Vec<(KeyId, bool)> {
         let signed = |id: &KeyId| self.shares.iter().any(|share| share.key.id() == *id);
@@ -166,7 +166,7 @@ impl Count {
         self.leaf.is_some() && self.refusal == 0
     }
 
-    /// Whether this is a correction that can be abandoned, because it is not fully signed or was refused.
+    /// Whether this is a correction that can be abandoned, because it is not fully signed or the ledger rejected it.
     #[must_use]
     pub fn can_be_given_up(&self) -> bool {
         self.corrects.is_some() && (!self.is_signed() || self.refusal > 0)
@@ -277,7 +277,7 @@ impl Desk {
         Ok(self.journal().update(resolve)?)
     }
 
-    /// Discards the entered figures, unless the protocol is fully signed and has not been refused.
+    /// Discards the entered figures, unless the protocol is fully signed and the ledger has not rejected it.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
@@ -293,7 +293,8 @@ impl Desk {
     }
 
     /// Discards the draft so that other signers can be chosen, for example when a member has gone home or the ledger
-    /// refuses a key. The figures are kept. Has no effect if the protocol is fully signed and has not been refused.
+    /// rejects a key. The figures are kept. Has no effect if the protocol is fully signed and the ledger has not
+    /// rejected it.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.
@@ -323,8 +324,8 @@ impl Desk {
         Ok(self.journal().update(correct)?)
     }
 
-    /// Abandons a correction that is not fully signed or was refused. The protocol in the ledger stays in force and can
-    /// be printed again.
+    /// Abandons a correction that is not fully signed or that the ledger rejected. The earlier protocol stays in force
+    /// and can be printed again.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the station's files cannot be written.

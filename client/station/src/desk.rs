@@ -38,7 +38,8 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 
-/// The timeouts of a station's device. A voter is waiting, so after the deadline the connection counts as down.
+/// The timeouts for a station's requests to the nodes. A voter is waiting, so the connection is treated as down once
+/// the deadline has passed.
 pub const PATIENCE: DeviceOptions = DeviceOptions {
     deadline: Duration::from_secs(10),
     attempt: Duration::from_secs(3),
@@ -76,10 +77,10 @@ pub struct DeskPlan {
     pub entropy: Arc<dyn Entropy>,
 }
 
-/// A voter on the station's own list.
+/// A voter on the station's offline voter list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListedVoter {
-    /// The voter's name, as in the register.
+    /// The voter's name, as it appears in the population register.
     pub name: String,
     /// When the voter was admitted here, in milliseconds since the Unix epoch.
     pub admitted_ms: Option<u64>,
@@ -106,7 +107,7 @@ pub struct Desk {
     pub(crate) last_announced: tokio::sync::Mutex<Option<AnnouncedBallot>>,
     /// How far this machine's clock is ahead of the nodes', judging by their answers.
     clock_ahead_ms: AtomicU64,
-    /// A time that the nodes' clocks had reached (Unix milliseconds), and when this machine learned of it.
+    /// The latest known time on the nodes' clocks (Unix milliseconds), and the local instant at which it was observed.
     last_node_time: Mutex<Option<(u64, Instant)>>,
     /// Why the nodes rejected the last signed protocol. The members may have gone home before it was sent.
     pub(crate) protocol_refusal: Mutex<Option<String>>,
@@ -320,7 +321,8 @@ impl Desk {
     }
 }
 
-/// Returns the confidential part of an online identification, which has an attestation, or `None` for an offline one.
+/// Returns the confidential body of an online identification, which includes the registry's attestation. Returns `None`
+/// for an offline identification.
 pub(crate) fn attested_secret(identification: &Submission) -> Option<IdentificationSecret> {
     let secret = codec::decode::<IdentificationSecret>(&identification.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
     Some(secret).filter(|secret| !secret.attestation.is_empty())

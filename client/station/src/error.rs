@@ -35,8 +35,8 @@ pub enum ReportOutcome {
     Recorded(Vec<u16>),
     /// The station is offline, so the report is stored and will be sent later.
     Kept,
-    /// The ledger refused the report.
+    /// The ledger rejected the report.
     Refused(Refusal),
-    /// The nodes rejected the report, so nothing was recorded.
+    /// The nodes rejected the report without adding it to the ledger.
     NotTaken(String),
 }

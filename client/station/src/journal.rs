@@ -40,8 +40,8 @@ pub struct Visit {
     /// The leaf indexes of this station's records about the voter, where known.
     #[n(4)]
     pub leaves: Vec<u64>,
-    /// A [`VisitState`] value, or a more specific refusal: 4 if the voter was already admitted elsewhere, and 5 if they
-    /// were admitted here by the machine that this one replaced.
+    /// A [`VisitState`] value, or a more specific rejection: 4 if the voter was already admitted elsewhere, and 5 if
+    /// they were admitted here by the machine that this one replaced.
     #[n(5)]
     pub progress: u8,
     /// The voter's identifier in the current offline voter list, if they are on it.
@@ -91,7 +91,8 @@ impl Visit {
     }
 }
 
-/// A problem that came to light after the connection was restored, and that the commission must resolve.
+/// A problem with a voter's identification that came to light after the connection was restored. The commission must
+/// resolve it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Conflict {
@@ -101,10 +102,10 @@ pub struct Conflict {
     /// The leaf index of this station's identification of the voter.
     #[n(1)]
     pub leaf: u64,
-    /// The leaf of the voter's earlier admission elsewhere, or `None` if the ledger refused the identification.
+    /// The leaf of the voter's earlier admission elsewhere, or `None` if the ledger rejected the identification.
     #[n(2)]
     pub first: Option<u64>,
-    /// The ledger's refusal code, or 0 if it did not refuse.
+    /// The ledger's rejection code for the identification, or 0 if it was not rejected.
     #[n(3)]
     pub refusal: u16,
 }
@@ -126,7 +127,7 @@ pub struct MemberReport {
     /// The report's leaf in the ledger, or `None` until that is known.
     #[n(3)]
     pub leaf: Option<u64>,
-    /// The ledger's refusal code, or 0 if it did not refuse.
+    /// The ledger's rejection code for the report, or 0 if it was not rejected.
     #[n(4)]
     pub refusal: u16,
     /// Whether the report was signed elsewhere: on the command line or on another machine.
@@ -140,8 +141,8 @@ pub struct MemberReport {
     pub named: Option<Vec<String>>,
 }
 
-/// Returns the value of [`MemberReport::named`] for a phase: serial numbers for an opening or replacement, otherwise
-/// seals.
+/// Returns the numbers that a phase report lists, for [`MemberReport::named`]: equipment serial numbers for an opening
+/// or replacement, and seal numbers otherwise.
 pub(crate) fn listed_numbers(phase: &StationPhase) -> Option<Vec<String>> {
     let has_equipment = [Phase::Open as u8, Phase::Replace as u8].contains(&phase.phase);
     Some(if has_equipment { phase.equipment.clone() } else { phase.seals.clone() })
@@ -151,7 +152,7 @@ pub(crate) fn listed_numbers(phase: &StationPhase) -> Option<Vec<String>> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Elsewhere {
-    /// The number of voters from the unit's own constituency, and from other constituencies.
+    /// The number of admitted voters, as `[own constituency, other constituencies]`.
     #[n(0)]
     pub admitted: [u32; 2],
     /// The time up to which admissions were counted, in milliseconds since the Unix epoch.
@@ -197,7 +198,7 @@ pub struct Day {
     /// The time until which a legal act has extended voting here, in milliseconds since the Unix epoch.
     #[n(10)]
     pub extended_ms: Option<u64>,
-    /// The protocol that `count` corrects. It stays in force if the members abandon the correction.
+    /// The earlier protocol that is being corrected. It stays in force if the members abandon the correction.
     #[n(11)]
     pub corrected: Option<Count>,
     /// Identifications that were in flight when the connection failed, and whose voters were then given a ballot
@@ -228,13 +229,13 @@ impl Day {
         self.reports.iter().all(|report| report.elsewhere == Some(true))
     }
 
-    /// Whether the unit has opened, regardless of what happened afterwards.
+    /// Whether the unit has ever opened, even if it has since been suspended or closed.
     #[must_use]
     pub fn has_begun(&self) -> bool {
         self.last_phase_among(&[Phase::Open, Phase::Replace]).is_some()
     }
 
-    /// Whether the mobile ballot box is out.
+    /// Whether the mobile ballot box is away from the station.
     #[must_use]
     pub fn is_box_out(&self) -> bool {
         self.last_phase_among(&[Phase::BoxOut, Phase::BoxIn]) == Some(Phase::BoxOut)
@@ -362,7 +363,7 @@ impl Day {
     }
 
     /// Like [`apply_verdict`](Self::apply_verdict), for a record that the device is about to discard. It can no longer
-    /// be replaced by an offline identification, so a refusal is a conflict if the voter has a ballot.
+    /// be replaced by an offline identification, so a rejection is a conflict if the voter has a ballot.
     pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judgement) {
         self.forget_unanswered(record);
         self.apply_verdict(record, judged);
@@ -511,7 +512,7 @@ mod tests {
         assert_eq!(after(Refusal::AttestationExpired), (VisitState::Refused, false), "may be asked about again");
     }
 
-    /// The voter got a ballot offline while the record was in flight, and the ledger then refused the record.
+    /// The voter got a ballot offline while the record was in flight, and the ledger then rejected the record.
     #[test]
     fn a_refusal_that_no_fact_can_follow_is_a_conflict() {
         let record = RecordId([2; 32]);

@@ -19,8 +19,8 @@ use tamga_ledger::state::RecordedAct;
 use tamga_ledger::tree::LeafIndex;
 use zeroize::Zeroizing;
 
-/// The name of the file that saves the Holders record. It contains an authentication tag, then the record's leaf, then
-/// the record.
+/// The name of the file that stores the Holders record. The file contains an authentication tag, the record's leaf
+/// index and the record, in that order.
 const HOLDERS_FILE: &str = "holders";
 
 /// The legal acts that were read from the ledger since the program started, and how far the ledger has been searched.

@@ -18,7 +18,7 @@ use tamga_ledger::ids::KeyId;
 
 /// The gap between one machine's consecutive sequence numbers.
 const LANES: u64 = 8;
-/// The lowest sequence number that a machine picks rises every hour, until this many hours after the station opens.
+/// The number of hours after the station opens during which a machine's minimum sequence number is raised every hour.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;

@@ -12,7 +12,8 @@ use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::tree::LeafIndex;
 
-/// The offset of a [`Setup`]'s number in [`MemberReport::phase`], which keeps it apart from the numbers of phases.
+/// The offset added to a [`Setup`] value when it is stored in [`MemberReport::phase`], so that it cannot collide with a
+/// phase number.
 const SETUP_OFFSET: u8 = 100;
 
 impl MemberReport {
@@ -29,7 +30,7 @@ impl MemberReport {
 }
 
 impl Day {
-    /// Returns what the `UnitSetup` records say about one of the station's units, oldest first. Refused records are
+    /// Returns what the `UnitSetup` records say about one of the station's units, oldest first. Rejected records are
     /// skipped.
     fn setups(&self, unit: UnitId) -> impl DoubleEndedIterator<Item = Setup> {
         let setups = self.reports.iter().filter(|report| report.refusal == 0).filter_map(MemberReport::setup);

@@ -30,13 +30,13 @@ pub type Figures = BTreeMap<Field, u32>;
 pub struct Sheet<'a> {
     /// The protocol form, with its lines and control relations.
     pub form: &'a Form,
-    /// The constituency whose counts the station shows, if there is one.
+    /// The constituency whose counts the station publishes instead of hiding them, if there is one.
     pub own: Option<&'a Constituency>,
     /// The other constituencies whose ballots were in the boxes.
     pub others: Vec<&'a Constituency>,
 }
 
-/// A unit's votes, divided by whether its protocol may show them.
+/// A unit's vote counts, split into those that its protocol shows and those that it hides.
 pub(crate) struct DividedVotes {
     /// The constituency whose counts are shown, and those counts.
     pub(crate) shown: Option<(u32, Vec<u64>)>,

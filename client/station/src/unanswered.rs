@@ -38,7 +38,7 @@ impl Desk {
         Ok(())
     }
 
-    /// Writes an offline identification to replace the refused record.
+    /// Writes an offline identification to replace the rejected record.
     fn replace_with_offline_identification(
         &self,
         refused: &RecordId,

@@ -32,7 +32,7 @@ const LOOKUP_HASH_BYTES: usize = 16;
 const ENTRY_BYTES: usize = LOOKUP_HASH_BYTES + 32;
 /// Maximum number of voters per station. The largest have about 3,000.
 const VOTERS_MAX: usize = 100_000;
-/// Maximum length of a name.
+/// The maximum length of a voter's name, in bytes.
 const NAME_BYTES_MAX: usize = 200;
 /// The maximum size of an offline voter list's file.
 pub const VOTER_LIST_BYTES_MAX: u64 = (VOTERS_MAX * (ENTRY_BYTES + NAME_BYTES_MAX + 2) + 4_096) as u64;
@@ -246,7 +246,7 @@ fn lookup_hash(key: &[u8; 32], number: &PersonalNumber) -> [u8; LOOKUP_HASH_BYTE
     place
 }
 
-/// Masks or unmasks a tag; the operation is its own inverse.
+/// Masks a voter's tag with `key` and their personal number. Applying it again unmasks the tag.
 fn mask_tag(key: &[u8; 32], number: &PersonalNumber, tag: &[u8; 32]) -> [u8; 32] {
     let mut masked = number.keyed_hash(key, b"tag");
     masked.iter_mut().zip(tag).for_each(|(byte, other)| *byte ^= other);

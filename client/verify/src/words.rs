@@ -12,7 +12,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Record, Scope};
 
-/// Describes a record's scope.
+/// Describes the place that a record is about, such as a constituency, a station or a unit.
 #[must_use]
 pub fn place_in_words(scope: Scope, language: Language) -> String {
     match scope {

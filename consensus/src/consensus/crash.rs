@@ -140,8 +140,8 @@ fn member(id: u64) -> Member {
     Member { id: NodeId(id), address: format!("host-{id}:1") }
 }
 
-/// The expected state after a step of the scenario. After a crash, it may be visible from disk operation number `asked`
-/// onwards, and must be visible from number `told` onwards.
+/// The expected state after one step of a crash test. The state may survive a crash from disk operation number `asked`
+/// onwards, and must survive one from number `told` onwards.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,

@@ -18,10 +18,10 @@ use crate::types::{Member, NodeId, Role, Status};
 
 /// How often a leader that is low on disk space looks for a successor.
 const LOW_DISK_HANDOVER_INTERVAL: Duration = Duration::from_secs(5);
-/// How often a leader that is marked unfit looks for a successor. This is shorter because it may be unable to propose
-/// anything in the meantime.
+/// How often a leader that is marked unfit to lead looks for a successor. The interval is shorter than for low disk
+/// space, because an unfit leader may be unable to propose anything.
 const UNFIT_HANDOVER_INTERVAL: Duration = Duration::from_secs(1);
-/// How many entries a successor may lag behind. It receives them before it takes over.
+/// The maximum number of log entries by which the next leader may lag behind. It receives them before it takes over.
 const SUCCESSOR_LAG_MAX: u64 = 1_000;
 
 impl Consensus {

@@ -13,7 +13,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use tamga_author::registry::RegistryAdapter;
 
-/// The registry is not ready if it has not read the ledger for this long. It still answers stations.
+/// If the registry has not read the ledger for this long, it reports itself as not ready. It still answers stations.
 const LEDGER_AGE_MS_MAX: u64 = 30_000;
 const REQUESTS: &str = "tamga_registry_requests_total";
 const DURATION: &str = "tamga_registry_request_duration_seconds";
@@ -44,7 +44,8 @@ impl ServerMetrics {
         });
     }
 
-    /// Folds the recorded durations into their buckets. Without this they would pile up until the next scrape.
+    /// Moves the recorded durations into their histogram buckets. Otherwise they would pile up until the metrics are
+    /// next scraped.
     pub(super) fn compact(&self) {
         self.0.handle().run_upkeep();
     }

@@ -8,7 +8,7 @@ use tamga_author::registry::{PersonalNumber, RegistryError};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
-/// How long a registry instance may stay silent before the next one is asked as well.
+/// How long to wait for one registry instance before also sending the request to the next.
 const ASK_NEXT_AFTER: Duration = Duration::from_millis(1_500);
 /// How long to wait for the other registry instances once one has answered without an attestation.
 const SECOND_OPINION_WITHIN: Duration = Duration::from_secs(3);
@@ -76,7 +76,8 @@ impl RegistryFailover {
     }
 }
 
-/// Ranks the answers that have no attestation: "not listed" is more useful than a refusal, and both beat a failure.
+/// Ranks the registry responses that carry no attestation: "not listed" is more useful than a refusal, and a refusal is
+/// more useful than a failure.
 const fn usefulness(answer: &Result<Option<AttestationResponse>, RegistryError>) -> u8 {
     match answer {
         Ok(_) => 2,

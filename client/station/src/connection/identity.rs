@@ -91,7 +91,7 @@ impl TlsIdentity {
         Ok(Self { certificate: certificate.der().clone(), key })
     }
 
-    /// Returns the digest by which the other side pins this key.
+    /// Returns the SHA-256 digest of the TLS public key, which peers use to pin it.
     #[must_use]
     pub fn spki_sha256(&self) -> Digest {
         Digest(Sha256::digest(self.key.subject_public_key_info()).into())

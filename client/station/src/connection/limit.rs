@@ -7,14 +7,15 @@ const MINUTE_MS: u64 = 60_000;
 /// A token bucket that holds one minute's worth of requests and starts full.
 #[derive(Debug, Default)]
 pub(super) struct RequestBudget {
-    /// The budget used so far. A request adds `MINUTE_MS`, and each millisecond subtracts the per-minute rate.
+    /// The amount of the rate limit used so far. Each request adds `MINUTE_MS`, and each elapsed millisecond subtracts
+    /// the number of requests allowed per minute.
     used: u64,
     updated_ms: u64,
 }
 
 impl RequestBudget {
-    /// Takes one request from the budget, or returns the seconds to wait. A clock that steps back refills nothing and
-    /// locks nobody out.
+    /// Takes one request from the budget, or returns the number of seconds to wait. If the clock jumps backwards, the
+    /// budget is not refilled and the client is not locked out.
     pub(super) fn take(&mut self, per_minute: NonZeroU32, now_ms: u64) -> Result<(), u64> {
         let rate = u64::from(per_minute.get());
         self.used = self.used.saturating_sub(now_ms.saturating_sub(self.updated_ms).saturating_mul(rate));

@@ -35,7 +35,8 @@ pub const DEFAULT_REQUESTS_PER_MINUTE: NonZeroU32 = NonZeroU32::new(30).unwrap()
 const CONNECTIONS_MAX: u32 = 2_048;
 /// How long one connection may last.
 const CONNECTION_WITHIN: Duration = Duration::from_secs(30);
-/// How long a station waits for an answer. A slower handshake is abandoned, and so is a slower connection at shutdown.
+/// How long a station waits for the registry's response. The server also uses it as the timeout for TLS handshakes, and
+/// for draining connections at shutdown.
 const STATION_TIMEOUT: Duration = Duration::from_secs(8);
 /// The maximum size of a request's headers.
 const HEADER_BYTES_MAX: usize = 16 << 10;
@@ -46,7 +47,7 @@ const COMPACT_METRICS_EVERY: Duration = Duration::from_secs(5);
 #[error_code("registry_server")]
 #[non_exhaustive]
 pub enum ServerError {
-    /// The election is real, so it needs [`RegistryServer::from_ledger`].
+    /// The election is not a rehearsal, so the server must be created with [`RegistryServer::from_ledger`].
     #[error("this is a real election: its registry must follow the ledger")]
     RealElection,
     /// The server's TLS key is unusable.

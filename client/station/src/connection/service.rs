@@ -33,7 +33,7 @@ pub(super) struct AttestationService<A> {
     pub(super) budgets: Mutex<HashMap<(KeyId, bool), RequestBudget>>,
 }
 
-/// The reason a request gets no answer about the voter.
+/// The reason the registry refuses an attestation request.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Rejection {
     Malformed,
@@ -62,8 +62,8 @@ impl Rejection {
 }
 
 impl IntoResponse for Rejection {
-    /// Builds an HTTP response with a fixed text. A parser's message could repeat the personal number, and a gateway
-    /// could log it.
+    /// Builds the HTTP error response. Its text is fixed, because a parser's error message could contain the voter's
+    /// personal number, which a gateway might log.
     fn into_response(self) -> Response {
         let forbidden = |reason: &'static str| (StatusCode::FORBIDDEN, reason).into_response();
         match self {
@@ -87,7 +87,8 @@ impl IntoResponse for Rejection {
 }
 
 impl<A: RegistryAdapter> AttestationService<A> {
-    /// Answers one request. `card` belongs to the client's TLS key, if the server has a list of cards.
+    /// Answers one attestation request. If the server has a list of device cards, `card` is the one that matches the
+    /// client's TLS key.
     pub(super) async fn answer(
         &self,
         card: Option<&StationCard>,

@@ -15,8 +15,8 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 
-/// How many times a record is sent to nodes that reject it. A node that has not applied the protocol yet rejects its
-/// proofs, so the first rejections are not final.
+/// The maximum number of times that a protocol notice or cell proof is sent if nodes keep rejecting it. The first
+/// rejections are not final, because a node rejects a cell proof until it has applied the protocol.
 const REJECTIONS_MAX: u8 = 5;
 
 /// A record that accompanies a protocol (a protocol notice or a cell proof), tracked from its draft to its verdict.
@@ -146,7 +146,7 @@ impl Count {
         status
     }
 
-    /// Returns the status of one cell. As in the ledger, only its newest proof counts.
+    /// Returns the proof status of one hidden cell. As in the ledger, only the cell's newest proof counts.
     pub(super) fn cell_status(&self, constituency: u32, commitment: &Commitment) -> ProofStatus {
         let cell = (constituency, *commitment);
         let proofs = || self.attachments().iter().rev().filter(|proof| proof.cells.contains(&cell));

@@ -127,8 +127,8 @@ impl Desk {
         count.and_then(|count| count.record()).is_some_and(|record| !self.device().waiting().contains(&record))
     }
 
-    /// Sends whatever is due: the notice during the embargo, then the protocol, then its proofs. Returns the protocol's
-    /// outcome if it was sent now.
+    /// Sends whichever records are ready: the protocol notice during the embargo, then the protocol, then its cell
+    /// proofs. Returns the protocol's outcome if this call sent it.
     pub(crate) async fn send_count(&self) -> Result<Option<ReportOutcome>, DeskError> {
         let outcome = self.send_protocol().await?;
         self.send_attachments().await?;

@@ -24,7 +24,7 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tokio::time::timeout;
 
-/// How long the registry may take while a voter waits.
+/// The timeout for a request to the registry, during which a voter is waiting.
 const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
 
 impl Desk {

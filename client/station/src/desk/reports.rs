@@ -19,7 +19,7 @@ use tokio::time::sleep;
 
 /// How often the ledger is checked for this unit's reports that were submitted from elsewhere.
 const READ_EVERY: Duration = Duration::from_secs(60);
-/// The maximum number of attempts to sign a report when its sequence number turns out to be used.
+/// The maximum number of attempts to sign a report if its sequence number turns out to be taken already.
 const SIGNING_ATTEMPTS_MAX: u32 = 3;
 
 impl Desk {

@@ -23,7 +23,8 @@ pub(super) enum BallotState {
     Unconfirmed,
     HandedOut,
     NotHandedOut,
-    /// The answer can no longer be used: the voter was identified again, or the members' reports have made it final.
+    /// The ballot's status can no longer be reported through this answer, because the voter was identified again or the
+    /// members' reports have made the status final.
     Superseded,
 }
 
@@ -37,7 +38,8 @@ pub(super) enum RequestOrigin {
 /// An answer that the desk gave, with the id and label that distinguish it from the others.
 #[derive(Clone)]
 pub(super) struct LoggedAnswer {
-    /// The answer's id. It is random, so that a page from before a restart cannot name an answer from after it.
+    /// The answer's id. It is random, so that a browser page loaded before a restart cannot refer to an answer given
+    /// after the restart.
     pub(super) id: String,
     /// The answer's serial number, counted from 1 since the program started.
     pub(super) serial: u64,
@@ -104,7 +106,7 @@ impl PageState {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Identifies the voter with this personal number, typed in groups or not, and logs the answer.
+    /// Identifies the voter with this personal number, whose digits may be typed in groups, and logs the desk's answer.
     pub(super) async fn identify(&self, input: &str, method: u8, origin: RequestOrigin) -> LoggedAnswer {
         let serial = self.answers().next_serial();
         let logged = match PersonalNumber::parse_grouped(input.trim()) {

@@ -108,8 +108,8 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
     }
 }
 
-/// Returns the reasons why nodes reject stored records at admission, such as an unregistered member key. Those records
-/// are not in the ledger and will be retried.
+/// Returns the reasons why nodes have turned down queued records without judging them, such as an unregistered member
+/// key. Those records are not in the ledger and will be retried.
 fn refusals(waiting: Vec<PendingRecord>) -> BTreeSet<String> {
     let refusal = |one: PendingRecord| match one.stage {
         DeliveryStage::Refused { text, .. } => Some(text),
@@ -252,8 +252,7 @@ async fn post_setup(
     respond_to_form(&site, language, setup::sign_form(&site, &fields, language).await)
 }
 
-/// Responds to a submitted form other than a report of a unit's phase (such as opening or closing): redirects on
-/// success, or shows the page with the error.
+/// Redirects after a successful form submission, or shows the page with the error. It is not used for phase reports.
 fn respond_to_form(site: &PageState, language: Language, result: Result<(), String>) -> Response {
     match result {
         Ok(()) => Redirect::to(&format!("/{}/day", language_code(language))).into_response(),

@@ -130,8 +130,8 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
     }
 }
 
-/// Renders the label that distinguishes two answers with the same text, and lets the clerk match an answer with the
-/// voter's document.
+/// Renders the label of one of the desk's answers: its serial number, its time and the last digits of the personal
+/// number. The clerk uses it to tell identical answers apart and to match an answer with the voter's document.
 fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
     html! {
         p.label {
@@ -187,7 +187,7 @@ fn query(id: &str) -> String {
     format!("?answer={id}")
 }
 
-/// Redirects to the page with this answer, so that reloading it submits nothing twice.
+/// Redirects to the page that shows the desk's answer `id`, so that reloading the page does not resubmit the form.
 fn redirect(code: &str, id: &str) -> Response {
     match parse_language(code) {
         Some(language) => Redirect::to(&format!("/{}{}", language_code(language), query(id))).into_response(),

@@ -79,12 +79,13 @@ struct PageState {
     answers: Mutex<AnswerLog>,
 }
 
-/// The outcomes of recent forms, which are shown after the redirect that follows each.
+/// The outcomes of recent form submissions, kept so that they can be shown after the redirect.
 #[derive(Default)]
 struct Notices {
     /// The last signed report and its outcome.
     signed: Option<(Phase, ReportOutcome)>,
-    /// The notice to show after the last protocol form, if any. It lists the flags that the ledger raised.
+    /// The message to show after the protocol form was last submitted, if any. It lists the flags that the ledger
+    /// raised.
     remark: Option<String>,
 }
 

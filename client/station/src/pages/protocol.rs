@@ -535,7 +535,7 @@ async fn post_step(
     }
 }
 
-/// The result of a submitted step: an optional notice to show, or an error message.
+/// The result of submitting one step of the protocol entry page: an optional message to show, or an error message.
 type StepResult = Result<Option<String>, String>;
 
 fn error_message(error: &DeskError, language: Language) -> String {
@@ -666,7 +666,8 @@ async fn print(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> 
     render_page(&site, language, "/protocol/print", &main)
 }
 
-/// Renders the recorded lines and votes. Counts so small that they would reveal votes are left off the paper too.
+/// Renders a recorded protocol's form lines and votes for printing. As in the ledger, counts are omitted if there are
+/// so few ballots that they would reveal how people voted.
 fn render_recorded_figures(protocol: &Protocol, sheet: &Sheet<'_>, language: Language) -> Markup {
     let hidden = protocol.counts.is_empty();
     let papers = protocol.cells.iter().filter(|cell| cell.papers > 0);

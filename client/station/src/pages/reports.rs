@@ -84,7 +84,7 @@ pub(super) fn visitors_label(site: &PageState, language: Language) -> &'static s
     }
 }
 
-/// A report's form, with the typed values if it was submitted but not signed.
+/// The HTML form for a phase report, with the values that were typed in if it was submitted but not signed.
 struct ReportForm<'a> {
     site: &'a PageState,
     language: Language,
@@ -144,8 +144,8 @@ fn render_override(sheet: &ReportForm<'_>, name: &str, text: &str) -> Markup {
     html! { label { input type="checkbox" name=(name) value="yes" checked[ticked]; " " (text) } }
 }
 
-/// Renders the forms for the reports that can come next. A closed unit can only resume. `typed` holds the values of a
-/// failed submission.
+/// Renders the forms for the phase reports that the unit can make next. After closing, the only option is to resume
+/// voting. `typed` holds the values of a failed submission.
 pub(super) fn render_report_forms(site: &PageState, day: &Day, language: Language, typed: &Fields) -> Markup {
     let sheet = |phase: Phase| {
         let sent = typed.get("phase").is_some_and(|sent| *sent == (phase as u8).to_string());
@@ -279,8 +279,8 @@ fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u3
     }
 }
 
-/// Renders the form for correcting a mistyped voter count after a takeover. The error would otherwise carry into every
-/// later report.
+/// Renders the form for correcting a voter count that was mistyped when this machine replaced another. The error would
+/// otherwise carry into every later report.
 pub(super) fn render_admitted_correction(site: &PageState, day: &Day, language: Language) -> Markup {
     let sheet = ReportForm { site, language, phase: Phase::Replace, typed: None };
     let title = language.say("Correct the number of voters admitted");
@@ -337,8 +337,8 @@ fn render_closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     )
 }
 
-/// Renders the admitted voters who have no ballot yet. Members only sign that they left when closing, because that is
-/// irreversible and they may still return for their ballot.
+/// Renders the admitted voters who have no ballot yet. Members do not report them as having left until closing, because
+/// that report is irreversible and the voters may still return.
 fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let due = day.due().into_iter().filter_map(|visit| Some((visit.at_ms, visit.records.last()?.to_string())));
     let language = sheet.language;

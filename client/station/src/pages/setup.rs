@@ -14,8 +14,8 @@ use tamga_words::{Language, say};
 
 const SCANNER_FAILED: &str = "scanner_failed";
 const UNUSED: &str = "unused";
-/// The number that distinguishes the fields of the scanner and mobile box form from those of the report forms, which
-/// use their phase numbers.
+/// The id that distinguishes the scanner and mobile box form from the phase report forms on the same page, which use
+/// their phase numbers as ids.
 const FORM: u8 = 100;
 
 fn box_field(unit: UnitId) -> String {

@@ -285,7 +285,8 @@ fn background_sections(
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
 }
 
-/// Returns the accepted revocations of keys that signed a requested entry, each reduced to those keys.
+/// Returns the accepted revocations of keys that signed one of the requested entries. All other keys are removed from
+/// each returned revocation.
 fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> {
     let asked = verified.items.iter().filter(|item| item.asked).filter_map(|item| item.record.as_ref());
     let signed: BTreeSet<KeyId> = asked.flat_map(|record| record.signers.iter().copied()).collect();
@@ -358,7 +359,7 @@ fn describe_body(item: &VerifiedItem, language: Language) -> Option<String> {
     Some(format!("{body}; {attested}"))
 }
 
-/// Describes a verdict, explaining its refusal or flag codes.
+/// Describes a verdict, explaining its rejection or flag codes.
 #[must_use]
 pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
     match verdict {

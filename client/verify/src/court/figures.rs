@@ -55,7 +55,7 @@ fn figures(record: &Record, definition: &Definition, language: Language) -> Opti
     Some(figures)
 }
 
-/// Describes the location of the place that a court bundle is about, if the definition has it.
+/// Describes the station or constituency that a court bundle is about, if the definition includes it.
 pub(super) fn describe_location(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {
     let constituency = |number: u32| {
         if is_single_office(definition) {

@@ -30,9 +30,10 @@ pub struct BundleRequest<'a> {
     pub subject: Subject,
     /// The court order that authorises disclosing confidential bodies. If it is empty, none are included.
     pub order: String,
-    /// Supplies the confidential body for a leaf. If it returns `None`, the source is asked. Only used with an order.
+    /// Supplies the confidential body for a leaf. If it returns `None`, the body is fetched from the source. It is only
+    /// called if there is a court order.
     pub body: &'a dyn Fn(u64) -> Option<Vec<u8>>,
-    /// Name and version of the program.
+    /// The name and version of the program that creates the bundle.
     pub tool: String,
 }
 

@@ -76,7 +76,7 @@ pub enum MirrorError {
     /// The audit found violations, so the source's data was not published.
     #[error("the audit found {} things that do not hold; the mirror stays as it was. The first: {}", .0.findings_total, first_finding(.0))]
     Refuted(Box<Report>),
-    /// The source's files are missing or have extra data, but nothing contradicts what was signed.
+    /// Some of the source's files are missing or have extra data, but nothing contradicts what was signed.
     #[error("not all could be checked, the mirror stays as it was. The first: {}", first_finding(.0))]
     Incomplete(Box<Report>),
     /// One of the source's files does not extend the published version of that file.
@@ -111,7 +111,7 @@ fn first_finding(report: &Report) -> &str {
 }
 
 impl MirrorError {
-    /// Returns what this error implies about the source.
+    /// Returns whether this error proves the source's data false, or only means that the check could not be completed.
     #[must_use]
     pub const fn weight(&self) -> FailureKind {
         match self {

@@ -12,7 +12,8 @@ use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 
 impl Mirror {
-    /// Publishes the missing files that the audited checkpoint covers, and then the files that refer to them.
+    /// Copies the files that the audited checkpoint covers into the mirror if they are missing, and then writes the
+    /// files that refer to them, such as the archive index.
     pub(super) fn publish_files(
         &self,
         ledger: &VerifiedSource<'_>,

@@ -9,11 +9,11 @@ use std::path::PathBuf;
 pub enum AlarmKind {
     /// Two signed checkpoints contradict each other.
     SplitView,
-    /// A source shows a smaller checkpoint than it has shown before.
+    /// A source serves a checkpoint with fewer entries than one that it served before.
     Regress,
     /// No new checkpoint has been published for a long time.
     Stall,
-    /// A source shows an older checkpoint than others.
+    /// A source serves an older checkpoint than the other sources.
     Behind,
     /// An organisation has stopped cosigning.
     MissingCosigner,
@@ -28,7 +28,7 @@ pub enum AlarmKind {
     /// Auditing the entries gives a different result from the one recorded in the ledger.
     Finding,
     /// An author used a sequence number twice. This is no longer reported, because it also happens to honest authors
-    /// and the ledger refuses the second record.
+    /// and the ledger rejects the second record.
     NumberTwice,
     /// A source cannot be read.
     Unreachable,

@@ -20,7 +20,7 @@ pub(super) struct Follower {
 #[derive(Default)]
 pub(super) struct FollowOutcome {
     pub(super) findings: Vec<Finding>,
-    /// The last entry's sequenced time, in milliseconds.
+    /// The ledger time of the last audited entry, in milliseconds since the Unix epoch.
     pub(super) last_ms: Option<u64>,
 }
 
@@ -75,12 +75,14 @@ impl Follower {
         Ok(followed)
     }
 
-    /// Returns whether all previously unconfirmed entries came from one source, which can then be blamed for them.
+    /// Returns whether all entries that no checkpoint had confirmed came from one source. If so, that source is to
+    /// blame for any false ones.
     pub(super) fn has_single_source(&self) -> bool {
         self.shown_by.len() == 1
     }
 
-    /// Returns whether the entries do not match the checkpoint's root. If so, this follower must be discarded.
+    /// Returns whether the audited entries fail to match the checkpoint's root hash. If so, this `Follower` must be
+    /// discarded.
     pub(super) fn has_diverged(&self) -> bool {
         self.auditor.findings().iter().any(|finding| finding.check == Check::RootDiffers)
     }

@@ -104,7 +104,7 @@ pub struct Monitor {
     /// The ledger size that each source must reach to count as caught up. It is the largest size that was known when
     /// that source last caught up.
     due: BTreeMap<String, u64>,
-    /// The time of the last polling round, and the gap between it and the round before.
+    /// The time of the last polling round, and the interval since the round before it, both in milliseconds.
     last_poll: (u64, u64),
     /// The contradictions already reported, as hashes of the two checkpoints' texts.
     accused: BTreeSet<[u8; 32]>,

@@ -82,7 +82,8 @@ fn is_due(ledger: &VerifiedSource<'_>, promise: &Promise) -> bool {
     late.satisfied && late.organisations.iter().any(|name| Some(name.as_str()) == organisation)
 }
 
-/// Returns the entries that prove a record absent, or `None` if it is there. They are verified against the checkpoint.
+/// Returns the entries that prove that a record is not in the ledger, or `None` if it is. They are verified against the
+/// checkpoint.
 ///
 /// Only the first half of the id is compared, as in the rules. If an author makes two records that share it, only one
 /// can enter the ledger, and the node is not to blame.

@@ -115,7 +115,7 @@ impl Monitor {
         fitting.first().map(|source| &***source)
     }
 
-    /// Verifies one source's checkpoint and compares it with the known ones.
+    /// Verifies one source's checkpoint and compares it with the checkpoints seen before.
     fn check_source(
         &mut self,
         source: &dyn Source,

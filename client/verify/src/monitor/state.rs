@@ -53,7 +53,7 @@ pub enum MonitorError {
 #[derive(Debug, Default)]
 pub(super) struct MonitorState {
     newest: Option<VerifiedCheckpoint>,
-    /// The name of the source that served `newest`, and so has its tiles.
+    /// The name of the source that served the newest checkpoint, and so has that checkpoint's tiles.
     pub(super) newest_from: String,
     /// The last checkpoint from each source, by source name.
     pub(super) last: BTreeMap<String, VerifiedCheckpoint>,

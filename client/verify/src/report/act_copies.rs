@@ -27,13 +27,13 @@ pub struct SurvivingCopy {
     pub set_aside_leaf: u64,
 }
 
-/// Returns bytes that are equal for all copies of an act with this effect.
+/// Returns a key that identifies a legal act, so that duplicate records of the act can be recognised.
 fn identity(scope: Scope, act: &LegalAct, effect: &ActEffect) -> Vec<u8> {
     let number = act.number.replace([' ', '№'], "").to_lowercase();
     codec::encode(&(act.issuer, act.issuer_number, number, scope, effect))
 }
 
-/// Returns the first record in `acts` that is a copy of `act`.
+/// Returns the first record in `acts` that records the same legal act as `act`.
 #[must_use]
 pub fn earlier_copy<'a>(acts: &'a [RecordedAct], scope: Scope, act: &LegalAct) -> Option<&'a RecordedAct> {
     let wanted = identity(scope, act, &act.effect);
@@ -56,8 +56,8 @@ fn first_copies(acts: &[RecordedAct]) -> BTreeMap<RecordId, RecordId> {
     first_by_record
 }
 
-/// Returns the other copies that a cancellation or suspension with this `effect` would leave standing. Copies that are
-/// already cancelled are left out, and so are suspended ones if `effect` only suspends.
+/// Returns the duplicate records of a legal act that would remain in force after a cancellation or suspension with this
+/// `effect`. Duplicates that are already cancelled are left out, and so are suspended ones if `effect` only suspends.
 #[must_use]
 pub fn copies_left_by<'a>(acts: &'a [RecordedAct], effect: &ActEffect) -> Vec<&'a RecordedAct> {
     let Some(target) = effect.about() else { return Vec::new() };

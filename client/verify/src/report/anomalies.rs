@@ -15,18 +15,19 @@ use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-/// A hand-count protocol is late if it arrives this long after its station closed or, if later, the embargo ended.
+/// A hand-count protocol is late if it arrives this long after its station closed or the embargo ended, whichever is
+/// later.
 const PROTOCOL_LATE_MS: u64 = 12 * 3_600_000;
 
 /// A kind of irregularity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AnomalyKind {
-    /// A voter tried to be admitted a second time and was refused.
+    /// A voter tried to be admitted a second time and was rejected.
     SecondAttempt,
     /// A voter was identified offline despite having been admitted before.
     OfflineConflict,
-    /// An identification was refused for a reason other than a second attempt to vote.
+    /// An identification was rejected for a reason other than a second attempt to vote.
     IdentificationRefused,
     /// A record was made outside the station's polling hours.
     AfterHours,
@@ -70,9 +71,9 @@ pub enum AnomalyKind {
     RollFlagged,
     /// A unit was closed by the commission, reopened after closing, or never opened.
     UnitFlagged,
-    /// A record was refused for a reason that no other kind covers.
+    /// A record was rejected for a reason that no other anomaly kind covers.
     OtherRefused,
-    /// A record was flagged for a reason that no other kind covers.
+    /// A record was flagged for a reason that no other anomaly kind covers.
     OtherFlagged,
     /// An entry is dated before the previous one. The finding's `detail` is the difference, in milliseconds.
     TimeSetBack,
@@ -156,7 +157,7 @@ pub struct AnomalyFinding {
     pub station: Option<u32>,
     /// The unit that the entry concerns, if any.
     pub unit: Option<u32>,
-    /// The name of the refusal, flag or other irregularity.
+    /// The name of the rejection, flag or other irregularity.
     pub code: &'static str,
     /// A number whose meaning depends on the finding's `code`, or 0 if the code has none.
     pub detail: u64,

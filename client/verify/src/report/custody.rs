@@ -32,7 +32,7 @@ pub struct PieceLine {
     pub sealed: bool,
     /// The signing key stored in the item, and whether that key is still valid (not revoked).
     pub key: Option<(KeyId, bool)>,
-    /// The checks that failed or have not been carried out since the equipment was last deployed.
+    /// The equipment checks that failed or have not been carried out since the item was last deployed.
     pub missing: Vec<&'static str>,
     /// The leaf index of the item's last custody event.
     pub leaf: u64,
@@ -64,14 +64,14 @@ pub struct Event {
     pub event: Option<CustodyEvent>,
     /// The phase that a unit reported, such as opening or closing, or `None` if this is a custody event.
     pub phase: Option<Phase>,
-    /// The record's scope.
+    /// The place that the record is about, such as a station or a unit.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
     /// The name of the storage site that the custody event names.
     pub place: String,
     /// For a handover, the keys of the person who handed the equipment over and the person who received it.
     pub handed: Option<(KeyId, KeyId)>,
-    /// The seals that were applied or found.
+    /// The numbers of the physical seals that were applied to the equipment or found on it.
     pub seals: Vec<String>,
     /// The record's signers.
     pub signers: Vec<KeyId>,

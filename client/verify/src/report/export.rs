@@ -91,7 +91,8 @@ fn code<T: serde::Serialize + Copy>(value: Option<T>, words: impl FnOnce(T) -> &
     Cell::Code(name, words(value).to_owned())
 }
 
-/// Leaves an undecided value blank in the human-readable table. The machine-readable value stays, for compatibility.
+/// Builds a table cell that is blank in the human-readable table unless `is_known` is true. Machine-readable output
+/// always has the value, for compatibility.
 fn unless_open(is_known: bool, cell: impl Into<Cell>) -> Cell {
     match cell.into() {
         Cell::Flag(holds) if !is_known => Cell::Code(u8::from(holds).to_string(), String::new()),
@@ -152,7 +153,7 @@ impl TableBuilder<'_> {
         self.certain.is_some_and(CertainView::is_official)
     }
 
-    /// Returns a constituency's certain result if it is the official one.
+    /// Returns a constituency's certain result if it is the official result, as it is from rules version 4.
     fn official(&self, number: u32) -> Option<&CertainResult> {
         self.certain?.official(number)
     }

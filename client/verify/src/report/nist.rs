@@ -45,7 +45,7 @@ fn title(title: &Title) -> Value {
     text(&[("ky", &title.ky), ("ru", &title.ru), ("en", &title.en)])
 }
 
-/// Marks a name's language as undetermined, because the ledger does not record it.
+/// Builds a NIST text value for a name. Its language is marked as undetermined, because the ledger does not record it.
 fn plain(name: &str) -> Value {
     text(&[("und", name)])
 }
@@ -70,7 +70,8 @@ fn unit(unit: &UnitResult) -> String {
     format!("gp-unit-{}-{}", unit.unit.station, unit.unit.unit)
 }
 
-/// Builds the report. `made_ms` is the sequenced time of the last entry that the results cover.
+/// Builds the results report in the NIST SP 1500-100 format. `made_ms` is the ledger time of the last entry that the
+/// results cover.
 #[must_use]
 pub fn nist_report(
     results: &ResultsView,
@@ -166,7 +167,8 @@ fn build_report(
     )
 }
 
-/// Returns whether all hand counts are in and no recount is pending. An official certain result must be decided too.
+/// Returns whether all of a constituency's hand counts are in and no recount is pending. If its certain result is
+/// official, that result must also be decided.
 fn is_complete(row: &ConstituencyResult, official: Option<&CertainResult>) -> bool {
     let has_hidden_counts = official.map_or(row.hand.remote_opened, CertainResult::is_decided);
     row.hand.coverage.is_complete() && has_hidden_counts && row.recounts().is_empty()

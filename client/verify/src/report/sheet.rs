@@ -97,7 +97,7 @@ pub(crate) fn details(rows: &[(&str, String)]) -> Markup {
     html! { table.facts.detail { @for (what, value) in rows { tr { th { (what) } td { code { (value) } } } } } }
 }
 
-/// A table that becomes a list of cards on a narrow screen.
+/// Renders an HTML table that becomes a list of cards on a narrow screen.
 pub(crate) fn rows(names: &[&str], rows: &[Vec<String>]) -> Markup {
     html! {
         table.rows {

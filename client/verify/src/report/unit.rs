@@ -94,8 +94,8 @@ pub struct Version {
     pub qr: String,
     /// Whether the figures come from the scanner's count or the hand count.
     pub basis: Option<ProtocolBasis>,
-    /// Whether this is the current version. It then counts (or, for a machine protocol, is shown) unless an act says
-    /// otherwise.
+    /// Whether this is the current version of the protocol. Unless a legal act says otherwise, a current hand protocol
+    /// is counted and a current machine protocol is displayed.
     pub in_force: bool,
     /// The reason code for replacing an earlier version of the protocol (FORMAT.md §5), or 0 if no reason was given.
     pub explanation: u32,
@@ -273,7 +273,7 @@ fn countersign_line(one: &tamga_ledger::state::RecordedCountersign) -> Countersi
     }
 }
 
-/// The result of checking a summary table against its current sources.
+/// The result of checking a summary table against the protocols and tables that it adds up, as they are now.
 #[derive(Debug, Clone, Serialize)]
 pub struct TableReport {
     /// The record's leaf index.

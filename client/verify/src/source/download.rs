@@ -53,11 +53,11 @@ pub enum DownloadError {
 pub struct DownloadSummary {
     /// The copy's checkpoint.
     pub checkpoint: VerifiedCheckpoint,
-    /// Files written.
+    /// The number of files written.
     pub files: u64,
-    /// Files that were already present.
+    /// The number of files that were already present.
     pub kept: u64,
-    /// Bytes written.
+    /// The number of bytes written.
     pub bytes: u64,
     /// Whether the copy has confidential bodies, which are only available after the Voting seal.
     pub confidential: bool,
@@ -216,9 +216,9 @@ struct FileCounts {
     /// The number of files written. `bytes` is their total size.
     written: u64,
     bytes: u64,
-    /// Files that were already present.
+    /// The number of files that were already present.
     kept: u64,
-    /// Files that the source does not provide, at least not yet.
+    /// The number of files that the source does not provide, at least not yet.
     withheld: u64,
 }
 

@@ -14,10 +14,10 @@ use tamga_words::Language;
 pub struct DraftAnswer {
     /// The sequence number to use for the record, or for the first record of a series.
     pub sequence: u64,
-    /// Why the ledger would refuse the record now. `None` if it would not, or if the node does not predict refusals for
-    /// this kind.
+    /// Why the ledger would reject the record now. `None` if it would not, or if the node does not predict rejections
+    /// for this kind.
     pub refusal: Option<Objection>,
-    /// The flags that the record would be recorded with.
+    /// The flags that the ledger would raise if the record were submitted now.
     #[serde(default, deserialize_with = "or_none")]
     pub flags: Vec<Objection>,
     /// For an otherwise complete Voting seal, the Merkle root over the admitted voters. It is only disclosed for drafts
@@ -26,18 +26,18 @@ pub struct DraftAnswer {
     pub admitted_root: Option<Digest>,
 }
 
-/// A refusal or flag, as reported by a node.
+/// A rejection or flag, as reported by a node.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub struct Objection {
-    /// The numeric code of the refusal or flag (docs/reference/RULES.md §15).
+    /// The numeric code of the rejection or flag (docs/reference/RULES.md §15).
     pub code: u16,
-    /// The machine-readable name of the refusal or flag.
+    /// The machine-readable name of the rejection or flag.
     #[serde(default)]
     pub name: Option<String>,
     /// A description in English.
     #[serde(default)]
     pub text: Option<String>,
-    /// The flag's detail value (docs/reference/RULES.md). `None` for a refusal.
+    /// The flag's detail value (docs/reference/RULES.md). `None` for a rejection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub detail: Option<u64>,
 }
@@ -57,7 +57,7 @@ pub struct DraftQuestion<'a> {
     /// A reservation for the sequence numbers, signed by one of the record's signers ([`tamga_ledger::reservation`]).
     /// It draws on a separate pool of numbers that unauthenticated callers cannot exhaust.
     pub reservation: Option<&'a [u8]>,
-    /// The language in which the node should describe refusals and flags.
+    /// The language in which the node should describe rejections and flags.
     pub language: Language,
 }
 

@@ -14,7 +14,7 @@ pub struct LedgerFiles<'a> {
     latest: Option<TreeSize>,
 }
 
-/// A bundle's entries, and any problem found while splitting it.
+/// The entries of an entry bundle, and any problem found while parsing it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BundleContents {
     /// The entries, always as many as expected. In a damaged bundle, those after the damage are empty.
@@ -32,8 +32,8 @@ impl<'a> LedgerFiles<'a> {
         Self { source, latest: None }
     }
 
-    /// Records the source's current size. A missing partial file for an earlier size can then be cut from the newest
-    /// one.
+    /// Sets the source's current ledger size. If a partial tile or bundle for an earlier size is missing, it can then
+    /// be derived by truncating the newest version.
     #[must_use]
     pub(crate) const fn with_latest(self, latest: TreeSize) -> Self {
         Self { latest: Some(latest), ..self }

@@ -19,7 +19,7 @@ const LOOKUP_BYTES_MAX: u64 = 256 * 1024;
 /// The maximum size of a page of archived checkpoints: a hundred escaped notes of up to 64 KiB each, plus metadata.
 const LIST_BYTES_MAX: u64 = 16 << 20;
 
-/// How long an answer may take.
+/// The timeout for one HTTP request.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long one request may wait in total for a server that is busy.
@@ -137,7 +137,8 @@ impl HttpSource {
     }
 }
 
-/// Whether an answer means "too many requests right now". Other reasons for 503 are reported at once.
+/// Whether an HTTP response means that the server is temporarily overloaded. A 503 status with any other cause is
+/// reported without retrying.
 fn is_busy(status: u16, body: &[u8]) -> bool {
     let problem = || serde_json::from_slice::<serde_json::Value>(body).unwrap_or_default();
     status == 429 || (status == 503 && problem()["type"] == "urn:tamga:problem:busy")

@@ -93,7 +93,7 @@ pub enum Resource {
     History,
     /// The sizes of all published checkpoints, in a static copy.
     ArchiveIndex,
-    /// An earlier published checkpoint, of exactly that size.
+    /// The archived checkpoint that covers exactly the given number of entries.
     Archived(TreeSize),
     /// A hash tile.
     Tile(Tree, TilePath),

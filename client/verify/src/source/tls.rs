@@ -39,7 +39,8 @@ use ureq::unversioned::transport::{
 pub(super) struct TrustedKeys {
     /// The only accepted key, if the user pinned one.
     pinned: Option<Digest>,
-    /// The keys that the organisations registered for nodes. Filled in once the ledger has been verified far enough.
+    /// The TLS keys that the organisations have registered for their nodes. Empty until the ledger's list of nodes has
+    /// been verified.
     registered: Mutex<BTreeSet<Digest>>,
     /// The key of a certificate that was trusted by neither the system nor the ledger when it was presented.
     unknown: Mutex<Option<Digest>>,

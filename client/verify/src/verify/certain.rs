@@ -4,7 +4,7 @@ use serde::Serialize;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, TerritoryResult, certain_results_under, territory_results};
 
-/// The winners whom uncounted ballots cannot affect, and the shown counts by territory.
+/// The certain results, which uncounted ballots cannot change, and each territory's published vote counts.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct CertainView {

@@ -14,7 +14,7 @@ use tamga_ledger::receipt::ReceiptError;
 use tamga_ledger::tree::{LeafIndex, TileReadError, TreeSize};
 use tamga_ledger::trust::{Trust, TrustError};
 
-/// The conclusion about the ledger that an error supports.
+/// The severity of an error: either the ledger's data is proven false, or it could not be checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FailureKind {
     /// The data is provably false.
@@ -129,7 +129,7 @@ fn named(title: &Title, rehearsal: bool) -> String {
 }
 
 impl VerifyError {
-    /// Returns what this error implies about the ledger.
+    /// Returns whether this error proves the ledger's data false, or only means that the check could not be completed.
     #[must_use]
     pub const fn weight(&self) -> FailureKind {
         super::classify::failure_kind(self)

@@ -56,7 +56,7 @@ pub enum NoReceipt {
     /// The file is a truncated proof.
     #[error("the file is cut off: the rest of the receipt is missing. Copy it again, as a file, not as text")]
     CutOff,
-    /// A program treated the file as text and replaced some of its bytes.
+    /// A program treated the binary file as text and corrupted some of its bytes.
     #[error("the file was sent or saved as text, which has destroyed bytes of it. Copy it again, as a file")]
     Replaced,
     /// The file is an HTML page.

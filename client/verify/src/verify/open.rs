@@ -22,7 +22,7 @@ pub struct VerifiedSource<'a> {
     pub genesis: Vec<u8>,
     /// The latest published checkpoint.
     pub checkpoint: VerifiedCheckpoint,
-    /// A folder where an audit can spill large data. If `None`, it stays in memory.
+    /// A folder for an audit's large temporary data. If `None`, that data stays in memory.
     pub scratch: Option<Scratch>,
 }
 

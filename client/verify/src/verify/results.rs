@@ -35,9 +35,9 @@ pub struct HourTurnout {
 pub struct ResultsView {
     /// Voters on the roll.
     pub roll: u64,
-    /// Identifications refused because the voter had already been admitted.
+    /// Identifications rejected because the voter had already been admitted.
     pub second_attempts: u64,
-    /// Identifications refused because the voter was at the wrong station.
+    /// Identifications rejected because the voter was at the wrong station.
     pub wrong_station: u64,
     /// Offline identifications of voters who had already been admitted.
     pub conflicts: u64,

@@ -21,7 +21,8 @@ pub(crate) fn audit_outcome(report: &Report) -> (&'static str, Option<FailureKin
     }
 }
 
-/// Returns the report's headline. A copy with missing files is reported as unchecked, not as refuted.
+/// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
+/// refuted.
 pub(crate) fn audit_headline(report: &Report, language: Language) -> &'static str {
     if report.ok || report.refutes() {
         return headline(report.ok, language);
@@ -89,7 +90,7 @@ pub(crate) fn require_audit_with(
     Err(report_failed_audit(command, checkpoint, audited.report, language, output))
 }
 
-/// Prints why nothing is shown for a ledger that failed its audit.
+/// Prints the reason why a command shows no output: the ledger failed its audit.
 pub(crate) fn report_failed_audit(
     command: &str,
     checkpoint: CheckpointView,

@@ -23,7 +23,7 @@ use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 
 const CACHE_KEY_FILE: &str = "memory.key";
-/// The subfolder that caches the ledger's state at an earlier size, the one that the user most recently asked for.
+/// The subfolder that caches the state for the earlier ledger size that the user most recently asked for.
 const EARLIER_FOLDER: &str = "earlier";
 
 /// An election's audit cache, locked for one process.
@@ -95,7 +95,8 @@ pub(crate) fn resume_audit_with_earlier(
     Ok((audited, checkpoint))
 }
 
-/// Audits the new entries, or all of them. The returned checkpoint view says when the cached ones were audited.
+/// Audits the ledger, resuming from the audit cache if possible. The returned checkpoint view says when the cached
+/// entries were audited.
 pub(crate) fn audit_quietly(
     opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,

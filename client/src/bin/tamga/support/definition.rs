@@ -10,7 +10,7 @@ use tamga_client::verify::FailureKind;
 use tamga_platform::disk::Disk;
 use tamga_words::say;
 
-/// A definition's main file, which names the others.
+/// The name of the main file of an election's definition. It refers to the definition's other files.
 pub(crate) const MAIN_FILE: &str = "election.toml";
 
 /// The errors found in a definition.

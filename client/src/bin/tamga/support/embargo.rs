@@ -44,8 +44,8 @@ fn is_embargoed(opened: &VerifiedSource<'_>, scope: Scope) -> Result<bool, Failu
     Ok(now_ms(opened) < embargo_end_ms(opened, scope)?)
 }
 
-/// Whether a record shows how ballots were filled in and the embargo is still running. Such a record must not be sent
-/// to a node: the ledger would refuse it, and the node's operator could read the counts.
+/// Whether a record reveals vote counts while the embargo is still in force. Such a record must not be sent to a node:
+/// the ledger would reject it, and the node's operator could read the counts.
 pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, Failure> {
     if has_rules_4(opened) {
         return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);

@@ -51,7 +51,7 @@ impl LocalizedMessage {
 }
 
 impl Failure {
-    /// Appends the list of built-in alternatives to an error about an unreadable file.
+    /// Appends `known`, the built-in names that can be given instead of a file, to an error about an unreadable file.
     pub(crate) fn with_builtin_names(self, known: &str) -> Self {
         match self {
             Self::Usage(message) => {
@@ -161,8 +161,8 @@ pub(crate) fn describe_verify_error(error: &VerifyError, language: Language) -> 
         .unwrap_or_else(|| language.translate_error(error))
 }
 
-/// Translates an error about an unreadable or damaged ledger source. Its own text is just a location and a cause, so
-/// this adds which of the two it is.
+/// Translates an error from a ledger source, and says whether the source is unreadable or damaged. The error's own text
+/// gives only a location and a cause.
 fn describe_source_error(error: &VerifyError, language: Language) -> Option<String> {
     let (VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error))) = error else { return None };
     let (place, error) = match error {
@@ -178,7 +178,7 @@ fn describe_source_error(error: &VerifyError, language: Language) -> Option<Stri
     Some(say!(language, "{place} is damaged: {error}", place, error = language.translate_error(&error)))
 }
 
-/// Converts an error from the drafting rules, which have their own translations.
+/// Converts an error from drafting a record into a `Failure`. These errors have their own translations.
 pub(crate) fn draft_error(error: DraftError) -> Failure {
     match error {
         DraftError::Verify(error) => Failure::Verify(*error),
@@ -198,7 +198,7 @@ struct ErrorOutput {
     code: &'static str,
     /// The English message for people. Its wording may change.
     message: String,
-    /// The English message in its original wording, for programs that were written before there were codes.
+    /// The English message in its original wording, for programs that predate error codes.
     error: String,
     /// The number of the audit check that failed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -217,7 +217,7 @@ impl ErrorOutput {
 }
 
 impl Output {
-    /// Prints an answer with the outcome "refuted", and returns the matching failure.
+    /// Prints a command's result with the outcome "refuted" (proven false), and returns the matching failure.
     pub(crate) fn report_refutation<T: Serialize>(
         &self,
         command: &str,

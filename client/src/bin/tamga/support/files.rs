@@ -25,7 +25,7 @@ pub(crate) fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Seria
     write_file(disk, path, (serde_json::to_string_pretty(content).map_err(library_error)? + "\n").as_bytes())
 }
 
-/// Reads a text that an editor may have saved with a byte order mark, CR LF or as UTF-16.
+/// Reads a text file that an editor may have saved as UTF-16, with a byte order mark or with CR LF line endings.
 pub(crate) fn read_text(disk: &dyn Disk, path: &Path, max: u64) -> Result<String, Failure> {
     let bytes = disk.read(path, max).map_err(|error| read_error(path, error))?;
     let text = tamga_keys::decode_text(&bytes).ok_or_else(|| {

@@ -36,7 +36,7 @@ impl From<Omissions> for OmittedView {
 }
 
 impl OmittedView {
-    /// Replaces the list of unread columns.
+    /// Replaces the list of columns that the import did not use.
     pub(crate) fn with_unused_columns(self, unused_columns: Vec<String>) -> Self {
         Self { unused_columns, ..self }
     }

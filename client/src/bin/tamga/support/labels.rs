@@ -115,7 +115,8 @@ pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'st
     }
 }
 
-/// Names the records that explain why a unit's figure is acceptable although it does not add up.
+/// Formats the note that a unit's discrepancy is explained by a voter who was also identified elsewhere, citing the
+/// entries at `leaves`.
 pub(crate) fn describe_explanation(leaves: &[u64], language: Language) -> String {
     let leaves = leaves.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
     let what = language.say("explained by a voter who was also identified elsewhere: entry");

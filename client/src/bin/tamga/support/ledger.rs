@@ -46,8 +46,9 @@ pub(crate) struct AcceptedRecord {
     pub(crate) record: Record,
 }
 
-/// Reads the published records of one kind that were accepted. They are not verified: like a node's preview of a
-/// draft's verdict, they only guard against mistakes. A node lists where they are; a copy or a mirror is read in full.
+/// Reads the accepted, published records of one kind. They are not verified, because they are only used to catch
+/// mistakes, like a node's preview of a draft's verdict. A node lists the records' leaves; a copy or a mirror has to be
+/// scanned in full.
 pub(crate) fn read_accepted_records(
     opened: &VerifiedSource<'_>,
     kind: Kind,
@@ -98,7 +99,7 @@ pub(crate) fn read_recorded_acts(opened: &VerifiedSource<'_>, output: &Output) -
     Ok(read_accepted_records(opened, Kind::LegalAct, output)?.into_iter().filter_map(act).collect())
 }
 
-/// Reads a published record with its receipt.
+/// Fetches a published record and verifies its receipt.
 pub(crate) fn read_published_record(opened: &VerifiedSource<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
     let leaf = find_record(opened, id, |_, _| {})?;
     Ok(record_of(prove(opened, leaf)?.1.entry()))

@@ -50,12 +50,12 @@ impl Output {
         let _ = writeln!(std::io::stderr(), "{text}");
     }
 
-    /// Prints a verified answer.
+    /// Prints a command's result with the outcome "verified".
     pub(crate) fn print_verified<T: Serialize>(&self, command: &str, content: &T, text: impl FnOnce() -> String) {
         self.print(command, "verified", content, text);
     }
 
-    /// Prints an answer with the given outcome.
+    /// Prints a command's result with the given outcome, such as "verified" or "refuted".
     pub(crate) fn print<T: Serialize>(&self, command: &str, outcome: &str, content: &T, text: impl FnOnce() -> String) {
         let text = if self.json {
             let answer = JsonEnvelope { command, outcome, content };
@@ -88,7 +88,8 @@ pub(crate) fn advance(bar: &ProgressBar, done: u64, all: u64) {
     bar.set_position(done);
 }
 
-/// Returns an answer's headline: VERIFIED if everything in it was verified, or REFUTED if something proved false.
+/// Returns the headline for a command's result: VERIFIED if everything was verified, or REFUTED if something proved
+/// false.
 pub(crate) const fn headline(holds: bool, language: Language) -> &'static str {
     if holds { language.say("VERIFIED") } else { language.say("REFUTED") }
 }

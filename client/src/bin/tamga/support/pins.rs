@@ -29,7 +29,7 @@ const FILE_HEADER: &str = "# Elections that the program tamga trusts on this com
 #[serde(deny_unknown_fields)]
 pub(crate) struct Pin {
     pub(crate) genesis: ElectionId,
-    /// The first address to read from: a node, a mirror or the folder of a copy.
+    /// The first location to read the ledger from: a node, a mirror or a folder with a local copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) source: Option<String>,
     /// The election's title, if a source answered when it was pinned.
@@ -139,7 +139,7 @@ pub(super) fn resolve_addresses(place: &str, disk: &dyn Disk) -> Result<Vec<Stri
     }
 }
 
-/// A node, a mirror or the folder of a copy.
+/// A location from which a pinned election's ledger can be read: a node, a mirror or a folder with a local copy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PinnedServer {

@@ -45,7 +45,7 @@ impl DraftOutlook {
         self.expected.as_deref()
     }
 
-    /// Whether the ledger would refuse the record as things stand.
+    /// Whether the ledger would reject the record as things stand.
     pub(crate) fn is_refused(&self) -> bool {
         self.expected.as_ref().is_some_and(|expected| expected.starts_with("refused"))
     }
@@ -54,8 +54,8 @@ impl DraftOutlook {
 /// Assigns a sequence number to a draft and reports its expected verdict. `sequence` overrides the number, and `key`,
 /// if available, signs the request that reserves a number.
 ///
-/// Fails if the draft can never be accepted. A draft that would only be refused in the current state is returned with a
-/// warning, so that several records can be drafted ahead and then signed and submitted in order.
+/// Fails if the draft can never be accepted. A draft that would only be rejected in the current state is returned with
+/// a warning, so that several records can be drafted ahead and then signed and submitted in order.
 pub(crate) fn number_draft(
     opened: &VerifiedSource<'_>,
     draft: Draft,
@@ -109,7 +109,8 @@ pub(crate) fn number_drafts(
     drafts.into_iter().zip(next..).map(ready).collect()
 }
 
-/// Returns the first of `count` consecutive sequence numbers for the author of `first`. `sequence` overrides it.
+/// Returns the first of `count` consecutive sequence numbers for the author of the draft `first`. If `sequence` is
+/// given, it is used instead.
 pub(crate) fn first_sequence(
     opened: &VerifiedSource<'_>,
     first: &Record,
@@ -133,7 +134,7 @@ const fn is_proof(record: &Record) -> bool {
 }
 
 /// Creates a record builder for a list of records that one key signs and submits together, starting at an unused
-/// sequence number. The inner error is the reason why the ledger would refuse the first record.
+/// sequence number. The inner error is the reason why the ledger would reject the first record.
 pub(super) fn builder_for_list(
     opened: &VerifiedSource<'_>,
     due: &[Draft],
@@ -218,7 +219,7 @@ pub(crate) fn request_preview(
 }
 
 /// Assigns a draft's sequence number based on the published entries. Concurrent drafts by one author get the same
-/// number, and one of them will be refused.
+/// number, and the ledger will reject one of them.
 fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
     let Some(author) = draft.record().author_key() else { return Ok(draft) };
     let next = next_published_sequence(opened, &author, output)?;
@@ -246,7 +247,7 @@ fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: 
     Ok(next)
 }
 
-/// Returns the message for a refusal or flag that a node predicts, falling back to the node's text if the code is
+/// Returns the message for a rejection or flag that a node predicts, falling back to the node's text if the code is
 /// unknown. For an invalid body, the node's text is preferred, because it names the field.
 pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &str {
     let known = Refusal::from_number(objection.code).map(|refusal| language.localize(refusal.text()));
@@ -279,7 +280,7 @@ fn format_expected_verdict(answer: &DraftAnswer) -> String {
     }
 }
 
-/// Fails if the predicted refusal is permanent, which means that the ledger could never accept the record.
+/// Fails if the predicted rejection is permanent, which means that the ledger could never accept the record.
 fn ensure_not_permanent(refusal: &Objection) -> CliResult {
     if Refusal::from_number(refusal.code).is_some_and(is_permanent_refusal) {
         return Err(localized_error("cli.draft_would_be_rejected", |language| {
@@ -291,7 +292,7 @@ fn ensure_not_permanent(refusal: &Objection) -> CliResult {
     Ok(())
 }
 
-/// Fails if the refusal is permanent, and otherwise prints it as a warning.
+/// Fails if the rejection is permanent, and otherwise prints it as a warning.
 fn warn_or_fail(refusal: &Objection, language: Language) -> CliResult {
     ensure_not_permanent(refusal)?;
     let text = describe_objection(refusal, language);

@@ -21,7 +21,8 @@ use tamga_words::{Language, say};
 
 /// How long to wait for a published checkpoint that covers the record.
 const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
-/// How long to wait before reporting whose signatures are missing. The report is repeated whenever that list changes.
+/// How long to wait before reporting which organisations have not cosigned the pending checkpoint. The report is
+/// repeated whenever that list changes.
 const REPORT_MISSING_AFTER: Duration = Duration::from_secs(4);
 
 /// A blocking client for the selected nodes.
@@ -102,8 +103,8 @@ impl NodeClient {
     }
 }
 
-/// Creates a client for the nodes from `--node`, else for those pinned together with `source`, else for `source`
-/// itself. Call it inside a runtime.
+/// Creates a client for the nodes given with `--node`. Without that option, uses the nodes pinned together with
+/// `source`, or failing that, `source` itself. Must be called inside a Tokio runtime.
 fn connect_to_nodes(
     trust: Trust,
     nodes: &NodeArgs,
@@ -120,7 +121,7 @@ fn connect_to_nodes(
     connect(trust, &nodes, options)
 }
 
-/// The result of waiting for publication.
+/// The result of waiting for a published checkpoint that covers a submitted record.
 #[derive(Default)]
 pub(crate) struct Publication {
     /// Size of the checkpoint that covers the record.

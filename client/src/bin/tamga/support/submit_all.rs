@@ -141,8 +141,8 @@ pub(crate) fn submit_all(
     }
 }
 
-/// Reports a list of records that was left unsigned because the ledger would refuse it, as if its first record had been
-/// refused.
+/// Reports that a list of records was not signed or sent because the ledger would reject it. The output is the same as
+/// if the first record had been rejected.
 pub(crate) fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
     let verdict = format!("refused: {refusal}");
     let stopped = RejectedRecord { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };

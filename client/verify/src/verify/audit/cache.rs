@@ -53,7 +53,7 @@ pub struct AuditCache {
     /// The timestamp to save, in milliseconds since the Unix epoch.
     now_ms: Option<u64>,
     afresh: bool,
-    /// The latest time on which the ledger and a cosigner's clock agreed, as saved by the previous run.
+    /// The latest ledger time that a cosigner's clock has confirmed, as saved by the previous audit.
     pub(super) confirmed_time: ConfirmedTime,
 }
 
@@ -133,7 +133,8 @@ impl AuditCache {
         self
     }
 
-    /// Makes the next run read everything again and save the result. The newest checkpoint seen is still checked.
+    /// Makes the next audit read all entries again and save the result. The source is still checked against the newest
+    /// checkpoint seen before.
     #[must_use]
     pub const fn afresh(mut self) -> Self {
         self.afresh = true;
@@ -208,7 +209,8 @@ impl AuditCache {
         Ok(Some((state, found, reading)))
     }
 
-    /// Loads the last run's state for comparison, whatever the source shows now. Returns `None` if it is unusable.
+    /// Loads the previous audit's state so that it can be compared with the source, even if the source does not extend
+    /// it. Returns `None` if the saved state is unusable.
     pub(super) fn load_for_comparison(&mut self, ledger: &VerifiedSource<'_>) -> Option<(State, Progress)> {
         let file = self.file().ok()??;
         self.load_file(file, ledger).ok().map(|(state, progress, _)| (state, progress))

@@ -173,7 +173,7 @@ fn resume(
     Ok(audited)
 }
 
-/// How a pass uses the audit cache.
+/// The ways in which one audit run uses the audit cache.
 #[derive(Default)]
 struct CacheUse<'m> {
     /// The cache to save progress to.
@@ -184,8 +184,8 @@ struct CacheUse<'m> {
 }
 
 impl CacheUse<'_> {
-    /// Reports a split view if neither ledger is a prefix of the other. Only entries confirmed by a published
-    /// checkpoint are compared.
+    /// Reports a split view if the source's entries contradict those that an earlier audit read. Only entries confirmed
+    /// by a published checkpoint are compared.
     fn compare(&self, auditor: &mut Auditor) {
         let Some((known, found)) = &self.known else { return };
         let confirmed = found.confirmed.min(auditor.progress().confirmed);
@@ -250,7 +250,8 @@ fn walk(
     Ok(AuditOutcome { report, state, earlier, confidential: position.confidential, memory_unused: unused })
 }
 
-/// Whether the entries read differ from the published ones. Caching those would make honest sources look wrong later.
+/// Whether the entries that were read differ from those that the checkpoint covers. Such entries must not be cached, or
+/// honest sources would look wrong later.
 fn has_unpublished_entries(auditor: &Auditor) -> bool {
     let other = [Check::LeafDiffers, Check::RootDiffers, Check::OtherElection];
     auditor.findings().iter().any(|finding| other.contains(&finding.check))

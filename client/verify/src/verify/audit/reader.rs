@@ -22,7 +22,7 @@ pub(super) struct ReadPosition {
     pub(super) next: u64,
     /// Whether confidential bodies have been available so far.
     pub(super) confidential: bool,
-    /// Whether a bundle had invalid tiles. From then on, entries are not compared with tiles.
+    /// Whether an invalid hash tile has been found. From then on, entries are not compared with tiles.
     pub(super) unsound: bool,
     /// Whether a bundle was truncated, in which case no later entries are read.
     #[serde(skip)]

@@ -91,8 +91,7 @@ fn build_table(anomalies: &Anomalies, definition: &Definition, language: Languag
     sheet
 }
 
-/// Formats the number that a finding carries as its detail. A control relation's index is shown as on the form, where
-/// the ledger's 0 is R1.
+/// Formats a finding's `detail` number. A control relation is labelled as on the protocol form, so index 0 becomes R1.
 fn format_detail(one: &AnomalyFinding) -> String {
     let relations = [FlagCode::HardRelationBroken, FlagCode::SoftRelationBroken].map(FlagCode::slug);
     match one.detail {

@@ -198,7 +198,7 @@ fn format_protocol(version: &Version, language: Language) -> String {
     text
 }
 
-/// Returns a label such as `line 4` or `position 2`.
+/// Returns the label of a figure in a protocol, such as `line 4` or `position 2`.
 fn figure_label(figure: &ProtocolFigure, language: Language) -> String {
     match figure {
         ProtocolFigure::Line(code) => format!("{} {code}", language.say("line")),

@@ -29,7 +29,7 @@ use tamga_words::say;
 use tokio::time::timeout;
 
 const NAME: &str = "station";
-/// How long startup waits to read this unit's records that were submitted from another machine.
+/// The timeout at startup for fetching the records that other machines have submitted for this unit.
 const READ_WITHIN: Duration = Duration::from_secs(3);
 /// The file from which an identification device on this machine reads its token.
 const DEVICE_TOKEN: &str = "device.token";
@@ -88,7 +88,7 @@ struct StationInfo {
     not_sent: usize,
     /// The nodes that the station submits to, as `ID=HOST:PORT`, in the order in which it tries them.
     nodes: Vec<String>,
-    /// Whether the ledger could not be read, so that the station started with what it had saved.
+    /// Whether the station started from its saved data because the ledger could not be read.
     from_folder: bool,
     /// Whether the registry signed the offline voter list, or `None` if there is no list.
     pack_signed: Option<bool>,

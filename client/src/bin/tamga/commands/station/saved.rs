@@ -76,8 +76,8 @@ impl SavedElection {
         Ok(Trust::from_entry(&self.genesis, election)?.follow(&History::from_bytes(&self.history)?)?)
     }
 
-    /// Adopts this history of governance decisions unless the saved one is newer, which happens when a node lags or a
-    /// copy of the ledger is old.
+    /// Replaces the saved history of governance decisions with `history`, unless the saved one is newer. That happens
+    /// when a node lags or a copy of the ledger is out of date.
     pub(super) fn update_history(&mut self, history: &History) {
         let last_leaf = |history: &History| history.steps.last().map(|step| step.leaf);
         if last_leaf(history) >= last_leaf(&History::from_bytes(&self.history).unwrap_or_default()) {

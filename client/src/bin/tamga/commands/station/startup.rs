@@ -237,8 +237,8 @@ fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, out
     }
 }
 
-/// Chooses the nodes to submit to: those from `--node`, else the pinned ones, else the one that the ledger is read
-/// from.
+/// Chooses the nodes to submit records to. In order of preference, these are the nodes given with `--node`, the pinned
+/// election's nodes, or the node that the ledger is read from.
 fn choose_nodes(
     arguments: &StationRunArgs,
     trust: &Trust,

@@ -29,7 +29,7 @@ const SAVED_NOTE_BYTES_MAX: usize = 4 * NOTE_BYTES_MAX;
 #[derive(Serialize)]
 struct CheckpointOutput {
     checkpoint: CheckpointView,
-    /// The checkpoint covers everything sequenced up to this time, in milliseconds.
+    /// The ledger time of the last entry that the checkpoint covers, in milliseconds since the Unix epoch.
     sequenced_ms: u64,
     /// A sentence that gives the time in `sequenced_ms` and the number of cosigning organisations.
     confirmed: String,
@@ -89,8 +89,8 @@ pub(crate) fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn 
     Ok(())
 }
 
-/// Formats the trust policy in force at the checkpoint for third-party tools. It lists only the log keys valid at that
-/// size, whereas the nodes' own policy also lists those of former nodes.
+/// Formats the trust policy in force at the checkpoint for third-party tools. It lists only the log keys that are valid
+/// at the checkpoint, whereas the nodes' own policy also lists those of former nodes.
 fn policy_for_tools(opened: &VerifiedSource<'_>) -> String {
     let size = opened.size();
     let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));
@@ -112,7 +112,8 @@ fn requested_size(arguments: &CheckpointArgs, latest: &VerifiedSource<'_>) -> Re
     }
 }
 
-/// Undoes what an editor does to a saved checkpoint: a byte order mark, CR LF, UTF-16, blank space at the end.
+/// Undoes the changes that a text editor may make to a saved checkpoint: a byte order mark, CR LF line endings, UTF-16
+/// encoding and trailing whitespace.
 ///
 /// A signed note has none of these, so a valid one is returned unchanged. The signatures are verified afterwards.
 pub(super) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {

@@ -43,7 +43,8 @@ fn verify_file(arguments: &EvidenceVerifyArgs, disk: &Arc<dyn Disk>, output: &Ou
     verify_evidence("evidence verify", &bytes, pinned, ledger, None, disk, output)
 }
 
-/// Verifies an evidence file and prints what it proves. Some claims need all entries of a `ledger`.
+/// Verifies a file of evidence of misbehaviour and prints what it proves. Some claims can only be checked against all
+/// entries, which are read from the source that `ledger` names.
 pub(super) fn verify_evidence(
     command: &str,
     bytes: &[u8],

@@ -222,7 +222,7 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
     Ok(trust)
 }
 
-/// Whether there is a source for the keys that must sign a checkpoint.
+/// Whether the keys needed to verify a checkpoint can be loaded from a source, a genesis file or a pinned election.
 fn has_source(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> bool {
     arguments.source.is_some()
         || arguments.genesis_file.is_some()

@@ -22,7 +22,7 @@ struct ProveOutput<'a> {
     record: RecordId,
     leaf: u64,
     verdict: String,
-    /// The verdict in the language that was asked for.
+    /// The record's verdict as text, in the user's language.
     #[serde(skip)]
     verdict_text: String,
     time_ms: u64,

@@ -77,7 +77,7 @@ struct PinOutput<'a> {
     #[serde(flatten)]
     pin: &'a Pin,
     file: PathBuf,
-    /// Whether one of the addresses answered and serves this election.
+    /// Whether at least one of the pinned addresses responded and serves this election.
     seen: bool,
 }
 

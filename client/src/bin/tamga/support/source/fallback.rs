@@ -17,7 +17,8 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 /// How long a server may take to send its checkpoint before the next one is asked as well.
 const ASK_NEXT_AFTER: Duration = Duration::from_secs(2);
 
-/// Several sources of one ledger. It stays with one until that becomes unreachable.
+/// A source that reads one ledger from several servers. It keeps using one server until that server becomes
+/// unreachable.
 ///
 /// Only an unreachable server is skipped. Data that fails verification is still reported, because that is what
 /// auditors need to know.
@@ -39,7 +40,7 @@ impl FallbackSource {
         &*self.servers[self.current.load(Ordering::Relaxed)]
     }
 
-    /// The servers with their positions, starting with the current one.
+    /// Iterates over the servers and their indexes, starting with the server currently in use.
     fn in_order(&self) -> impl Iterator<Item = (usize, &Arc<dyn Source>)> {
         self.servers.iter().enumerate().cycle().skip(self.current.load(Ordering::Relaxed)).take(self.servers.len())
     }

@@ -22,7 +22,8 @@ pub(crate) fn scratch_space(disk: &Arc<dyn Disk>) -> Scratch {
     Scratch::new(Arc::clone(disk), &std::env::temp_dir())
 }
 
-/// Opens a node's address, a folder, or the name of a pinned election, and waits for a node's first checkpoint.
+/// Opens a source, given a node's address, a folder or the name of a pinned election. If a node has not published a
+/// checkpoint yet, waits for its first one.
 pub(crate) fn open_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
     Ok(Box::new(WaitingSource(open_with_fallback(place, disk)?)))
 }

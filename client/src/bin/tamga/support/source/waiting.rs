@@ -13,11 +13,11 @@ use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_words::say;
 
-/// The message that every node returns before the first checkpoint.
+/// The message that a node returns until the first checkpoint has been published.
 const NOTHING_PUBLISHED: &str = "No checkpoint has been published yet";
 const POLL_EVERY: Duration = Duration::from_millis(500);
 
-/// How long to wait for the first checkpoint, and where to report the wait. Nothing waits until this is set.
+/// How long to wait for the first checkpoint, and where to report the wait. Until this is set, commands do not wait.
 static WAIT_SETTINGS: OnceLock<(Duration, Output)> = OnceLock::new();
 
 /// Sets how long commands wait for the first checkpoint.

@@ -96,14 +96,15 @@ struct CheckOutput {
     skipped: u64,
     /// The number of empty rows in the table.
     empty: u64,
-    /// Rows that are totals of other rows.
+    /// The number of rows that are totals of other rows.
     sums: u64,
     broken_hard: u64,
     broken_soft_only: u64,
     /// The number of malformed rows that also violate a control relation. They count in `broken`, but not in
     /// `broken_hard` or `broken_soft_only`.
     malformed_and_broken: u64,
-    /// The number of violating rows for each relation code. Relations that always hold are listed with zero.
+    /// The number of rows that violate each control relation, keyed by its code. Relations that always hold are listed
+    /// with zero.
     broken: BTreeMap<String, u64>,
     relations: Vec<RelationOutput>,
     malformed_by_kind: BTreeMap<&'static str, u64>,

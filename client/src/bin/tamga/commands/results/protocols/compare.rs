@@ -214,8 +214,8 @@ fn differing_figures(
     figures
 }
 
-/// Sets `same_as` if the entry is another protocol of a unit whose observer's copy differs, and it matches all the
-/// figures of that copy.
+/// Checks whether a ledger entry is another protocol of the same unit that matches every figure of an observer's
+/// differing copy. If so, records that protocol in the copy's `same_as` field.
 fn find_matching_protocol(
     differing: &mut [DifferingCopy],
     copies: &[TypedProtocol],

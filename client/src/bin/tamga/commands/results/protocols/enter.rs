@@ -37,16 +37,17 @@ use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
 const NAME: &str = "protocols";
-/// The maximum number of drafts per run. Nodes reserve up to 128 sequence numbers ahead, and the ledger refuses a
+/// The maximum number of drafts per run. Nodes reserve up to 128 sequence numbers ahead, and the ledger rejects a
 /// number that is 256 behind the author's latest.
 const DRAFTS_MAX: usize = 100;
-/// The name of the file with all drafts. It does not end in `.cbor`, because scripts submit every such file.
+/// The name of the file that holds all drafted protocols. It does not end in `.cbor`, because scripts submit every
+/// `.cbor` file.
 const SET_FILE: &str = "protocols.drafts";
 
 #[derive(Serialize)]
 struct EnterOutput {
     drafts: Vec<DraftFileView>,
-    /// The file with all drafts.
+    /// The path of the file that holds all drafted protocols.
     file: PathBuf,
     #[serde(flatten)]
     left_out: SkippedRows,

@@ -19,9 +19,9 @@ use tamga_words::{Language, say};
 /// The rows and columns of a table that were not read.
 #[derive(Serialize)]
 pub(super) struct SkippedRows {
-    /// Rows without any figure.
+    /// The numbers of the rows that contain no figures.
     blank: Vec<u64>,
-    /// Rows that are totals.
+    /// The numbers of the rows that are totals of other rows.
     sums: Vec<u64>,
     #[serde(flatten)]
     omitted: OmittedView,

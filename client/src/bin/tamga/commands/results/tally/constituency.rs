@@ -77,7 +77,8 @@ impl ConstituencySection<'_> {
         lines
     }
 
-    /// Sorts the candidates' lines by votes, and draws the 50 % line below those who have more than half of the votes.
+    /// Sorts the candidates' output lines by votes, and inserts a "50 %" divider below any candidate who has a
+    /// majority.
     fn rank_around_half(&self, mut lines: Vec<String>) -> Vec<String> {
         let others = lines.split_off(self.known.candidates.len().min(lines.len()));
         let mut ranked: Vec<(u64, String)> = self.row.valid().into_iter().zip(lines).collect();

@@ -36,7 +36,8 @@ struct ResultsOutput {
     /// The number of entries that the results are based on: the checkpoint's size, or an earlier size if requested.
     size: u64,
     results: ResultsView,
-    /// The outcome that outstanding ballots cannot change. It is official from rules version 4, and advisory before.
+    /// The part of the result that uncounted ballots cannot change. It is official from rules version 4, and only
+    /// advisory under earlier versions.
     certain: CertainView,
     /// The vote shares that decide each seat. Empty unless the election requires a majority.
     #[serde(skip_serializing_if = "Vec::is_empty")]
