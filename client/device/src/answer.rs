@@ -93,7 +93,7 @@ pub(super) enum AnswerClass {
 /// Refusal codes that may only mean that the node has not caught up.
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 
-/// The node that was asked, and the key with which it signs promises, as known when the client was created.
+/// A node's id and the key with which it signs promises, as known when the client was created.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Responder {
     pub(super) node: u32,

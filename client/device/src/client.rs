@@ -26,7 +26,8 @@ use tokio::time::{Instant, timeout};
 pub struct DeviceOptions {
     /// The time after which a call fails with [`DeviceError::Deadline`].
     pub deadline: Duration,
-    /// How long one node may take to answer one request, in addition to `wait`.
+    /// The timeout for one request to one node. It is added to `wait`, the time that the node may spend waiting for the
+    /// verdict.
     pub attempt: Duration,
     /// How long a node may wait for the verdict before it answers with a pending promise. The device then asks
     /// the next node.
@@ -148,7 +149,8 @@ impl DeviceClient {
         self
     }
 
-    /// Stores every later promise in `book` before returning it to the caller. Has no effect if a book is already set.
+    /// Makes the client save each promise in `book`, an on-disk store, before returning it to the caller. Has no effect
+    /// if a store is already set.
     #[must_use]
     pub fn keeping(self, book: Arc<PromiseBook>) -> Self {
         let _first = self.inner.book.set(book);

@@ -53,10 +53,11 @@ pub struct Device {
     client: DeviceClient,
     spool: Mutex<Spool>,
     promises: Arc<PromiseBook>,
-    /// The nodes' answers for spooled records. Empty after a restart, when the nodes are asked again.
+    /// The nodes' answers for the records in the spool. They are not persisted, so the nodes are asked again after a
+    /// restart.
     answers: Mutex<BTreeMap<RecordId, NodeAnswer>>,
-    /// Held while sending, so that records reach the ledger in spool order. Every record before the spool position
-    /// stored here has been answered.
+    /// Held while sending, so that records reach the ledger in the order in which they were queued. The value is a
+    /// queue position: every record before it has been answered.
     sending: tokio::sync::Mutex<u64>,
     /// Held while fetching receipts, so that each is fetched once.
     fetching_receipts: tokio::sync::Mutex<()>,

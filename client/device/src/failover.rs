@@ -22,16 +22,16 @@ use tokio::time::{Instant, sleep_until};
 
 /// The time within which a device gets its answer if it can reach one node of a healthy majority.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
-/// Time for a request and its answer to travel, on top of the time that the node was allowed to wait.
+/// The allowance for a network round trip, which is added to the time that a node may spend waiting for a verdict.
 const ROUND_TRIP: Duration = Duration::from_millis(300);
-/// The delay before another node is asked, for requests that a node answers immediately.
+/// How long to wait for a reply before also trying the next node, for requests that a node should answer immediately.
 const READ_STEP: Duration = Duration::from_secs(1);
 
 /// The failure message for a node that timed out.
 pub(super) const NO_ANSWER: &str = "no answer in time";
 
 impl DeviceOptions {
-    /// How long a node may stay silent about a submission before the next node is asked as well.
+    /// Returns how long to wait for a node's reply to a submission before also trying the next node.
     pub(super) fn step(&self) -> Duration {
         self.wait + self.attempt.min(ROUND_TRIP)
     }
@@ -42,12 +42,12 @@ impl DeviceOptions {
     }
 }
 
-/// The timing of one call's requests to the nodes.
+/// The failover schedule of one client call: when to try the next node, when to try all of them, and when to stop.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Schedule {
-    /// How long the latest request may stay open before another node is asked as well.
+    /// How long to wait for a reply to the latest request before also trying the next node.
     step: Duration,
-    /// The time at which all nodes that have not been asked yet are asked at once.
+    /// The time at which the client stops trying nodes one by one and sends the request to all remaining nodes.
     ask_all_at: Instant,
     /// No request starts after this time. If it is `None`, each node is asked once.
     retry_until: Option<Instant>,
@@ -67,7 +67,7 @@ impl Schedule {
     }
 }
 
-/// The state of one call's requests to one node.
+/// The state of one node during a client call: its request in flight, its failures and when to retry it.
 struct NodeSlot<'a, F> {
     node: &'a NodeChannel,
     request: Option<Pin<Box<F>>>,
@@ -77,7 +77,7 @@ struct NodeSlot<'a, F> {
     failures: u32,
 }
 
-/// The requests of one call to all nodes. Dropping it cancels those that are still open.
+/// Drives one client call, failing over from node to node. Dropping it cancels the requests that are still in flight.
 pub(super) struct Failover<'a, F> {
     client: &'a ClientState,
     schedule: Schedule,

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 /// The endpoint that lists the missing cosigners.
 const NODES: &str = "/api/v1/nodes";
-/// A cosignature that has been missing for less than this time is not reported, because it is probably on its way.
+/// How long a cosignature may be missing before it is reported as late, in milliseconds.
 const SIGNED_WITHIN_MS: u64 = 2_000;
 
 #[derive(Deserialize)]

@@ -96,7 +96,7 @@ impl PromiseBook {
         self.records.lock().unwrap_or_else(PoisonError::into_inner).contains(record)
     }
 
-    /// Deletes these nodes' promises for a record, once its receipt shows that they were kept.
+    /// Deletes the given nodes' promises for a record, once the record's receipt shows that the promises were kept.
     pub(crate) fn remove_fulfilled(&self, record: &RecordId, nodes: impl Iterator<Item = u32>) {
         self.records.lock().unwrap_or_else(PoisonError::into_inner).remove(record);
         for node in nodes {

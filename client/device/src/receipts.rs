@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout};
 
 /// The maximum number of records per [`DeviceClient::receipts`] call. Nodes return no more than this at once.
 pub const RECEIPTS_MAX: usize = 256;
-/// How long a node is asked to wait for a checkpoint before another one is asked.
+/// How long one node may wait for a checkpoint that covers the record before the client tries the next node.
 const WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// A verified receipt, with its canonical bytes for storage.

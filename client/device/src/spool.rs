@@ -10,7 +10,7 @@
 //! last frame can be torn. A bad frame followed by a valid one is corruption, which is reported and never skipped.
 //!
 //! Each author's newest record stays in the file after removal, because the author's next record continues from its
-//! numbers. Otherwise a device would sign number 1 again after a restart, and the ledger would refuse it.
+//! numbers. Otherwise a device would sign number 1 again after a restart, and the ledger would reject it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

@@ -103,7 +103,7 @@ enum StreamEnd {
     Failed(String),
     /// The node did not answer in time.
     Silent,
-    /// The node returns no verdicts, and has answered everything that it was sent.
+    /// The node was returning only pending promises instead of verdicts, and no requests to it remain unanswered.
     Drained,
 }
 
@@ -154,7 +154,7 @@ impl Driver {
         });
     }
 
-    /// Returns how long the node may stay silent before the stream moves on.
+    /// Returns how long to wait for a reply before switching the stream to another node.
     fn silence_max(&self) -> Duration {
         let options = &self.inner.options;
         if self.inner.nodes.len() > 1 { options.step() } else { options.wait + options.attempt }

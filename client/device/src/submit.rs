@@ -13,13 +13,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// Once the device has a promise, other nodes may wait this many times `DeviceOptions::wait` for the verdict. Their
-/// requests stay open, so the first healthy one answers as soon as the cluster has decided, without being polled.
+/// How long the other nodes may wait for the verdict once the device has a pending promise, as a multiple of
+/// `DeviceOptions::wait`. Their requests stay open, so the first healthy node answers as soon as the cluster has
+/// decided, without being polled.
 const LONG_WAITS: u32 = 4;
-/// A caller that accepts a pending promise gets it after this many times `DeviceOptions::wait` (10 s by default).
+/// How long to wait for a verdict before falling back to a pending promise, as a multiple of `DeviceOptions::wait`.
+/// This comes to 10 s by default.
 const WAITS_FOR_VERDICT: u32 = 5;
 
-/// The answers that the caller accepts as the end of a submission. A refusal always ends it.
+/// Which answers the caller treats as final, so that the client stops retrying. A refusal is always final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Accept {
     /// The caller accepts only a verdict.
@@ -119,7 +121,7 @@ impl ClientState {
             .ok_or_else(|| failover.into_error(self.options.deadline))
     }
 
-    /// How long other nodes are asked for a verdict on behalf of a caller who would accept a pending promise.
+    /// Returns how long to keep asking other nodes for a verdict before falling back to a pending promise.
     pub(super) fn verdict_patience(&self) -> Duration {
         if self.nodes.len() < 2 {
             return Duration::ZERO;

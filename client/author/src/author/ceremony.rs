@@ -111,8 +111,8 @@ fn check(rules_version: u32, embargo_ms: u64, definition: &Definition) -> Result
     }
 }
 
-/// Checks that definition parts of rules version 4 are only used under that version, and that a real election under it
-/// has enough organisations.
+/// Checks that the definition uses features of rules version 4 only if the election runs under that version, and that a
+/// real version 4 election has enough organisations.
 fn check_rules_4(
     rules_version: u32,
     is_real: bool,
@@ -133,7 +133,7 @@ fn check_rules_4(
 pub struct Review {
     /// The election id, which the participants compare aloud and verifiers pin.
     pub election_id: String,
-    /// The election id in groups of four digits, for reading aloud.
+    /// The election id, split into groups of four digits so that it is easy to read aloud.
     pub read_aloud: String,
     /// Whether this is a real election rather than a rehearsal.
     pub real: bool,

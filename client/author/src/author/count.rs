@@ -36,8 +36,8 @@ impl RecordBuilder {
         self.write(Scope::Unit(unit), members, &opening.body())
     }
 
-    /// Builds the record that opens (reveals) a constituency's nationwide total, signed by the commission. The total
-    /// covers the ballots that are not shown per unit.
+    /// Builds the record that opens (reveals) the nationwide total of a constituency's hidden cells, signed by the
+    /// commission.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

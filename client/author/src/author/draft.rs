@@ -97,7 +97,7 @@ impl Draft {
         Ok(Self { confidential: self.confidential, ..draft })
     }
 
-    /// Sets the record's expiry: the ledger refuses it if it would be recorded after `time_ms`.
+    /// Sets the record's expiry time: the ledger rejects the record if it would be recorded after `time_ms`.
     ///
     /// # Errors
     /// Returns [`AuthorError::TooLong`] if the record no longer fits the size limit.

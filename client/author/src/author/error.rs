@@ -89,7 +89,7 @@ pub enum AuthorError {
     /// The hardware device that holds the key failed to sign.
     #[error(transparent)]
     Signer(#[from] tamga_ledger::sign::SignerError),
-    /// The hidden cells cannot be proven.
+    /// A cell proof could not be created for the unit's hidden cells.
     #[error(transparent)]
     Proof(#[from] tamga_ledger::hidden::HiddenError),
     /// The drafts cannot be signed as one set: there are none, or their elections or signers differ.

@@ -41,7 +41,7 @@ pub struct GenesisPlan {
     pub retention_months: u32,
 }
 
-/// The cosigner name of an organisation's standby key in the trust policy.
+/// Returns the name under which the trust policy lists an organisation's standby key.
 #[must_use]
 pub fn standby_cosigner_name(organisation: &str) -> String {
     format!("{organisation}-standby")
@@ -57,7 +57,7 @@ pub struct GenesisDraft {
 impl GenesisDraft {
     /// Assembles and validates a genesis draft under rules version 1. Use [`under`](Self::under) for other versions.
     ///
-    /// The version is fixed because existing callers produce version 1 records, some of which later versions refuse.
+    /// The version is fixed because existing callers produce version 1 records, some of which later versions reject.
     ///
     /// # Errors
     /// Returns [`AuthorError::Policy`] if no trust policy can be built, [`AuthorError::Genesis`] if the record breaks a
@@ -160,13 +160,13 @@ impl GenesisDraft {
         self.draft.share_with(record_key)
     }
 
-    /// Returns whether `share` is a valid signature over this draft, rather than over an earlier one, for example.
+    /// Returns whether `share` is a valid signature over this exact draft. A signature over an earlier draft is not.
     #[must_use]
     pub fn is_signed_by(&self, share: &Share) -> bool {
         sign::verify(&share.key, Domain::Record, self.draft.bytes(), &share.signature)
     }
 
-    /// Combines all organisations' shares into the signed genesis record.
+    /// Combines all organisations' signatures (`shares`) with the draft to produce the signed genesis record.
     ///
     /// # Errors
     /// Returns [`AuthorError::ShareMissing`] if an organisation has no share, [`AuthorError::ShareInvalid`] if a share
@@ -195,7 +195,7 @@ fn cosigner_groups(organisations: &[Organisation]) -> Vec<(String, Vec<(String, 
     organisations.iter().map(group).collect()
 }
 
-/// Builds a policy from organisations and their cosigners, which are given as (name, key).
+/// Builds a trust policy from a list of organisations, each with its cosigners as (name, key) pairs.
 pub(super) fn policy_over(
     groups: &[(String, Vec<(String, PublicKey)>)],
     quorum: Option<usize>,

@@ -70,7 +70,7 @@ pub fn organisation_keys(
     })
 }
 
-/// Returns the text of a trust policy over the registered organisations, excluding those in `without`.
+/// Returns the text of a trust policy that lists all registered organisations except those in `without`.
 ///
 /// An organisation can sign with any of its nodes' cosigner keys or with its standby key. `quorum` defaults to the
 /// smallest number for which any two quorums intersect.

@@ -34,8 +34,8 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     }
 }
 
-/// Adds to a key registration request the record kinds that rules version 4 requires alongside the requested ones, such
-/// as cell proofs for a key that signs protocols.
+/// Extends a key registration request with the extra record kinds that rules version 4 requires. For example, a key
+/// that signs protocols must also be allowed to sign cell proofs.
 ///
 /// A request is made offline, without knowing the election's rules. Its proof of possession does not cover the kinds,
 /// so whoever drafts the registration adds them.
@@ -59,7 +59,8 @@ pub fn with_version_4_kinds(mut grant: KeyGrant) -> KeyGrant {
     grant
 }
 
-/// Returns whether a key of this class may have this scope. The ledger refuses a registration with any other scope.
+/// Returns whether a key of this class (such as a device) may be registered for this scope (such as one unit). The
+/// ledger rejects the registration otherwise.
 #[must_use]
 pub const fn place_fits(class: HolderClass, scope: Scope) -> bool {
     match class {
@@ -99,7 +100,8 @@ pub fn check_grant(election: &ElectionId, grant: &KeyGrant) -> Result<(), GrantF
     }
 }
 
-/// The permissions requested for a key. By default, it never expires and may sign every kind that its class needs.
+/// The permissions requested for a key. By default, the key never expires and may sign every kind of record that its
+/// class (such as device or member) needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Grant {
     class: HolderClass,
@@ -125,7 +127,7 @@ impl Grant {
         Self { class, scope, kinds, valid_from_ms: 0, valid_until_ms: INTEGER_MAX }
     }
 
-    /// Limits the key's validity to this inclusive range of times, measured by when the ledger records an entry.
+    /// Limits the key's validity to the period from `from_ms` to `until_ms` inclusive, in ledger time.
     #[must_use]
     pub const fn valid(mut self, from_ms: u64, until_ms: u64) -> Self {
         (self.valid_from_ms, self.valid_until_ms) = (from_ms, until_ms);

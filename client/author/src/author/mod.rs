@@ -97,7 +97,8 @@ impl RecordBuilder {
         &self.election
     }
 
-    /// Continues this author's sequence numbers after `last_used`. A number below the known one is ignored.
+    /// Makes this author's sequence numbers continue after `last_used`. Has no effect if the builder has already
+    /// reached a higher number.
     pub fn resume(&self, author: KeyId, last_used: u64) {
         let mut sequences = self.sequences.lock().unwrap_or_else(PoisonError::into_inner);
         let last = sequences.entry(author).or_default();
@@ -147,7 +148,7 @@ impl RecordBuilder {
     }
 }
 
-/// Returns the public keys, in the same order.
+/// Returns the public key of each signing key, preserving their order.
 pub(crate) fn public_keys(keys: &[&SigningKey]) -> Vec<PublicKey> {
     keys.iter().map(|key| sign::public_key(key)).collect()
 }

@@ -70,7 +70,7 @@ impl RecordBuilder {
         Ok(hidden::prove(recipients.holder_set(), unit, &cells, &Zeroizing::new(self.random()))?)
     }
 
-    /// Drafts the CellProof for cells that are already proven.
+    /// Drafts the CellProof record that carries a proof which has already been computed.
     ///
     /// # Errors
     /// Same as [`RecordBuilder::draft`].

@@ -62,8 +62,8 @@ impl RecordBuilder {
         Ok(drafts)
     }
 
-    /// Builds the records of a station's whole roll, in the order in which they must be submitted. A station without
-    /// voters gets one empty chunk.
+    /// Builds the records that list a station's whole roll, in the order in which they must be submitted. A station
+    /// without voters gets one record with an empty list.
     ///
     /// # Errors
     /// Returns [`AuthorError::RollDuplicate`] if a voter is listed twice, and [`AuthorError::RollTooLong`] if there are

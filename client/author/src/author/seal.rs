@@ -54,7 +54,7 @@ fn seal(stage: Stage, head: &TreeHead) -> Seal {
     }
 }
 
-/// Computes the root of the BLAKE3 Merkle tree over the sorted roll values (`RollLeaf`) of all admitted voters.
+/// Computes the root of the BLAKE3 Merkle tree over the sorted roll leaves of all admitted voters.
 #[must_use]
 pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     leaves.sort_unstable();
@@ -66,8 +66,8 @@ pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     Digest(tree.root().to_bytes())
 }
 
-/// Something that is still missing before a stage is sealed. Either the ledger refuses the seal without it, or it
-/// cannot be added afterwards.
+/// A prerequisite for sealing a stage that has not been met, such as a missing protocol. Either the ledger rejects the
+/// seal without it, or it cannot be supplied after the seal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Lack {
@@ -129,8 +129,8 @@ pub enum Lack {
 }
 
 impl Lack {
-    /// Returns whether the ledger refuses the seal while this item is missing. If not, the seal is accepted and the
-    /// item stays missing permanently.
+    /// Returns whether the ledger rejects the stage seal while this prerequisite is missing. If not, the seal is
+    /// accepted and the prerequisite can never be supplied.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(

@@ -118,8 +118,8 @@ impl RecordBuilder {
         self.write(Scope::Unit(unit), &[commission], &UnitClosure { reason: reason as u8 })
     }
 
-    /// Builds the record that an admitted voter got no ballot. At least two members must sign, and the first is the
-    /// author.
+    /// Builds a record stating that an admitted voter did not receive a ballot. At least two members must sign, and the
+    /// first is the author.
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].

@@ -69,7 +69,7 @@ impl FromStr for TypedTime {
     }
 }
 
-/// Text that is not a date, or that could be two dates.
+/// The error for text that is not a date, or that is an ambiguous date such as `05/12/2025`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("date")]
 #[error("write the date as 2025-12-05 or 05.12.2025")]

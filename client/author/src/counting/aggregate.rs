@@ -48,7 +48,7 @@ impl Aggregator {
         Ok(())
     }
 
-    /// Returns the number of cells added.
+    /// Returns how many cells have been added to the total.
     #[must_use]
     pub const fn cells(&self) -> usize {
         self.cells

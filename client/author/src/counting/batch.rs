@@ -59,8 +59,8 @@ impl fmt::Debug for UnitSeed {
     }
 }
 
-/// Builds the commitments for a unit's ballot batches in sequence, and keeps the running totals that can be opened at
-/// the end.
+/// Builds the commitments for a unit's successive ballot batches, and keeps the running totals that are needed to open
+/// those commitments after voting.
 ///
 /// Invariant: `sums[i]` opens the sum of the commitments for constituency `i + 1` in all batches so far.
 #[derive(Debug, Clone)]
@@ -171,8 +171,8 @@ impl Sum {
 mod tests {
     use super::*;
 
-    /// The expected value comes from an independent implementation of FORMAT.md §11. It must not change, because later
-    /// versions have to be able to recreate a unit's lost part file.
+    /// Checks the derivation of a unit's seed against an independent implementation of FORMAT.md §11. The derivation
+    /// must not change, because later versions have to be able to recreate a unit's lost part file.
     #[test]
     fn the_seed_of_a_units_batches_is_that_of_the_format() {
         let of = |election, station, unit| {

@@ -90,7 +90,7 @@ fn commit_hand_cell(
     Ok((cell, Opening { basis: Basis::Hand, constituency: constituency.number, counts, blinding }))
 }
 
-/// Derives a hand protocol's number for [`commit_cells`] from its counts.
+/// Derives, from a hand protocol's counts, the number that [`commit_cells`] mixes into the protocol's blinding factors.
 ///
 /// Different counts give different numbers, so two cells only share a blinding factor if they are identical. Anyone
 /// with the unit's seed and the paper counts can recompute the number to open the national totals, even if nothing was

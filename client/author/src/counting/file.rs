@@ -73,7 +73,7 @@ pub fn read_counts(
     if faults.is_empty() { Ok(reader.batches) } else { Err(faults) }
 }
 
-/// The maximum number of rows above the counts: a title and a two-row heading.
+/// The maximum number of rows that may precede the counts in a table: one title row and two header rows.
 const ROWS_ABOVE: usize = 3;
 
 /// A row of totals, for one constituency or for all.

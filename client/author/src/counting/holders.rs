@@ -31,7 +31,8 @@ pub const HOLDERS: usize = 3;
 /// The HPKE `info` string. It is the same for all types of file, because the associated data starts with the type.
 const INFO: &[u8] = b"tamga/holders/v1";
 
-/// An error in a holder's card, a list of holders, a holder's answer to a key drill, or a unit's encrypted counts.
+/// An error in a holder's card, a list of holders, a holder's answer to a drill (a test of its decryption key), or a
+/// unit's encrypted counts.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("holder")]
 #[non_exhaustive]
@@ -39,7 +40,7 @@ pub enum HolderError {
     /// The file is not of the expected type, or its content is invalid.
     #[error("{0}")]
     Malformed(&'static str),
-    /// The signature on a holder's card, or on its answer to a key drill, does not verify.
+    /// The signature on a holder's card, or on its answer to a drill (a test of its decryption key), does not verify.
     #[error("{0} did not sign this: it was altered, or made with another key")]
     Signature(String),
     /// Decryption failed: the key is wrong or the data was altered.
@@ -186,7 +187,7 @@ pub struct HolderList {
 struct Probe {
     /// The random value encrypted to the holder, in hexadecimal.
     sealed: String,
-    /// The BLAKE3 digest of the random value that the holder must decrypt.
+    /// The BLAKE3 digest of the random test value that the holder must decrypt to show that its key works.
     digest: Digest,
 }
 

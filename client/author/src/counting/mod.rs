@@ -107,7 +107,7 @@ pub enum CountingError {
         /// The underlying error.
         error: CountsError,
     },
-    /// There are more ballots than a cell can represent.
+    /// The number of ballots exceeds the maximum that one cell can hold.
     #[error("constituency {0}: more papers than a cell can state")]
     Papers(u32),
     /// The unit's last batch has already been built.

@@ -57,13 +57,13 @@ pub enum PartError {
     Changed {
         /// The number of batches already committed.
         batches: u32,
-        /// The first constituency whose totals differ.
+        /// The first constituency whose totals differ from those already committed.
         constituency: u32,
     },
-    /// A batch was requested out of order.
+    /// A ballot batch was requested out of order.
     #[error("batch {asked} is not to be made now: the part has {batches}; make them one after the other, from 1")]
     OutOfTurn {
-        /// The batch that was asked for.
+        /// The number of the ballot batch that was requested.
         asked: u32,
         /// The number of batches already committed.
         batches: u32,

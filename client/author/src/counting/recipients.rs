@@ -19,7 +19,7 @@ pub struct ShareRecipients {
 }
 
 impl ShareRecipients {
-    /// Returns the holders in force, or `None` if the ledger has not named any.
+    /// Returns the holders that the ledger currently names, or `None` if it has not named any.
     #[must_use]
     pub fn from_state(state: &State) -> Option<Self> {
         let holders = state.holders()?;

@@ -55,7 +55,7 @@ pub const SEALED_BYTES_MAX: usize = 2 * super::PART_BYTES_MAX + 4_096;
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Contribution {
-    /// The digest of the encrypted file that this contribution helps to decrypt.
+    /// The digest of the encrypted file of counts that this share of the key belongs to.
     pub sealed: Digest,
     /// The holder's public encryption key.
     holder: Digest,
@@ -187,7 +187,8 @@ impl SealedPart {
         format!("{format}\n{election}\n{station}/{unit} {basis}\n{keys}{embargo}").into_bytes()
     }
 
-    /// Returns the digest by which the holders' contributions identify this encrypted file.
+    /// Returns the digest that identifies this encrypted file. Each holder's share of the decryption key refers to the
+    /// file by this digest.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let mut hasher = blake3::Hasher::new();

@@ -133,7 +133,7 @@ impl<'d, 't> Section<'d, 't> {
         self.document.problem(span, what);
     }
 
-    /// Converts a span to a location, for reporting problems later.
+    /// Converts a byte range to a file name, line and column, so that a problem can be reported there later.
     #[must_use]
     pub fn at(&self, span: &Range<usize>) -> FileLocation {
         let (line, column) = self.document.line_and_column(span.start);

@@ -39,7 +39,7 @@ pub fn acts_to_record(recorded: &[RecordedAct], scope: Scope, act: LegalAct) -> 
     Ok(needed)
 }
 
-/// Checks that no copy of this act is among the `recorded` acts.
+/// Checks that the same legal act is not already among the `recorded` acts.
 ///
 /// # Errors
 /// Returns [`DraftError::ActRecorded`], which identifies the copy.

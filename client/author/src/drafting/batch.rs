@@ -16,11 +16,11 @@ pub struct BatchInput<'a> {
     pub unit: UnitId,
     /// The batch's number, starting at 1.
     pub number: u32,
-    /// Whether no other batch follows.
+    /// Whether this is the unit's final ballot batch.
     pub last: bool,
     /// The counts of all batches so far, by batch number.
     pub counts: &'a BTreeMap<u32, CountsByConstituency>,
-    /// The unit's secret seed, as it is stored.
+    /// The secret seed from which the unit's blinding factors are derived, as read from storage.
     pub seed: UnitSeed,
     /// The unit's secret running totals as saved with the previous batch, if there was one.
     pub earlier: Option<Part>,

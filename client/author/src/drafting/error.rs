@@ -22,12 +22,13 @@ pub enum DraftError {
     WouldBeRejected {
         /// The ledger's reason for rejecting the record.
         refusal: Refusal,
-        /// The units whose counts the record has to wait for. Empty if it would be rejected for another reason.
+        /// The units whose counts must be in the ledger before the record can be accepted. Empty if the record would be
+        /// rejected for another reason.
         waiting_for: Vec<UnitId>,
     },
     /// The ledger does not have all parts of the election's definition yet.
     DefinitionMissing,
-    /// Counts may not be shown yet.
+    /// The embargo has not ended, so counts may not be published yet.
     Embargo {
         /// When the embargo ends, in milliseconds since the Unix epoch.
         ends_ms: u64,
@@ -43,7 +44,7 @@ pub enum DraftError {
     },
     /// A part, the secret file that opens a unit's cells, cannot be used.
     UnusablePart {
-        /// The caller's name for the unusable file, usually its path.
+        /// The name, usually a path, that the caller gave for the unusable file of secret counts.
         path: String,
         /// The reason the file of secret counts cannot be used.
         problem: PartProblem,
@@ -53,7 +54,7 @@ pub enum DraftError {
         /// The units whose secret counts are missing.
         units: Vec<UnitId>,
     },
-    /// No unit has a hidden cell for this total.
+    /// There is nothing to add up, because no unit has a hidden cell for the requested total.
     NothingToSum,
     /// The given code does not match any line of the protocol form.
     UnknownLine {
@@ -130,7 +131,7 @@ pub enum DraftError {
     HoldersMissing,
     /// The Roll seal was requested before every holder had passed the key test.
     HoldersUntested {
-        /// The organisations whose holders have not passed it.
+        /// The organisations whose holders have not passed the key test.
         organisations: Vec<String>,
     },
     /// A quorum is trying to seal a stage without the commission, although the commission still has time to do so

@@ -1,7 +1,7 @@
 //! Opens committed counts: a unit's own count, and the national totals of rules versions 1 to 3.
 //!
 //! Drafting an opening reveals the counts to the drafter. These functions therefore take the audited state and apply
-//! the ledger's own rules, so that nothing is opened that the ledger would refuse to show.
+//! the ledger's own rules, so that nothing is opened that the ledger would not allow to be shown.
 
 use super::{DraftError, PartProblem};
 use crate::counting::{Aggregator, Opening, Part};
@@ -150,8 +150,8 @@ impl<'a> TotalBuilder<'a> {
         Ok(opening.body())
     }
 
-    /// Returns how many ballots are in only one of the machine and hand totals, if there are so few that comparing the
-    /// totals would reveal how they were marked. Only applies to a machine total.
+    /// Returns the number of ballots by which the machine and hand totals differ, if it is so small that comparing the
+    /// totals would reveal how those ballots were marked. Always `None` when building a hand total.
     #[must_use]
     pub fn exposed_ballots(&self) -> Option<u64> {
         let Self { state, constituency, .. } = *self;

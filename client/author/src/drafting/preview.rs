@@ -20,8 +20,8 @@ pub struct PreviewRequest<'a> {
     pub record: &'a Record,
     /// How many consecutive sequence numbers to reserve, or 0 if the record is already numbered.
     pub numbers: u32,
-    /// One of the record's signers, who signs the request. Unsigned requests share a smaller supply of sequence
-    /// numbers.
+    /// The key that signs this request, which must belong to one of the record's signers. Unsigned requests draw on a
+    /// smaller, shared quota of sequence numbers.
     pub signer: Option<&'a dyn Signer>,
     /// The current time, in milliseconds since the Unix epoch.
     pub now_ms: u64,
@@ -81,7 +81,8 @@ pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<
     Ok(disclosing.any(|secret| lines.iter().any(|line| line.code == secret.code && line.value > 0)))
 }
 
-/// Returns whether a refusal is permanent: neither a later record nor waiting can make the ledger accept the record.
+/// Returns whether a reason for rejection is permanent: neither waiting nor a later record can make the ledger accept
+/// the record.
 #[must_use]
 pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
     matches!(
@@ -115,8 +116,8 @@ fn placeholder(record: &Record) -> Record {
     }
 }
 
-/// Adapts a node's answer about an empty placeholder record: keeps the reserved sequence number, and substitutes the
-/// embargo refusal that the real record would get.
+/// Turns a node's answer about an empty placeholder record into the answer for the real record: the reserved sequence
+/// number is kept, and the verdict becomes a rejection because of the embargo.
 fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
     let code = Refusal::Embargo.number();
     let name = Some(Refusal::Embargo.slug().to_owned());

@@ -5,7 +5,7 @@ use crate::author::lines_of;
 use crate::counting::CountsByConstituency;
 use tamga_ledger::kinds::{Election, Form, LineValue, MEMBER_ROLES, MemberRole};
 
-/// Puts pairs of line code and value into the form's order.
+/// Sorts a protocol's (line code, value) pairs into the order of the lines on its form.
 ///
 /// # Errors
 /// Fails if a line is unknown, repeated or missing.
@@ -25,8 +25,8 @@ pub fn order_lines(form: &Form, lines: &[(String, u64)]) -> Result<Vec<LineValue
     Ok(lines_of(form, |code| value(code).unwrap_or(0)))
 }
 
-/// Returns the counts for a unit's own `constituency` as its protocol may show them. If nobody voted the result is
-/// empty, as the ledger requires.
+/// Returns the counts that a unit's protocol publishes for its own `constituency`. If nobody voted the result is empty,
+/// as the ledger requires.
 ///
 /// # Errors
 /// Returns [`DraftError::TooFewBallots`] if the counts could reveal how individuals voted. They must then be hidden.

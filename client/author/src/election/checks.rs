@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};
 use tamga_tables::read::{has_old_font_letters, is_garbled};
 
-/// Sorts the constituencies and stations and reports inconsistencies, except those that an unreadable item may have
-/// caused.
+/// Sorts the constituencies and stations and reports inconsistencies between them. An inconsistency is not reported if
+/// an earlier parse error may have caused it.
 pub(super) fn check(main_file: &MainFile, lists: &mut Lists, problems: &mut Problems) {
     lists.constituencies.sort_by_key(|one| one.value.number);
     lists.stations.sort_by_key(|one| one.value.number);

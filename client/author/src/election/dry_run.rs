@@ -15,7 +15,7 @@ use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::OsEntropy;
 
-/// Returns why the ledger would refuse the genesis record or one of the definition records, or `None` if it would
+/// Returns why the ledger would reject the genesis record or one of the definition records, or `None` if it would
 /// accept them all.
 pub(super) fn refusal(file: &ElectionFile, parts: &[DefinitionPart], rules_version: u32) -> Option<String> {
     dry_run(file, parts, rules_version).err()

@@ -13,7 +13,7 @@ use tamga_ledger::record::UnitId;
 pub(super) struct Extras {
     /// The first TOML key found that needs rules version 4, with its location.
     pub(super) first_use: Option<WithLocation<&'static str>>,
-    /// The territories, still without their stations.
+    /// The territories read so far. Their stations are filled in later.
     territories: Vec<WithLocation<Territory>>,
     /// Whether a territory could not be read. Checks that need the full list are then skipped, because the cause is
     /// already reported.
@@ -21,8 +21,7 @@ pub(super) struct Extras {
     /// The territory number (or 0) and the station numbers of each `[[stations]]` group.
     groups: Vec<(WithLocation<u32>, Vec<u32>)>,
     without_scanner: BTreeSet<UnitId>,
-    /// For each constituency, each candidate's rank in the order in which the candidates were registered, by ballot
-    /// position.
+    /// The order in which each constituency's candidates were registered, as one rank per ballot position.
     registrations: BTreeMap<u32, Vec<WithLocation<Option<u64>>>>,
     /// Whether some candidate's rank in the order of registration could not be read.
     lacks_registrations: bool,

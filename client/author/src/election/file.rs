@@ -36,7 +36,7 @@ pub struct ElectionFile {
     pub definition: DefinitionPlan,
     /// The protocol forms with their human-readable details, in the same order as in `definition`.
     pub forms: Vec<FormFile>,
-    /// People who are listed but are not on the ballot.
+    /// Candidates who are listed in the definition but are not on the ballot, for example because they withdrew.
     pub not_on_ballot: Vec<NotOnBallot>,
     /// How many units are mobile boxes.
     pub mobile_units: u64,

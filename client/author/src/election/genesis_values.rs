@@ -68,7 +68,8 @@ impl GenesisField {
     }
 }
 
-/// The settings shared by the genesis record and the definition, as one of them states them, formatted for display.
+/// The values of the settings that appear in both the genesis record and the definition, taken from one of the two and
+/// formatted for display.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct GenesisValues(BTreeMap<GenesisField, String>);
@@ -98,8 +99,8 @@ macro_rules! stated_by {
 }
 
 impl GenesisValues {
-    /// Calls `value_of` for each genesis setting and collects the results. It returns `None` for a setting that is not
-    /// stated.
+    /// Calls `value_of` for each genesis setting and collects the results. `value_of` returns `None` for a setting that
+    /// is not stated.
     #[must_use]
     pub fn from_fn(value_of: impl Fn(GenesisField) -> Option<String>) -> Self {
         Self(GenesisField::ALL.into_iter().filter_map(|figure| Some((figure, value_of(figure)?))).collect())

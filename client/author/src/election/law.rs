@@ -55,7 +55,8 @@ impl Law {
         law
     }
 
-    /// Returns whether the seat needs a majority. `stated` is the setting in `[rules]`, which only a first round has.
+    /// Returns whether a candidate needs a majority to win. `stated` is the majority setting in `[rules]`, which only a
+    /// first round has.
     pub(super) fn needs_majority(&self, stated: bool) -> bool {
         match self.choices.round {
             Round::First => stated,

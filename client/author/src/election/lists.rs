@@ -230,7 +230,8 @@ pub(super) fn check_letters(section: &Section<'_, '_>, span: &Range<usize>, text
     }
 }
 
-/// Returns the constituencies to assign to a group's stations in rotation, or an empty list if they have none.
+/// Returns the constituencies to assign round-robin to the stations of a `[[stations]]` group, or an empty list if
+/// those stations have no constituency.
 fn constituencies_of(section: &Section<'_, '_>, kind: Option<u8>) -> Vec<u32> {
     let one = section.number("constituency", 1..=CONSTITUENCIES_MAX as u64);
     let many = section.text("constituencies");

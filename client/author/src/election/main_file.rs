@@ -20,12 +20,12 @@ use tamga_ledger::record::SIGNERS_MAX;
 
 /// The prefix that marks a rehearsal in the origin, the ledger's name in its checkpoints.
 const REHEARSAL_ORIGIN: &str = "rehearsal.";
-/// The maximum number of included files, and of forms.
+/// The maximum number of files that a definition may include. The same limit applies to its forms.
 const FILES_MAX: usize = 64;
 /// The maximum number of times of day at which turnout is announced.
 const HOURS_MAX: usize = 64;
 
-/// The main file's settings, as far as they could be parsed.
+/// The settings that could be parsed from the definition's main file.
 pub(super) struct MainFile {
     pub(super) rehearsal: Option<bool>,
     pub(super) title: Option<Title>,

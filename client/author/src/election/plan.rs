@@ -141,8 +141,8 @@ impl ElectionPlan {
     }
 }
 
-/// Builds the plan and checks it against the ledger's rules. Returns `None` if something is missing, in which case
-/// `problems` already says what.
+/// Builds the election plan and checks it against the ledger's rules. Returns `None` if a required value is missing,
+/// which has then already been reported in `problems`.
 fn finish(
     main_file: MainFile,
     lists: Lists,

@@ -12,7 +12,7 @@ use tamga_ledger::state::{Legal, State, in_force};
 /// The operator must confirm a release if annulments remove more than 1/N of the hidden ballots, where N is this value.
 const ANNULLED_FRACTION: u64 = 10;
 
-/// A circumstance that the holder's operator must confirm before a total is released.
+/// A risk, such as missing protocols, that the holder's operator must acknowledge before a total is released.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "concern", rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -69,7 +69,7 @@ pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
     (!is_empty).then_some(Concern::Outstanding { protocols, recounts, proofs })
 }
 
-/// Returns the concern about annulments in a constituency, if they remove too many of its hidden ballots.
+/// Returns a warning for the operator to confirm if annulments remove too many of a constituency's hidden ballots.
 pub(super) fn annulments(state: &State, legal: &Legal, constituency: u32, now_ms: u64) -> Option<Concern> {
     let cells = || state.units().keys().filter_map(|unit| state.hidden_cell_in_force(*unit, constituency));
     let annulled = || cells().filter(|cell| legal.is_annulled(cell.unit));

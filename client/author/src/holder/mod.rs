@@ -89,7 +89,7 @@ pub struct Holder {
     /// The valid shares of each CellProof, by constituency.
     shares: BTreeMap<RecordId, BTreeMap<u32, Share>>,
     faults: BTreeMap<RecordId, shares::ComplaintEvidence>,
-    /// The concerns that the operator has confirmed or declined since the holder was opened.
+    /// The warnings that the operator has been asked about in this session, each with whether it was confirmed.
     answers: Vec<(Concern, bool)>,
 }
 

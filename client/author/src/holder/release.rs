@@ -22,8 +22,8 @@ const ITEM_OVERHEAD_BYTES: usize = 48;
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Round {
-    /// The signed records. Submit them, wait for a checkpoint that covers them, audit, and then call `next_round`
-    /// again.
+    /// The signed records that the holder should submit now. After submitting them, wait for a checkpoint that covers
+    /// them, audit the ledger, and call `next_round` again.
     pub records: Vec<Submission>,
     /// The progress of each constituency's total, in order.
     pub totals: Vec<TotalStatus>,
@@ -41,7 +41,7 @@ impl Round {
         !self.totals.iter().any(is_moving)
     }
 
-    /// Whether every total that can be opened is open.
+    /// Whether the holders have opened every total that can be opened.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.totals.iter().all(|total| match total.stage {
@@ -83,19 +83,20 @@ pub enum TotalStage {
         /// The units whose shares are missing or invalid.
         units: Vec<UnitId>,
     },
-    /// Releasing these cells would break the limits on releases, given the earlier releases in this holder's journal.
+    /// The holder's journal lists earlier releases that, together with this one, would exceed the limits on what may be
+    /// released.
     JournalConflict,
     /// This holder is about to submit a record for the total.
     Submitting,
-    /// This holder has approved the cells to release, but too few other holders have.
+    /// This holder has approved the set of cells to release, and is waiting for enough other holders to approve it.
     AwaitingApprovals,
-    /// This holder has published the sum of its shares, but too few other holders have.
+    /// This holder has published the sum of its shares, and is waiting for enough other holders to publish theirs.
     AwaitingSums,
     /// The total is open, and nothing more can be released.
     Opened,
 }
 
-/// A step towards opening a total, which the holder takes if the operator confirms all of the step's concerns.
+/// A planned step towards opening a total. The holder takes it only if the operator confirms all of its warnings.
 struct PlannedStep {
     step: ReleaseStep,
     set: ReleaseSet,
@@ -157,7 +158,7 @@ impl Holder {
         Ok(Round { records: self.sign_steps(builder, state, &steps)?, totals, outstanding: context.outstanding })
     }
 
-    /// Returns the next step for one constituency, or the reason why there is none.
+    /// Returns this holder's next step towards opening one constituency's total, or the reason why there is none.
     fn plan(&self, context: &RoundContext<'_>, constituency: u32) -> Result<PlannedStep, TotalStage> {
         let RoundContext { state, number, .. } = *context;
         state.may_release(context.now_ms).map_err(|_| TotalStage::Premature)?;
@@ -211,7 +212,7 @@ impl Holder {
         self.answers.iter().find(|(asked, _)| asked == concern).map(|(_, answer)| *answer)
     }
 
-    /// Asks the operator to confirm the concerns that have not been answered yet.
+    /// Asks the operator to confirm the warnings (`concerns`) that they have not answered yet.
     fn ask<'c>(&mut self, concerns: impl Iterator<Item = &'c Concern>, confirm: &mut dyn FnMut(&[Concern]) -> bool) {
         let mut new: Vec<Concern> = Vec::new();
         for concern in concerns {

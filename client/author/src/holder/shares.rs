@@ -91,7 +91,8 @@ impl Holder {
         relevant_proofs(state).into_iter().filter(|proof| self.shares.contains_key(&proof.id)).count()
     }
 
-    /// Returns the invalid shares that still matter: those whose proof was neither replaced nor complained about.
+    /// Returns the unresolved invalid shares: those whose cell proof has not been replaced and has no share complaint
+    /// against it.
     #[must_use]
     pub fn faults(&self, state: &State) -> Vec<ShareFault> {
         let is_open = |proof: &&RecordedProof| self.faults.contains_key(&proof.id) && proof.complaint.is_none();
@@ -148,7 +149,7 @@ fn accepted_proof(state: &State, signed: &SignedRecord) -> Option<(UnitId, Prove
     Some((unit, CellProof::from_bytes(&record.body).ok()?.proof))
 }
 
-/// Returns the proofs of the cells in force and of the cells in releases, in ledger order.
+/// Returns the cell proofs of all current hidden cells and of all cells that a release includes, in ledger order.
 fn relevant_proofs(state: &State) -> Vec<&RecordedProof> {
     let mut proofs = BTreeSet::new();
     for constituency in state.definition().constituencies().iter().map(|known| known.number) {

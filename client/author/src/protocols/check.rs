@@ -106,8 +106,8 @@ fn has_station_number(name: &str) -> bool {
     is_number(name.as_bytes()) || (name.contains(|letter: char| letter.is_ascii_digit()) && !is_area(name))
 }
 
-/// Returns whether at least a third of the first rows have a station number. If not, the table identifies stations by
-/// name.
+/// Returns whether at least a third of the rows at the top of the table have a station number. If not, the table
+/// identifies stations by name.
 fn has_numbered_stations<R: Read>(table: &mut Table<R>, columns: &Columns) -> Result<bool, CheckError> {
     let Some(precinct) = columns.identity[3] else { return Ok(false) };
     let mut rows = 0;
@@ -338,8 +338,8 @@ impl<'a> Checker<'a> {
             || self.columns.names.iter().enumerate().all(repeats)
     }
 
-    /// Returns whether the row is a total, judging by its label or its figures, or has been set aside because it may be
-    /// one.
+    /// Returns `true` if the row should not be checked as a protocol now: either its label or figures show that it is a
+    /// total, or it may be one and has been set aside for later.
     fn is_sum(&mut self, row: &Row<'_>) -> bool {
         let precinct = self.precinct(row);
         let mut named = false;

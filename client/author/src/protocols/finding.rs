@@ -132,17 +132,17 @@ pub struct RelationReport {
 /// The summary of a whole table. `rows` equals `malformed` + `accepted`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct CheckReport {
-    /// Protocols in the table, malformed ones included.
+    /// The number of protocols in the table, including malformed ones.
     pub rows: u64,
     /// The number of rows that the column mapping says to skip.
     pub skipped: u64,
-    /// Empty rows, which spreadsheets often leave at the end.
+    /// The number of empty rows. Spreadsheets often leave some at the end.
     pub empty: u64,
-    /// Rows that are totals of other rows. They are also listed in `notices`.
+    /// The number of rows that are totals of other rows. They are also listed in `notices`.
     pub sums: u64,
-    /// Rows with an error. Relations are still tested on the figures that could be read.
+    /// The number of rows with an error. Control relations are still tested on the figures that could be read.
     pub malformed: u64,
-    /// Rows whose figures could all be read.
+    /// The number of rows in which every figure could be read.
     pub accepted: u64,
     /// The number of well-formed rows that break a hard (mandatory) control relation.
     pub broken_hard: u64,

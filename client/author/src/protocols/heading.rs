@@ -48,7 +48,7 @@ impl From<MappingMismatch> for CheckError {
     }
 }
 
-/// One of the first rows, which may be part of the heading.
+/// A row near the top of the table, which may be part of its header.
 struct LeadingRow {
     line: u64,
     cells: Vec<String>,

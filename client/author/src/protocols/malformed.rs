@@ -47,7 +47,7 @@ pub enum MalformedReason {
         /// The line of the earlier row that names the same station.
         first: u64,
     },
-    /// The row has a defect that any kind of table can have, such as being hidden or struck through.
+    /// The row has a generic table defect, such as being hidden or struck through.
     Row(Defect),
 }
 

@@ -6,8 +6,8 @@
 
 use std::collections::HashMap;
 
-/// Shifted vote columns are not reported until a constituency has this many protocols, since a few stations may vote
-/// alike by chance.
+/// The number of protocols that a constituency must have before a row is reported as having its votes shifted by one
+/// column. With fewer, a few stations may have similar results by chance.
 const ROWS_MIN: u64 = 10;
 /// Stations with fewer votes than this are never reported as having shifted vote columns.
 const VOTES_MIN: u64 = 50;
@@ -36,8 +36,8 @@ impl Neighbours {
         }
     }
 
-    /// Returns whether the row's votes resemble the rest of its constituency only when shifted by one column. If not,
-    /// adds them to the constituency's totals.
+    /// Returns whether the row's votes seem to be shifted by one column, judging by the other stations in its
+    /// constituency. If not, adds them to the constituency's totals.
     pub(super) fn is_shifted(&mut self, votes: &[u64]) -> bool {
         if self.votes.len() >= CONSTITUENCIES_MAX && !self.votes.contains_key(&self.current) {
             self.votes.clear();

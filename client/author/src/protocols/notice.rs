@@ -5,7 +5,7 @@ use super::finding::RowLocation;
 use serde::Serialize;
 use tamga_words::{Language, say};
 
-/// The maximum number of rows listed per notice. All rows are counted.
+/// The maximum number of rows listed for each kind of warning. Further rows are only counted.
 const PLACES_MAX: usize = 100;
 
 /// The reason for a warning.
@@ -28,7 +28,8 @@ pub enum Unlikely {
         /// The control relation that compares the two figures.
         relation: String,
     },
-    /// The votes resemble those of other stations only when shifted by one column.
+    /// The row's votes seem to be in the wrong columns: they resemble other stations' votes only if shifted by one
+    /// column.
     Neighbour,
     /// The protocol violates a relation, but would satisfy all of them if two lines were swapped.
     Exchanged {
@@ -39,7 +40,7 @@ pub enum Unlikely {
     },
     /// The row is a subheading, and was skipped.
     Subheading,
-    /// A row without a station number among numbered ones. It may be a total, and was checked as a protocol.
+    /// The row has no station number, although other rows do. It may be a total, but was checked as a protocol.
     Unnumbered,
 }
 

@@ -34,7 +34,8 @@ impl StatedSums {
         self.largest = figures.iter().flatten().copied().fold(self.largest, u64::max);
     }
 
-    /// Returns whether a row has a figure about 1.5 times the largest in any protocol so far, which suggests a total.
+    /// Returns whether a row has a figure more than about 1.5 times the largest one in any protocol so far, which
+    /// suggests that the row is a total.
     pub(super) fn exceeds_protocols(&self, figures: &[Option<u64>]) -> bool {
         figures.iter().flatten().any(|figure| figure / 3 > self.largest / 2)
     }
@@ -44,7 +45,8 @@ impl StatedSums {
         self.totals.mark();
     }
 
-    /// Records a row that is known to be a total. Returns false if there are too many to compare.
+    /// Stores a row that is known to be a total, to be verified later. Returns `false` if the limit on stored totals
+    /// has been reached.
     pub(super) fn add_named(&mut self, place: RowLocation, figures: &[Option<u64>]) -> bool {
         let has_capacity = self.named.len() * figures.len().max(16) < FIGURES_MAX;
         if has_capacity {
@@ -63,7 +65,7 @@ impl StatedSums {
         has_capacity
     }
 
-    /// Returns the rows that were set aside as possible totals, each with whether it is one.
+    /// Returns the rows that were set aside as possible totals, each paired with `true` if it really is a total.
     pub(super) fn release(&mut self) -> Vec<(OwnedRow, bool)> {
         let held = std::mem::take(&mut self.held);
         let is_sum = |one: &StatedSum<OwnedRow>| self.totals.agrees(one.position, &one.figures) == Some(true);

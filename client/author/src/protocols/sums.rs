@@ -18,8 +18,8 @@ impl Sum {
         }
     }
 
-    /// Whether a row equals this sum: more than half of its columns are comparable, all those match, and not all are
-    /// zero.
+    /// Returns whether a row's figures equal these column sums. More than half of the columns must be comparable, all
+    /// of those must match, and at least one must be non-zero.
     fn matches(&self, figures: &[Option<u64>]) -> bool {
         let mut known = self.figures.iter().zip(figures).filter_map(|(sum, figure)| sum.zip(*figure));
         let count = known.clone().count();

@@ -18,7 +18,7 @@ pub(super) struct AmendedRoll {
 
 #[derive(Clone, Copy)]
 struct Amendment {
-    /// The amendment's position in the ledger.
+    /// The entry number of the record that amended the roll.
     position: u64,
     is_listed: bool,
 }

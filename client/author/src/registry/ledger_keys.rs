@@ -204,8 +204,8 @@ pub(crate) fn scan_accepted(
     Ok(())
 }
 
-/// Fetches one page of leaf indexes for each kind of record, and merges them. The result ends where the shortest page
-/// does.
+/// Fetches one page of leaf indexes for each kind of record, and merges the pages. The merged page's `end` is the
+/// lowest `end` among them.
 fn list_leaves(opened: &VerifiedSource<'_>, kinds: &[Kind], from: u64) -> Result<Option<LeafPage>, VerifyError> {
     let mut merged = LeafPage { leaves: Vec::new(), end: u64::MAX };
     for kind in kinds {

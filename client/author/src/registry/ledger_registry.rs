@@ -43,7 +43,7 @@ struct FollowedState {
     updated_ms: Option<u64>,
 }
 
-/// A summary of what a [`LedgerRegistry`] knows. It says nothing about any voter.
+/// Statistics about a [`LedgerRegistry`]'s current state. They contain no data about individual voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RegistrySummary {
@@ -53,7 +53,7 @@ pub struct RegistrySummary {
     pub amendments: u64,
     /// The number of device keys that are registered and not revoked.
     pub devices: usize,
-    /// The size of the largest checkpoint read.
+    /// The number of entries in the largest checkpoint that the registry has read.
     pub ledger_size: u64,
     /// When a source last returned a checkpoint of size `ledger_size`, by the local clock.
     pub updated_ms: Option<u64>,
@@ -63,9 +63,11 @@ pub struct RegistrySummary {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RollDifference {
-    /// Voters whom only the ledger lists. The registry would turn them away.
+    /// The number of voters who are on a roll in the ledger but not in the imported roll. The registry would turn them
+    /// away.
     pub missing: u64,
-    /// Voters whom the ledger does not list at their imported station. Nodes would refuse their identifications.
+    /// The number of voters whom the imported roll lists at a station where the ledger does not. The ledger would
+    /// reject their identifications.
     pub surplus: u64,
 }
 

@@ -63,7 +63,7 @@ pub enum RollFaultKind {
     Short,
     /// A spreadsheet has converted the station's number to a date.
     Date,
-    /// The row has a defect that any kind of table can have, such as being hidden or having the wrong number of cells.
+    /// The row has a generic table defect, such as being hidden or having the wrong number of cells.
     Row(Defect),
 }
 

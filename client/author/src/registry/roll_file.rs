@@ -122,10 +122,10 @@ const FATHERS_NAMES: &[&str] = &["Отчество", "Атасынын аты", 
 /// The maximum number of skipped rows of totals whose line numbers are kept.
 const SUMS_LISTED_MAX: usize = 100;
 
-/// An iterator over the rows of a roll file that uses bounded memory.
+/// A streaming iterator over the rows of a roll file. Its memory use is bounded.
 #[derive(Debug)]
 pub struct RollFile<R> {
-    /// The input, until the table has been opened.
+    /// The input, or `None` once it has been opened as a table.
     reader: Option<R>,
     table: Option<Table<R>>,
     format: Format,
@@ -388,8 +388,7 @@ impl<R: Read> Iterator for RollFile<R> {
     }
 }
 
-/// The values that the ledger stores for the voters, in ascending order, each with its station. Takes 20 bytes per
-/// voter.
+/// The voters' roll leaves in ascending order, each with the voter's station. Takes 20 bytes per voter.
 pub(super) type SortedRoll = Vec<(RollLeaf, u32)>;
 
 /// Reads a whole roll file, and returns the value that the ledger stores for each voter, sorted and with its station.

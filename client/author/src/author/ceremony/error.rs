@@ -47,7 +47,7 @@ pub enum CeremonyError {
     /// The embargo ends before the last station closes, so counts could be published during voting.
     #[error("DO NOT SIGN: counts may be shown from {embargo} on, and station {station} closes at {closes}")]
     CountsWhileVoting {
-        /// When the embargo ends, UTC.
+        /// When the embargo ends, in UTC.
         embargo: String,
         /// The station that closes last.
         station: u32,

@@ -10,7 +10,8 @@ pub(super) const KEY_COLUMNS: usize = 2;
 const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
 const CANDIDATE: &[&str] =
     &["к", "k", "c", "p", "т", "no", "кандидат*", "талапкер*", "candidate", "позиция", "pos", "position", "count"];
-/// Words that may appear in a general heading, such as "votes", that spans all count columns without naming any.
+/// Words that may appear in a generic heading, such as "votes", which spans all count columns instead of naming one
+/// ballot position.
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 
 /// Why a row's counts do not fit the ballot of constituency `number`.
@@ -89,13 +90,15 @@ fn is_called(candidate: &Candidate, heading: &str) -> bool {
         && [&candidate.name_ky, &candidate.name_ru].into_iter().any(matches)
 }
 
-/// The heading that applies to the current rows. Without one, counts are in ballot order.
+/// The column headings in effect for the rows of counts being read. If there are none, counts are taken to be in ballot
+/// order.
 #[derive(Debug, Default)]
 pub(super) struct CountsHeading {
-    /// Whether the constituency's column comes before the batch's.
+    /// Whether the constituency column comes before the batch number column.
     pub(super) constituency_first: bool,
     labels: Vec<ColumnLabel>,
-    /// Whether the order of the labelled columns matches no constituency's ballot order.
+    /// Whether the headings list the count columns in an order that differs from the ballot order of every
+    /// constituency.
     is_reordered: bool,
 }
 

@@ -127,8 +127,8 @@ const COLUMNS: [Column<'static>; 12] = [
     ),
 ];
 
-/// Heading words which suggest that a column the import does not read could affect a ballot's names, order or number of
-/// seats.
+/// Words that mark a column as important. If an unrecognised column has one in its heading, ignoring the column could
+/// change a ballot's names, order or number of seats.
 const SIGNIFICANT: &[&str] = &[
     "бюллетен*",
     "жереб*",
@@ -145,7 +145,8 @@ const SIGNIFICANT: &[&str] = &[
     "seat*",
     "registered",
 ];
-/// The maximum number of rows: twice what all ballots can hold, since some candidates will have withdrawn.
+/// The maximum number of rows in a table of candidates. It is twice the maximum number of candidates on all ballots, to
+/// allow for those who have withdrawn.
 const ROWS_MAX: usize = 2 * CONSTITUENCIES_MAX * CANDIDATES_MAX;
 
 /// The constituencies imported from a table of candidates.
@@ -157,11 +158,11 @@ pub struct Ballots {
     pub candidates: usize,
     /// The number of candidates who are not on a ballot.
     pub not_on_ballot: usize,
-    /// The names of the first and the last candidate, for checking against the table.
+    /// The names of the first and the last imported candidate, so that the user can check them against the table.
     pub first_and_last: Option<(String, String)>,
     /// The number of names that were given in only one language and copied to the other.
     pub one_language: usize,
-    /// Rows that were skipped as totals.
+    /// The numbers of the rows that were skipped because they hold totals.
     pub totals: Vec<u64>,
     /// Rows whose constituency cell was empty and was filled in from the row above.
     pub from_above: Vec<u64>,

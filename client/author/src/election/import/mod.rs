@@ -116,7 +116,7 @@ pub enum RowFault {
         constituency: u32,
         /// The ballot positions found for the constituency's candidates, in row order.
         places: String,
-        /// How many candidates are on the ballot.
+        /// The number of candidates on the constituency's ballot.
         due: usize,
     },
     /// The constituency's title or number of seats contradicts an earlier row.
@@ -160,7 +160,7 @@ pub enum RowFault {
         /// The line's code.
         code: String,
     },
-    /// The candidates' votes are missing.
+    /// The row gives no vote counts for the candidates.
     #[error("the candidates' votes are missing")]
     Votes,
     /// The station has no constituency of its own, so all its ballots are remote.
@@ -215,7 +215,7 @@ pub enum RowFault {
         /// The cell's text.
         text: String,
     },
-    /// The row has a defect that any kind of table can have, such as being hidden or having the wrong number of cells.
+    /// The row has a generic table defect, such as being hidden or having the wrong number of cells.
     #[error(transparent)]
     Row(Defect),
     /// A name was decoded with the wrong code page.
@@ -224,7 +224,7 @@ pub enum RowFault {
         /// The garbled name.
         name: String,
     },
-    /// A name was typed in an old Kyrgyz font, which shows other letters as `ң`, `ү` and `ө`.
+    /// A name was typed in a legacy Kyrgyz font, which stores `ң`, `ү` and `ө` under the codes of other letters.
     #[error("“{name}” has letters that neither Kyrgyz nor Russian uses: old fonts put ў, ї, є in place of ң, ү, ө")]
     OldFont {
         /// The name that was typed in an old font.
@@ -293,7 +293,7 @@ impl RowFaults {
     }
 }
 
-/// Parses a positive number, either alone or among words that describe `noun`: `5`, `5.0`, `Округ № 5`.
+/// Parses a cell as a positive number, which may come with a label for `noun`: `5`, `5.0` or `Округ № 5`.
 fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
     let number = row.figure_as(noun, column).ok();
     number.and_then(|number| u32::try_from(number).ok()).filter(|number| *number > 0)

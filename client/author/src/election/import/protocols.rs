@@ -23,7 +23,7 @@ const STATION: usize = 0;
 const UNIT: usize = 1;
 /// The index of the first column that holds a form line. It follows the station and unit columns.
 const LINES: usize = 2;
-/// How many rows are searched for candidates' names. No table has a longer heading.
+/// How many rows at the top of a table are searched for candidates' names. This is more than any table's header needs.
 const HEAD_ROWS: usize = 50;
 /// The maximum number of rows: several for each station of the largest election.
 const ROWS_MAX: usize = 4 * crate::election::lists::STATIONS_MAX;
@@ -35,14 +35,14 @@ pub struct TypedProtocol {
     pub row: u64,
     /// The unit that the protocol belongs to.
     pub unit: UnitId,
-    /// The form lines that the row has figures for, by code.
+    /// The row's figures, as pairs of form line code and value.
     pub lines: Vec<(String, u64)>,
     /// Counts by ballot position: candidates, against all, invalid. Empty if the row has none. `None` is a count that
     /// is illegible on an observer's copy.
     pub counts: Vec<Option<u64>>,
 }
 
-/// The protocols read from a table, and what was skipped.
+/// The protocols read from a table, together with the rows and columns that were skipped.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TypedProtocols {
     /// The protocols, in row order.
@@ -51,7 +51,7 @@ pub struct TypedProtocols {
     pub illegible: Vec<(u64, RowFault)>,
     /// Rows without any figure.
     pub blank: Vec<u64>,
-    /// Rows that were skipped as totals.
+    /// The numbers of the rows that were skipped because they hold totals.
     pub totals: Vec<u64>,
     /// Columns that match neither a form line nor a ballot position.
     pub unused: Vec<String>,
@@ -176,7 +176,8 @@ pub fn read_protocols(
     faults.into_result((typed, omitted))
 }
 
-/// Checks that every row has what a commission needs to record it: all the form's lines, and the votes.
+/// Checks that every row is a complete protocol that a commission could record: it must have a figure for each line of
+/// the form, and the vote counts.
 ///
 /// # Errors
 /// [`ImportError::Rows`] with every incomplete row.
@@ -279,7 +280,8 @@ impl VoteColumns<'_> {
         named.iter().zip(self.first..).map(column).collect()
     }
 
-    /// Returns the columns of the unit's own counts, or an empty list if the row has no votes.
+    /// Returns the columns that hold the counts for the unit's own constituency, or an empty list if the row has no
+    /// votes.
     fn columns(&self, own: &[usize], has: impl Fn(usize) -> bool) -> Vec<usize> {
         let against_all = self.end - 2;
         let invalid = self.end - 1;

@@ -124,8 +124,8 @@ const COLUMNS: [Column<'static>; 12] = [
     Column::optional("scanner", &["АСУ", "Наличие АСУ", "Сканер", "АЭУ", "Scanner"]),
 ];
 
-/// Heading words which suggest that a column the import does not read could affect a station's constituency, kind,
-/// hours or units.
+/// Words that mark a column as important. If an unrecognised column has one in its heading, ignoring the column could
+/// change a station's constituency, kind, hours or units.
 const SIGNIFICANT: &[&str] = &[
     "округ*",
     "вид",
@@ -168,9 +168,9 @@ const SIGNIFICANT: &[&str] = &[
 pub struct StationList {
     /// The number of stations.
     pub stations: usize,
-    /// The lowest and the highest station number, for checking against the table.
+    /// The lowest and the highest imported station number, so that the user can check them against the table.
     pub first_and_last: Option<(u32, u32)>,
-    /// Rows that were skipped as totals.
+    /// The numbers of the rows that were skipped because they hold totals.
     pub totals: Vec<u64>,
     /// Rows whose constituency cell was empty and was filled in from the row above.
     pub from_above: Vec<u64>,
@@ -267,7 +267,8 @@ pub fn read_stations_for(
     faults.into_result((list, territories, table.omitted))
 }
 
-/// Writes a station's territory. `outermost` is the column that every row must fill, except for stations abroad.
+/// Writes a station's `territory` setting. `outermost` is the column of the top-level territory, which may only be
+/// empty for a station abroad.
 fn write_territory_number(
     row: &Record,
     outermost: usize,
@@ -294,7 +295,8 @@ fn write_scanner(row: &Record, faults: &mut RowFaults, file: &mut String) {
     }
 }
 
-/// Returns the first line with a personal number, if the table starts like a voter roll.
+/// Detects a voter roll that was given instead of a table of stations. Returns the first line with a personal number,
+/// if the top of the table has one.
 fn first_voter(table: &mut Table<impl Read>) -> Result<Option<u64>, ImportError> {
     const ROWS: usize = 20;
     let is_pin = |text: &str| text.len() == 14 && text.bytes().all(|byte| byte.is_ascii_digit());

@@ -52,7 +52,8 @@ pub struct SecondRoundDecree {
     pub number: String,
     /// The date of the legal act that calls the second round.
     pub date: String,
-    /// The name of the file with the act's text, next to the definition.
+    /// The name of the file with the text of the legal act that calls the second round. It is stored next to the
+    /// definition.
     pub file: String,
 }
 
@@ -71,7 +72,7 @@ pub struct SecondRound {
     /// The definition's files.
     #[serde(skip)]
     pub files: Vec<SecondRoundFile>,
-    /// The first round and its result.
+    /// The reference to the first round: its election id, checkpoint and result digest.
     pub follows: Follows,
     /// Whether the first round's result is sealed. Until then it may change.
     pub sealed: bool,
@@ -123,7 +124,7 @@ pub enum SecondRoundError {
         /// The station's number.
         station: u32,
     },
-    /// The ledger contains something that a definition cannot express.
+    /// The first round's ledger has a setting that cannot be written in a definition file.
     #[error("the first round cannot be written as a definition: {0}")]
     Unwritable(&'static str),
     /// The generated definition is invalid, because of the day of voting or the legal act that the caller gave.

@@ -14,7 +14,8 @@ use tamga_ledger::tally::tally;
 #[error_code("carried_keys")]
 #[non_exhaustive]
 pub enum Discrepancy {
-    /// The `[follows]` section or the list of carried keys names another checkpoint or result than the first round's.
+    /// The `[follows]` section or the list of carried keys refers to a checkpoint or result that differs from the first
+    /// round's.
     #[error("the definition names a checkpoint or a result that the first round does not have")]
     Checkpoint,
     /// The ballots do not list exactly the candidates who advance.

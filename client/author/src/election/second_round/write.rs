@@ -15,7 +15,8 @@ use tamga_ledger::kinds::{Candidate, Constituency, Election, Form, Station, Titl
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
-/// Maximum number of polling-room units in a definition. Any further units are written as mobile boxes.
+/// The maximum number of polling rooms that a definition allows per station. Any further units are written as mobile
+/// boxes.
 const HALL_UNITS_MAX: usize = 16;
 
 /// Quotes and escapes a string for TOML.
@@ -143,8 +144,8 @@ struct StationUnits {
 
 impl StationUnits {
     /// Splits a station's units into polling rooms and mobile boxes. The ledger does not tell them apart, so under
-    /// rules version 4 the boxes are taken to start at the first unit that differs from the previous one in having a
-    /// scanner.
+    /// rules version 4 this goes by scanners: the mobile boxes start at the first unit whose scanner setting differs
+    /// from that of unit 1.
     fn of_station(station: &Station, definition: &Definition, has_rules_4: bool) -> Result<Self, SecondRoundError> {
         let count = station.units.len();
         if count > 2 * HALL_UNITS_MAX || !station.units.iter().copied().eq(1..=count as u32) {

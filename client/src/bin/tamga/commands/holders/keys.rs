@@ -27,7 +27,7 @@ struct HolderRequestOutput {
     file: PathBuf,
 }
 
-/// Runs `tamga holders new`, which creates a holder's keys and writes its request to be named as a holder.
+/// Runs `tamga holders new`, which creates a holder's keys and writes its registration request.
 pub(super) fn create_holder(
     folder: &Path,
     request: &HolderRequestArgs,
@@ -41,7 +41,7 @@ pub(super) fn create_holder(
     write_request(&keys, folder, request, disk, output)
 }
 
-/// Runs `tamga holders request`, which uses existing keys to rewrite the request to be named as a holder.
+/// Runs `tamga holders request`, which regenerates a holder's registration request from its existing keys.
 pub(super) fn renew_request(
     folder: &Path,
     request: &HolderRequestArgs,

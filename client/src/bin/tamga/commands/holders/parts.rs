@@ -30,9 +30,11 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_words::{Language, say};
 use zeroize::Zeroizing;
 
-/// The maximum size of a holder's card, a list of holders, or a holder's answer to a key drill.
+/// The maximum size of a holder's card, a list of holders, or a holder's answer to a drill (a test of its decryption
+/// key).
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// The maximum size of a file with one holder's contributions to decryption. This is enough for 50,000 units.
+/// The maximum size of a file with one holder's shares of the keys that decrypt the units' counts. This is enough for
+/// 50,000 units.
 const CONTRIBUTIONS_BYTES_MAX: u64 = 64 << 20;
 
 pub(super) fn write_holder_card(
@@ -108,9 +110,9 @@ fn load_signing_key(arguments: &HolderKeyArgs, disk: &Arc<dyn Disk>) -> Result<B
 
 #[derive(Serialize)]
 struct DrillOutput {
-    /// The holders who showed in the drill that their keys can decrypt.
+    /// The holders who have shown, by decrypting a test value, that their keys work.
     open: Vec<String>,
-    /// The holders who have not answered the key drill.
+    /// The holders who have not yet shown that their keys can decrypt.
     missing: Vec<String>,
 }
 
@@ -149,8 +151,8 @@ fn read_encrypted_part(path: &Path, disk: &Arc<dyn Disk>) -> Result<SealedPart, 
     SealedPart::from_json(&read_file(disk, path, SEALED_BYTES_MAX as u64)?).map_err(|error| invalid_file(path, error))
 }
 
-/// Returns this holder's contribution to decrypting a unit's counts, unless the embargo stated in the file has not
-/// ended.
+/// Returns this holder's share of the key that decrypts a unit's counts. Fails if the embargo stated in the encrypted
+/// file has not ended.
 fn contribute(sealed: &SealedPart, key: &OpeningKey, path: &Path) -> Result<Contribution, Failure> {
     let contribution = sealed.contribute(key).map_err(|error| invalid_file(path, error))?;
     let Some(embargo_ms) = sealed.embargo_ms().filter(|embargo_ms| SystemClock.now_ms() < *embargo_ms) else {
@@ -277,7 +279,8 @@ struct UnlockOutput<'a> {
     closed: Vec<(String, String)>,
 }
 
-/// Writes this holder's contribution to decrypting each unit's counts. A second holder then completes the decryption.
+/// Writes this holder's share of the key to each unit's encrypted counts. A second holder then completes the
+/// decryption.
 pub(super) fn unlock(
     parts: &[PathBuf],
     key: &HolderKeyArgs,
@@ -344,8 +347,8 @@ struct DecryptionOutput {
     closed: Vec<(String, String)>,
 }
 
-/// Runs `tamga holders open`, which decrypts the units' counts with this holder's key and another holder's
-/// contributions.
+/// Runs `tamga holders open`, which decrypts the units' counts using this holder's key and the key shares that another
+/// holder has written.
 pub(super) fn decrypt_parts(
     parts: &[PathBuf],
     key: &HolderKeyArgs,

@@ -61,8 +61,8 @@ pub(super) fn run(
     Err(Failure::Reported(FailureKind::Unchecked))
 }
 
-/// Submits this holder's records for opening the totals until none are left, or until it has waited `timeout` for the
-/// other holders.
+/// Submits this holder's records for opening the totals, round by round. Stops when there is nothing left to submit, or
+/// after waiting `timeout` for the other holders.
 fn run_rounds(
     session: &mut HolderSession<'_>,
     yes: bool,

@@ -30,7 +30,8 @@ pub(super) const POLL_EVERY: Duration = Duration::from_secs(1);
 /// The subfolder of the holder's folder that caches its audit.
 const AUDIT_CACHE: &str = "audit";
 
-/// Audits the ledger, continuing from the cache in the holder's folder if that was written with these keys.
+/// Audits the ledger. Resumes from the audit cache in the holder's folder if the cache was written with this holder's
+/// keys.
 pub(super) fn audit_as_holder(
     opened: &VerifiedSource<'_>,
     (folder, keys): (&Path, &HolderKeys),

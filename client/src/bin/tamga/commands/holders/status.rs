@@ -21,7 +21,7 @@ struct HoldersStatus {
     checkpoint: CheckpointView,
     threshold: u8,
     holders: Vec<HolderView>,
-    /// The constituencies that have hidden ballots.
+    /// The status of the total for each constituency that has hidden ballots.
     totals: Vec<TotalView>,
 }
 

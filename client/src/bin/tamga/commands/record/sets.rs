@@ -251,7 +251,7 @@ struct SetOutcome {
     records: Vec<RecordOutcome>,
     /// Whether every record is in the ledger.
     accepted: bool,
-    /// The size of a published checkpoint that covers the last of these records to reach the ledger.
+    /// The size of a published checkpoint that covers the last submitted record that reached the ledger.
     published: Option<u64>,
 }
 
@@ -260,7 +260,7 @@ struct RecordOutcome {
     record: String,
     kind: Option<Kind>,
     leaf: Option<u64>,
-    /// The verdict, or `None` if the record was not offered to the ledger.
+    /// The verdict, or `None` if the record was skipped instead of submitted.
     verdict: Option<String>,
     accepted: bool,
     #[serde(skip)]

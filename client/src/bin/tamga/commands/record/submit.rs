@@ -193,7 +193,7 @@ fn format_publication(content: &SubmitOutput, language: Language) -> String {
 }
 
 /// Asks for confirmation before submitting an irreversible record. The older aliases of `tamga record` only ask about
-/// seals, because existing scripts submit the other kinds.
+/// stage seals, so as not to break existing scripts that submit other kinds of record.
 pub(super) fn confirm_if_irreversible(
     family: CommandFamily,
     submission: &Submission,

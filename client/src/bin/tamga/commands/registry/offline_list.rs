@@ -22,7 +22,7 @@ use tamga_words::say;
 struct OfflineListOutput<'a> {
     station: u32,
     voters: usize,
-    /// The number of voters whose names are included.
+    /// The number of voters whose names are included in the offline voter list.
     names: usize,
     signed: bool,
     file: &'a Path,

@@ -33,7 +33,8 @@ struct ServiceInfo {
     address: String,
     /// The value that stations pass as `--registry`.
     registry: String,
-    /// The number of device cards that were given or, without any, the number of devices registered in the ledger.
+    /// The number of device cards that the user supplied or, if there were none, the number of devices registered in
+    /// the ledger.
     devices: usize,
     voters: u64,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -71,7 +71,8 @@ impl CeremonyFolder {
         Ok(Self { path: path.to_owned(), election, cards, nodes, shares, has_draft, founded })
     }
 
-    /// Returns the files needed to review the draft, using this folder's files for any that were not given.
+    /// Returns the paths of the files needed to review the genesis draft. Any path missing from `given` defaults to the
+    /// file in this folder.
     pub(super) fn complete_files(&self, given: &CeremonyFilesArgs) -> CeremonyFilesArgs {
         let given_or = |own: &[PathBuf], found: Vec<PathBuf>| if own.is_empty() { found } else { own.to_vec() };
         CeremonyFilesArgs {

@@ -143,8 +143,8 @@ fn print_review(output: &Output, review: &Review, next: &str, language: Language
     });
 }
 
-/// Reads and reviews the genesis draft. Reports it as refuted if it does not match the user's own copies of the cards
-/// and the definition.
+/// Reads and reviews the genesis draft. Reports a verification failure if it does not match the user's own copies of
+/// the cards and the definition.
 fn read_and_review(
     disk: &Arc<dyn Disk>,
     files: &CeremonyFilesArgs,

@@ -100,8 +100,8 @@ impl CeremonyInputs {
         }
     }
 
-    /// Returns the plan for the genesis record: the definition supplemented by the plan file, or an old-style complete
-    /// plan file on its own.
+    /// Returns the plan for the genesis record. It combines the definition with the plan file at `path`, or comes from
+    /// that file alone if the definition is not available. The file must then have all the settings (the older format).
     pub(super) fn plan(&self, disk: &Arc<dyn Disk>, path: Option<&Path>) -> Result<GenesisPlan, Failure> {
         let Some(path) = path else {
             return self.plan.clone().ok_or_else(|| library_error("a plan or a definition is needed"));

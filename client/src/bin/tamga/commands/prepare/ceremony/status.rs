@@ -19,7 +19,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_words::Language;
 
-/// The step that the drafting and signing of the genesis record has reached.
+/// The progress of the ceremony in which the genesis record is drafted and signed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum CeremonyStage {

@@ -29,11 +29,11 @@ const SHOWN_MAX: usize = 20;
 
 #[derive(Serialize)]
 struct RoundComparison {
-    /// The size of the first round's checkpoint that the definition names.
+    /// The number of entries in the first-round checkpoint that the second round's definition refers to.
     size: u64,
     carried_keys: usize,
     discrepancies: Vec<String>,
-    /// Carried keys that the first round has revoked since the checkpoint that the second round's definition names.
+    /// Carried keys that were revoked in the first round after the checkpoint on which the second round is based.
     revoked_since: Vec<KeyId>,
 }
 

@@ -173,7 +173,7 @@ pub(super) fn draft_batch(
     Ok(draft)
 }
 
-/// Stops a unit from starting with a seed that another unit uses, as recorded in a file next to the seed.
+/// Prevents two units from sharing a seed. A marker file next to the seed records which unit uses it.
 ///
 /// Before rules version 3, two units with the same seed get the same blinding factors, and so do a rehearsal and the
 /// real election.

@@ -210,7 +210,8 @@ fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<
     Ok(lines.iter().map(|(code, value)| LineValue { code: code.clone(), value: *value }).collect())
 }
 
-/// Whether this is a protocol that its members should announce, because it has to wait for the end of the embargo.
+/// Returns whether the draft is a protocol that cannot be submitted until the embargo ends, so that the unit's members
+/// should file a protocol notice for it.
 fn needs_notice(what: &DayRecord, draft: &Draft, opened: &VerifiedSource<'_>) -> Result<bool, Failure> {
     let is_by_members = matches!(what, DayRecord::Protocol(protocol) if protocol.basis != BasisName::Transcribed);
     Ok(has_rules_4(opened) && is_by_members && is_held_by_embargo(opened, draft.record())?)

@@ -25,7 +25,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// The refusal codes that are caused by a single key, rather than by the registration record as a whole.
+/// The rejection codes that are caused by a single key, rather than by the registration record as a whole.
 const GRANT_REFUSALS: [u16; 4] = [
     Refusal::ContentInvalid.number(),
     Refusal::KeyAlreadyRegistered.number(),
@@ -69,7 +69,7 @@ pub(crate) fn draft_keys(
     write_draft(family, &opened, (draft, numbering), out, disk, output)
 }
 
-/// A key that would cause the ledger to refuse the whole record.
+/// A key registration request that would make the ledger reject the whole record that contains it.
 struct InvalidRequest {
     file: PathBuf,
     class: Option<HolderClass>,
@@ -83,7 +83,7 @@ enum RequestProblem {
     Possession,
     NoSuchPlace,
     Twice(PathBuf),
-    /// The refusal that a node predicts.
+    /// A node predicts that the ledger would reject the key, for this reason.
     Ledger(Objection),
 }
 
@@ -109,8 +109,8 @@ impl InvalidRequest {
     }
 }
 
-/// Finds every key that the ledger would refuse. Offline checks run first. A node is only asked about individual keys
-/// if it would refuse the record as a whole.
+/// Finds every key that the ledger would reject. Offline checks run first. A node is only asked about individual keys
+/// if it predicts that the record as a whole would be rejected.
 fn find_invalid_requests(
     request_files: &[RequestFile<'_>],
     opened: &VerifiedSource<'_>,

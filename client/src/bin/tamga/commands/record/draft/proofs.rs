@@ -36,7 +36,8 @@ fn read_share_recipients(opened: &VerifiedSource<'_>, output: &Output) -> Result
     }
 }
 
-/// Drafts the proofs that follow `protocol`. A cell that a correction leaves unchanged keeps its earlier proof.
+/// Drafts the cell proofs to submit after `protocol`. If the protocol is a correction, its unchanged cells keep their
+/// earlier proofs.
 pub(crate) fn draft_protocol_proofs(
     protocol: &Draft,
     mut openings: Vec<Opening>,

@@ -21,7 +21,7 @@ use tamga_ledger::verdict::Refusal;
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-/// One voter in this many (0.5%) may be removed from a station's roll without the user's confirmation.
+/// Up to 1/N of a station's voters (0.5%) may be removed without the user's confirmation, where N is this value.
 const UNCONFIRMED_REMOVAL_RATIO: usize = 200;
 
 type RollChanges = BTreeMap<u32, RollChange>;

@@ -43,8 +43,8 @@ pub(crate) fn run(arguments: &RollCommand, disk: &Arc<dyn Disk>, output: &Output
     }
 }
 
-/// Returns the stations that may have their own voter roll: those where it is known which ballot their voters get.
-/// Where everybody gets the same ballot, this includes stations abroad, which can therefore keep a consular roll.
+/// Returns the stations that may have their own voter roll, which are those whose voters all get one known ballot. If
+/// the whole election has a single ballot, this includes stations abroad, which can therefore keep a consular roll.
 fn stations_with_ballot(definition: &Definition) -> BTreeSet<u32> {
     definition.stations().keys().copied().filter(|station| definition.shown_constituency(*station) != 0).collect()
 }
@@ -55,7 +55,7 @@ struct RollSummary {
     election: String,
     voters: u64,
     stations: usize,
-    /// The BLAKE3 digest at the end of the file.
+    /// The BLAKE3 digest stored at the end of the imported roll's file.
     digest: Digest,
     /// The number of voters at each station.
     counts: BTreeMap<u32, usize>,
