@@ -32,7 +32,7 @@ pub enum StartError {
     /// The write-ahead log cannot be opened. The message gives the file, the offset and the remedy.
     #[error(transparent)]
     Log(#[from] crate::wal::WalError),
-    /// The log and the application contradict each other, or the application failed while entries were re-applied.
+    /// The Raft log and the application's state disagree, or the application failed while entries were reapplied.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }
@@ -55,7 +55,7 @@ pub enum ProposeError {
     /// Not appended: the payload is larger than [`PAYLOAD_BYTES_MAX`](crate::PAYLOAD_BYTES_MAX).
     #[error("payload of {bytes} bytes exceeds the {max} allowed")]
     TooLarge {
-        /// The payload's size.
+        /// The size of the proposed payload, in bytes.
         bytes: usize,
         /// The maximum payload size, in bytes.
         max: usize,
@@ -77,7 +77,7 @@ pub enum ReadError {
     /// There is no quorum, or the request timed out.
     #[error("cannot read linearizably now: {0}")]
     Unavailable(String),
-    /// Consensus stopped.
+    /// Consensus has stopped on this node.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }
@@ -103,7 +103,7 @@ pub enum CompactError {
     /// The application is busy installing a snapshot or applying entries. Retry later.
     #[error("cannot compact now: {0}")]
     Busy(String),
-    /// Consensus stopped.
+    /// Consensus has stopped on this node.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }
@@ -111,13 +111,14 @@ pub enum CompactError {
 /// The reason a leadership transfer failed. Nothing was lost, and the caller may retry.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HandOverError {
-    /// No other voter is reachable, has enough free disk space and has the whole log.
+    /// No other voting member can take over. A successor must be reachable, have enough free disk space and have the
+    /// whole Raft log.
     #[error("nobody can take over leadership: {0}")]
     NoSuccessor(String),
     /// No node took over in time. This node may still be the leader.
     #[error("leadership did not pass on within {0:?}")]
     TimedOut(std::time::Duration),
-    /// Consensus stopped.
+    /// Consensus has stopped on this node.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }
@@ -131,17 +132,17 @@ pub enum MembershipError {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// The request is invalid. For example, the list is empty, is too long or omits this node, a voter is unknown, or
-    /// an address is too long.
+    /// The request is invalid. For example, the member list is empty, is too long or omits this node, a voting member
+    /// is unknown, or an address is too long.
     #[error("membership refused: {0}")]
     Refused(String),
-    /// Another change is under way. Retry later.
+    /// Another membership change is in progress. Retry later.
     #[error("another change of the members is under way: {0}")]
     InProgress(String),
     /// The learner is lagging or unreachable, so promoting it could stall commits. Retry later.
     #[error("{node} {}", format_lag(*.lag, *.max))]
     Lagging {
-        /// The learner.
+        /// The id of the learner that is lagging or unreachable.
         node: NodeId,
         /// How many entries the learner is behind the leader.
         lag: u64,
@@ -155,18 +156,19 @@ pub enum MembershipError {
         /// The intended new leader. If none was found, retry on this node.
         successor: Option<Member>,
     },
-    /// The cluster was initialized with other members.
+    /// The cluster has already been initialized with a different set of members.
     #[error("already initialized with other members ({present}); these were given: {given}")]
     Conflict {
-        /// The current members.
+        /// The cluster's current members, formatted for the error message.
         present: String,
-        /// The requested members.
+        /// The members that the caller requested, formatted for the error message.
         given: String,
     },
-    /// The change may or may not have been appended. Check the status before retrying.
+    /// The membership change may or may not have been appended to the Raft log. Check the cluster's status before
+    /// retrying.
     #[error("outcome unknown: {0}")]
     Unknown(String),
-    /// Consensus stopped.
+    /// Consensus has stopped on this node.
     #[error(transparent)]
     Fatal(#[from] Fatal),
 }

@@ -10,7 +10,8 @@ pub use crate::compat::types::{Accepted, Committed, Compacted};
 /// Maximum payload size of an entry, in bytes: 1 MiB for the caller's batch, plus its framing.
 pub const PAYLOAD_BYTES_MAX: usize = 1024 * 1024 + 128 * 1024;
 
-/// Maximum size of a message between replicas, in bytes. Senders batch entries up to a quarter of this.
+/// Maximum size of a message between replicas, in bytes. A sender fills a message with entries only up to a quarter of
+/// this size.
 pub const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Maximum size of a snapshot's metadata, in bytes.
@@ -85,7 +86,7 @@ impl fmt::Display for Member {
 /// The type of a log entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum EntryKind {
-    /// A payload that was proposed.
+    /// An ordinary entry, which carries a proposed payload.
     Normal,
     /// The empty entry that a new leader appends first.
     Blank,
@@ -128,7 +129,7 @@ pub enum Role {
     Stopped,
 }
 
-/// A member in a [`Status`].
+/// One cluster member's role and replication progress, as listed in a [`Status`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberStatus {
     /// The member's id and address.
@@ -161,9 +162,9 @@ pub struct Status {
     /// Milliseconds since a quorum last acknowledged this leader. `None` if this node is not the leader or has had no
     /// acknowledgement yet.
     pub quorum_ack_age_ms: Option<u64>,
-    /// Whether a change of voters is unfinished, so that both the old and the new voters must agree. Any membership
-    /// change on the leader completes it first, as does
-    /// [`Consensus::settle_membership`](crate::Consensus::settle_membership).
+    /// Whether the cluster is in joint consensus: a change of voting members is unfinished, so both the old and the new
+    /// set must agree. The leader completes it before any further membership change, or when
+    /// [`Consensus::settle_membership`](crate::Consensus::settle_membership) is called.
     pub joint: bool,
     /// The position of the snapshot that replaces the purged part of the log.
     pub snapshot: Option<LogPosition>,
@@ -183,8 +184,8 @@ pub struct Status {
 pub struct CompactionOutcome {
     /// The position of the current snapshot.
     pub snapshot: LogPosition,
-    /// The index up to which the log will be purged once no replica is being sent those entries, or `None` if there is
-    /// nothing more to purge. [`Status::purged`] shows when the purge has happened.
+    /// The index up to which the log will be purged, or `None` if there is nothing more to purge. The purge waits while
+    /// those entries are being sent to a replica. [`Status::purged`] shows when it has happened.
     pub purging: Option<u64>,
 }
 

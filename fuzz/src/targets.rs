@@ -293,7 +293,7 @@ fn saved_state(bytes: &[u8]) {
     drop(state_cache::load(head, &mut journal, &ElectionId::ZERO));
 }
 
-/// Fuzzes a small store in which one file is replaced with the input. The first byte selects the file.
+/// Fuzzes a small stored ledger by replacing one of its files with the input. The first byte selects the file.
 fn store(bytes: &[u8]) {
     let Some((which, bytes)) = bytes.split_first() else { return };
     let files = store_files();

@@ -12,27 +12,28 @@ use std::collections::BTreeMap;
 #[doc(hidden)]
 pub use crate::compat::balance::*;
 
-/// The point in the voting day at which a report is made.
+/// When a unit reports its counters: while polls are open, or at closing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Moment {
-    /// Polls are open.
+    /// An interim report, made while polls are open.
     Running,
     /// The final report, in which the station's figures must match the ledger's.
     Close,
 }
 
-/// The reconciliation check that failed. Each variant says what `reported` and `due` hold in a [`Discrepancy`].
+/// A reconciliation check on the counters that a unit reports. Each variant says what `reported` and `due` hold in a
+/// [`Discrepancy`] if the check fails.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BalanceCheck {
-    /// Compares ballots printed minus spoiled (the reported figure) with voters identified minus those who got no
-    /// ballot (the expected figure).
+    /// Checks that the number of ballots printed, less spoiled ones, equals the number of identified voters who
+    /// received a ballot. The former is the reported figure, and the latter the expected one.
     Ballots,
-    /// Compares identification slips kept (the reported figure) with voters identified (the expected figure). One slip
-    /// may be missing for each voter who got no ballot.
+    /// Checks that the number of paper identification slips that the unit kept (the reported figure) equals the number
+    /// of voters identified (the expected figure). One slip may be missing for each voter who received no ballot.
     Slips,
-    /// Checks that ballots scanned (the reported figure) do not exceed voters identified minus those who got no ballot
-    /// (the expected figure).
+    /// Checks that the number of ballots scanned (the reported figure) does not exceed the number of identified voters
+    /// who received a ballot (the expected figure).
     Papers,
     /// Compares the reported number of voters identified for the station's own constituency with the number that the
     /// ledger admitted (`due`).
@@ -42,8 +43,8 @@ pub enum BalanceCheck {
     IdentifiedRemote,
     /// Compares the reported number of ballots scanned with the number in the unit's ballot batch records (`due`).
     Scanned,
-    /// Checks that none of the unit's counters decreased. In a discrepancy, `reported` is the sum of the counters that
-    /// did, and `due` is their sum in the previous report.
+    /// Checks that none of the unit's counters has decreased since its previous report. In a discrepancy, `reported` is
+    /// the sum of the counters that decreased, and `due` is their sum in the previous report.
     Fell,
 }
 
@@ -67,7 +68,7 @@ pub struct Discrepancy {
     pub term: BalanceCheck,
     /// The figure that the station reported.
     pub reported: u64,
-    /// The figure that the failed check expected instead of the reported one.
+    /// The figure that the station should have reported, according to the failed check.
     pub due: u64,
 }
 
@@ -121,8 +122,8 @@ impl UnitState {
 }
 
 impl State {
-    /// Returns the failed checks in a unit's latest report that are explained by voters whom another unit had already
-    /// identified, each with the leaves of the second identifications.
+    /// Returns the failed checks in a unit's latest report that can be explained by voters who had already been
+    /// identified at another unit. Each check maps to the leaf indices of those voters' second identifications.
     ///
     /// Such a voter received a ballot here and is included in the station's counters, but the ledger counts them at the
     /// unit they visited first.
@@ -144,7 +145,8 @@ impl State {
     }
 
     /// Returns this unit's identifications of voters whom another unit had already admitted. Voters whom this unit
-    /// identified twice are excluded: they got two ballots here, which is an error rather than an explanation.
+    /// itself identified twice are excluded: giving them two ballots is the unit's own error, so it does not excuse a
+    /// discrepancy.
     fn admitted_elsewhere(&self, id: UnitId) -> impl Iterator<Item = &Collision> {
         let elsewhere = move |one: &&Collision| one.unit == id && one.first_unit.is_some_and(|first| first != id);
         self.collisions().iter().filter(elsewhere)
@@ -192,14 +194,14 @@ impl Counters {
 }
 
 /// Maximum number of collisions (voters identified twice) that are stored, since each takes space in every node's
-/// state. Further ones are only counted.
+/// state. Any further collisions are counted but not stored.
 const COLLISIONS_MAX: usize = 65_536;
 
 /// A voter who was identified twice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 pub struct Collision {
-    /// Leaf of the second identification, which the ledger does not count.
+    /// The leaf index of the voter's second identification, which the ledger does not count.
     #[n(0)]
     pub leaf: u64,
     /// The unit that made the second identification.
@@ -208,11 +210,11 @@ pub struct Collision {
     /// Whether the voter was given another constituency's ballot at the unit that identified them the second time.
     #[n(2)]
     pub remote: bool,
-    /// Leaf of the first identification, which admitted the voter.
+    /// The leaf index of the first identification, which admitted the voter.
     #[n(3)]
     pub first_leaf: u64,
-    /// The unit that made the first identification. `None` if no unit has that admission, which only happens in a
-    /// ledger that contains false statements.
+    /// The unit that first identified the voter. It is `None` if no unit's state lists that admission, which only
+    /// happens in a ledger that contains false statements.
     #[n(4)]
     pub first_unit: Option<UnitId>,
 }

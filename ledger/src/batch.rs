@@ -43,11 +43,11 @@ pub struct Batch {
     /// The id of the node that proposed the batch.
     #[n(6)]
     pub proposer: u32,
-    /// 1 if a checkpoint is to be created after this batch, otherwise 0. The leader sets this when submissions stop
-    /// arriving.
+    /// 1 if a checkpoint is to be created after this batch, otherwise 0. The leader sets it to 1 when no more
+    /// submissions are arriving.
     #[n(7)]
     pub cut: u8,
-    /// Submissions, in order.
+    /// The submissions in the batch, in order.
     #[n(8)]
     pub items: Vec<Item>,
 }
@@ -157,7 +157,8 @@ impl SignedBatch {
         &self.batch
     }
 
-    /// Moves the items out so that they can be checked separately. Copying them would cost as much as hashing them.
+    /// Moves the submissions out of the batch so that they can be checked separately. Copying them would cost as much
+    /// as hashing them.
     #[must_use]
     pub fn take_items(&mut self) -> Vec<Item> {
         std::mem::take(&mut self.batch.items)
@@ -211,7 +212,8 @@ pub enum BatchError {
 }
 
 impl BatchError {
-    /// Returns whether registering a node could resolve this error. If so, verify the batch again when applying it.
+    /// Returns whether this error could go away once the proposing node is registered. If so, verify the batch again
+    /// when applying it.
     #[must_use]
     pub const fn wants_node(&self) -> bool {
         matches!(self, Self::UnknownProposer(_))

@@ -5,10 +5,10 @@ use std::ops::Range;
 use super::Consensus;
 use crate::types::{EntryKind, LogPosition, NodeId};
 
-/// An entry of the log, without its payload.
+/// A summary of a Raft log entry, without its payload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct EntrySeen {
-    /// The entry's position.
+    /// The entry's position in the Raft log.
     pub position: LogPosition,
     /// The entry's kind.
     pub kind: EntryKind,
@@ -23,7 +23,7 @@ impl Consensus {
         self.0.wal.with_view(crate::wal::View::version)
     }
 
-    /// Indexes of the entries in the log.
+    /// Returns the index range of the entries in the Raft log.
     #[must_use]
     pub fn log_range(&self) -> Range<u64> {
         self.0.wal.with_view(crate::wal::View::range)
@@ -35,13 +35,13 @@ impl Consensus {
         self.0.wal.with_view(|view| view.position(index))
     }
 
-    /// The last entry that was purged.
+    /// Returns the position of the last entry that was purged from the Raft log.
     #[must_use]
     pub fn log_purged(&self) -> Option<LogPosition> {
         self.0.wal.with_view(|view| view.purged)
     }
 
-    /// The entry at `index`, if it is in memory (the newest ones are).
+    /// Returns a summary of the entry at `index`, if it is cached in memory. The newest entries always are.
     #[must_use]
     pub fn log_entry(&self, index: u64) -> Option<EntrySeen> {
         self.0.wal.with_view(|view| {

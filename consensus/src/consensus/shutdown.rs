@@ -19,9 +19,9 @@ use crate::{
 
 /// An application whose `apply` calls block until the test releases them.
 struct Slow {
-    /// The number of calls that may finish.
+    /// The number of `apply` calls that the test has allowed to finish.
     let_through: watch::Receiver<usize>,
-    /// The number of calls that have started, and the number that have finished.
+    /// The number of `apply` calls that have started, and the number that have finished.
     calls: watch::Sender<(usize, usize)>,
 }
 

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
     use crate::network::wires::{Wires, cluster, leader, propose};
 
-    /// Measures how long it takes until `asked` reports a leader other than the replica at index `lost`.
+    /// Measures how long it takes the replica `asked` to report a leader other than the replica at index `lost`.
     async fn replaced(asked: &Consensus, lost: usize) -> Duration {
         let since = Instant::now();
         let mut status = asked.watch_status();
@@ -95,8 +95,8 @@ mod tests {
         since.elapsed()
     }
 
-    /// Without the health check, failover would take the three-second lease plus at least 1.5 seconds of election
-    /// timeout.
+    /// Checks that a follower's health check of the leader speeds up failover. Without it, failover would take the
+    /// three-second lease plus an election timeout of at least 1.5 seconds.
     #[tokio::test(start_paused = true)]
     async fn a_leader_without_power_is_replaced_before_its_lease_has_ended() {
         let wires = Arc::new(Wires::default());
@@ -122,9 +122,9 @@ mod tests {
         let took = replaced(&running[followers[0]], slow).await;
         assert!(took > Duration::from_millis(3_000), "{took:?}");
     }
-    /// Once openraft's leader lease has been ended early, it is only renewed by the next vote. If replicas did not
-    /// track the leader's heartbeats themselves, a second false alarm would find a majority with no lease, and depose a
-    /// healthy leader.
+    /// Checks that a healthy leader survives being wrongly suspected twice. Once openraft's leader lease has been ended
+    /// early, only the next vote renews it. If replicas did not track the leader's heartbeats themselves, a majority
+    /// would have no lease at the second false alarm, and would depose the leader.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_lives_survives_one_false_alarm_after_the_other() {
         let wires = Arc::new(Wires::default());

@@ -27,8 +27,8 @@ impl Consensus {
         Self::start_boxed(config, deps, Box::new(application)).await
     }
 
-    /// Erases the future's type. An `async fn` is compiled in the crate that awaits it, so without this every caller's
-    /// crate and test program would compile all of openraft again.
+    /// Starts the replica, returning a boxed future to erase its type. An `async fn` is compiled in the crate that
+    /// awaits it, so without boxing, every calling crate and test program would compile all of openraft again.
     #[inline(never)]
     fn start_boxed(
         config: Config,

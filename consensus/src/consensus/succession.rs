@@ -16,17 +16,17 @@ use super::Consensus;
 use crate::error::Fatal;
 use crate::types::{Member, NodeId, Role, Status};
 
-/// Delays in milliseconds between probes of the leader's address after its streams have closed. One probe is not
-/// enough, because an exiting process may close its connections before it stops listening.
+/// Delays in milliseconds between attempts to connect to the leader after its replication streams have closed. One
+/// attempt is not enough, because an exiting process may close its connections before it stops listening.
 const PROBE_DELAYS_MS: [u64; 5] = [0, 20, 50, 100, 300];
 /// How long each follower gets to replace a lost leader before the next follower starts an election.
 const TURN: Duration = Duration::from_millis(600);
-/// How many elections a follower attempts during its turn. The other followers may notice the loss of the leader
-/// slightly later and reject the first ones.
+/// How many elections a follower starts during its turn to replace a lost leader. The first attempts may fail because
+/// the other followers have not yet noticed that the leader is gone.
 const ATTEMPTS: u32 = 4;
 
 impl Consensus {
-    /// Starts the task that checks on the leader whenever one of its streams closes.
+    /// Starts the task that checks whether the leader is still running whenever one of its replication streams closes.
     pub(super) fn spawn_succession_watch(&self) {
         tokio::spawn(self.clone().replace_lost_leaders(self.0.streams.subscribe()));
     }
@@ -48,7 +48,8 @@ impl Consensus {
         }
     }
 
-    /// Returns the current status and leader if all of the leader's streams are closed and it refuses connections.
+    /// Detects that the leader has exited: its replication streams are closed and it refuses connections. If so,
+    /// returns this replica's status and the leader.
     async fn lost_leader(&self, streams: &mut watch::Receiver<usize>) -> Option<(Status, Member)> {
         for pause in PROBE_DELAYS_MS {
             tokio::time::sleep(Duration::from_millis(pause)).await;

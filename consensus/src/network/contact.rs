@@ -10,13 +10,13 @@ use tokio::time::Instant;
 
 use crate::types::NodeId;
 
-/// `tracing` filter directives that silence openraft's warning for every call to an unreachable replica. This crate
-/// logs one message when the replica fails and one when it recovers instead.
+/// `tracing` filter directives that silence the warning openraft logs for every call to an unreachable replica.
+/// Instead, this crate logs one message when the replica fails and one when it recovers.
 pub const LOG_DIRECTIVES: &str = "openraft=warn,openraft::core::heartbeat=error,openraft::core::raft_core=error,\
                                   openraft::engine::handler::replication_handler=error,openraft::replication=error";
 
-/// A replica counts as recovered after this long without a failed call. One that answers heartbeats but rejects entries
-/// is therefore reported only once.
+/// A replica counts as recovered after this long without a failed call. The delay ensures that a replica that answers
+/// heartbeats but rejects entries is logged as failing only once.
 const RECOVERED_AFTER: Duration = Duration::from_secs(5);
 
 /// The unreachable replicas, each with the time of its latest failure.

@@ -108,7 +108,7 @@ impl PeerConnections {
         matches!(dialed, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
-    /// Asks `leader` for the position that must be applied before a linearizable read.
+    /// Asks `leader` for the Raft log position that this replica must apply before it can serve a linearizable read.
     pub(crate) async fn read_index(&self, leader: &Member) -> Result<ReadIndex, String> {
         let mut peer = self.peer(leader);
         let request = proto::ReadIndexRequest { envelope: Some(peer.envelope()) };
@@ -129,7 +129,7 @@ impl PeerConnections {
 /// The leader's reply to a ReadIndex request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ReadIndex {
-    /// The position that must be applied before the read.
+    /// The Raft log position that the requesting replica must apply before it serves the read.
     At(LogPosition),
     /// The node is no longer the leader.
     NotLeader,
@@ -164,8 +164,9 @@ impl Peer {
         RPCError::Timeout(Timeout { action, id: self.peers.0.node.0, target: self.target.0, timeout })
     }
 
-    /// Returns the timeout for a call. openraft allows heartbeats and appends only one heartbeat interval. A message of
-    /// several MiB to a stalled disk needs longer, and timing out early would only send it twice.
+    /// Returns the timeout for a call to the peer. openraft's own timeout for heartbeats and appends is just one
+    /// heartbeat interval. That is too short for a message of several MiB to a peer with a stalled disk, and timing out
+    /// early would only cause the message to be sent again.
     fn time_limit(&self, option: &RPCOption) -> Duration {
         option.soft_ttl().max(self.peers.0.timeout)
     }
@@ -195,7 +196,8 @@ impl Peer {
     }
 }
 
-/// Reports a refusal as "unreachable", which makes openraft back off. No refusal is resolved by retrying faster.
+/// Converts a gRPC error into openraft's "unreachable" error, so that openraft backs off. Retrying faster would not
+/// help with any of these errors.
 fn unreachable(status: &Status) -> RPCError<TypeConfig> {
     RPCError::Unreachable(Unreachable::from_string(format!("{:?}: {}", status.code(), status.message())))
 }
@@ -297,7 +299,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     }
 }
 
-/// An open stream of appends.
+/// An open gRPC stream that carries append requests to a peer, and the peer's replies.
 struct AppendCall<S> {
     pipeline: Pipeline<S>,
     replies: tonic::Streaming<proto::AppendStreamReply>,
@@ -307,8 +309,8 @@ struct AppendCall<S> {
 type NextReply<S> = (Result<StreamAppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
 
 impl Peer {
-    /// Sends requests until there is a reply for openraft. Silence is only an error while a request is unanswered,
-    /// because a stream idles between proposals.
+    /// Sends append requests until the peer returns a reply to pass to openraft. This only times out while a request is
+    /// unanswered, because the stream is normally idle between proposals.
     async fn next_reply<S>(&self, call: Option<AppendCall<S>>) -> Option<NextReply<S>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,

@@ -23,10 +23,10 @@ use crate::raft::{LogId, TypeConfig};
 
 type Request = AppendEntriesRequest<TypeConfig>;
 
-/// How many requests of one stream may wait for their reply. Bounds what a slow follower holds in memory.
+/// Maximum number of unanswered append requests on one stream. This bounds the memory that a slow follower uses.
 const IN_FLIGHT_MAX: usize = 16;
 
-/// Returns whether the request's commit position was written by a later leader than the one named in its vote.
+/// Returns whether an append request's commit position comes from a newer leader than the request's sender.
 ///
 /// openraft builds such a request if leadership changes between its check of the vote and its read of the commit. A
 /// follower that still has the old vote would apply its own uncommitted entries, which the later leader has replaced.
@@ -51,7 +51,7 @@ pub(super) struct Pipeline<S> {
     /// The channel into the gRPC call, or `None` once the stream has ended. Ending early loses nothing: openraft
     /// resends unacknowledged entries.
     outbox: Option<mpsc::UnboundedSender<proto::AppendRequest>>,
-    /// The position at which each unanswered request ends, oldest first.
+    /// The log id of the last entry that each unanswered append request covers, oldest request first.
     unanswered: VecDeque<Option<LogId>>,
 }
 
@@ -63,7 +63,7 @@ impl<S: Stream<Item = Request> + Unpin> Pipeline<S> {
         (pipeline, messages)
     }
 
-    /// Returns whether any request waits for its reply.
+    /// Returns whether any request is still waiting for a reply.
     pub(super) fn awaits_reply(&self) -> bool {
         !self.unanswered.is_empty()
     }
@@ -126,7 +126,7 @@ mod tests {
         Request { vote, prev_log_id: Some(at(previous)), entries, leader_commit: Some(at(committed)) }
     }
 
-    /// Sends as many of `requests` as the pipeline takes without a reply, and returns it with their number.
+    /// Feeds `requests` to a pipeline that gets no replies. Returns the pipeline and the number of requests it sent.
     async fn send(requests: Vec<Request>) -> (Pipeline<impl Stream<Item = Request> + Unpin>, usize) {
         let envelope = wire::envelope(ClusterId([1; 32]), NodeId(1), NodeId(2));
         let (mut pipeline, messages) = Pipeline::new(stream::iter(requests), envelope);

@@ -23,8 +23,8 @@ impl io::Write for Lines {
     }
 }
 
-/// openraft only backs off inside the requests that it supplies. A connection that was refused before any request had
-/// been taken used to be retried immediately, thousands of times per second.
+/// Regression test: if a connection was refused before the first request had been taken from openraft, it was retried
+/// thousands of times per second. openraft's backoff only applies when its next request is taken.
 #[tokio::test(start_paused = true)]
 async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_reported_once() {
     const SECONDS: usize = 30;

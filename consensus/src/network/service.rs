@@ -57,7 +57,7 @@ pub(crate) struct Gate {
     pub(crate) node: NodeId,
     pub(crate) require_peer_identity: bool,
     pub(crate) local: Local,
-    /// Set while this replica is still waiting to participate in the cluster.
+    /// Set while this replica is not yet allowed to take part in the cluster. It answers no peer until then.
     pub(crate) apart: Arc<AtomicBool>,
     pub(crate) blocked_peers: BlockedPeers,
     /// Checks the payloads that a leader proposes.
@@ -67,8 +67,8 @@ pub(crate) struct Gate {
     pub(crate) last_heard: LastHeard,
     /// Publishes the term and id of the newest leader to [`Local::newest_leader`].
     pub(crate) newest_leader: watch::Sender<Option<(u64, NodeId)>>,
-    /// How long a leader is blocked after its proposal was refused. This is long enough for the others to elect a new
-    /// one.
+    /// How long this replica blocks a leader after refusing one of its proposals. This is long enough for the other
+    /// replicas to elect a new leader.
     pub(crate) shun_for: Duration,
 }
 
@@ -103,7 +103,7 @@ pub(crate) struct LastHeard {
 #[derive(Debug, Clone, Copy)]
 struct LastMessage {
     at: Instant,
-    /// Whether the replica has been marked as lost since this message arrived.
+    /// Whether the replica has been presumed dead since its last message arrived.
     lost: bool,
 }
 
@@ -126,12 +126,12 @@ impl LastHeard {
         self.with_entry(node, |heard| heard.at.elapsed())
     }
 
-    /// Returns whether `node` was heard from recently and has not been marked as lost since.
+    /// Returns whether `node` was heard from recently and has not been presumed dead since.
     pub(crate) fn hears(&self, node: NodeId) -> bool {
         self.with_entry(node, |heard| !heard.lost && heard.at.elapsed() < self.silence_max)
     }
 
-    /// Marks `node` as lost until its next append or heartbeat.
+    /// Marks `node` as presumed dead until its next append or heartbeat arrives.
     pub(crate) fn lose(&self, node: NodeId) {
         self.with_entry(node, |heard| heard.lost = true);
     }
@@ -188,10 +188,11 @@ impl Gate {
         });
     }
 
-    /// Asks the observer about the entries that `sender` proposes in its own term.
+    /// Has the `Observer` hook validate the payloads that `sender` proposes in its own term.
     ///
-    /// Entries of earlier terms, and entries that the sender calls committed, are not checked: refusing a committed
-    /// entry would stall this replica forever. That claim cannot be verified, so a lying leader can skip the check.
+    /// Entries from earlier terms, and entries that the sender claims are committed, are not checked: refusing a
+    /// committed entry would stall this replica forever. The claim cannot be verified, so a dishonest leader can bypass
+    /// the check.
     fn check_proposals(&self, sender: NodeId, request: &AppendEntriesRequest<TypeConfig>) -> Result<(), Status> {
         let Some(observer) = &self.observer else { return Ok(()) };
         let committed = request.leader_commit.map(|id| id.index);
@@ -374,7 +375,7 @@ impl raft_server::Raft for Service {
     }
 }
 
-/// A planted bug that makes every candidate's log look longer than ours.
+/// A deliberate bug for the simulator to find: it makes every Raft candidate's log look longer than this replica's.
 #[cfg(feature = "testing")]
 fn blind_to_logs(request: openraft::raft::VoteRequest<TypeConfig>) -> openraft::raft::VoteRequest<TypeConfig> {
     if !tamga_platform::planted::is("election-ignores-logs") {

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::wires::{Flow, Wires, cluster, leader, propose};
 use crate::types::Role;
 
-/// Lets every task run until it waits. Time is simulated, so this does not depend on the machine's speed.
+/// Lets every task run until it blocks. Time is simulated, so this does not depend on the machine's speed.
 async fn run_until_idle() {
     tokio::time::sleep(Duration::from_millis(5)).await;
 }

@@ -140,7 +140,7 @@ async fn a_replica_apart_answers_nobody_until_it_takes_part() {
     consensus.initialize(members()).await.unwrap();
 }
 
-/// An observer that refuses the payload `bad`.
+/// A test `Observer` that refuses any proposal whose payload is `bad`.
 struct Dislikes;
 
 impl Observer for Dislikes {
@@ -151,7 +151,8 @@ impl Observer for Dislikes {
     fn appended(&self, _: LogPosition, _: &Bytes) {}
 }
 
-/// Builds an append from the leader of term 3, with one entry of `term` at index 0 that is optionally committed.
+/// Builds an append request from the leader of term 3, with a single entry from `term` at index 0. `committed` says
+/// whether the request marks the entry as committed.
 fn append(term: u64, payload: &'static [u8], committed: bool) -> Request<proto::AppendRequest> {
     let position = Some(proto::Position { term, leader: 2, index: 0 });
     Request::new(proto::AppendRequest {

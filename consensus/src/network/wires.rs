@@ -22,7 +22,7 @@ use crate::{
     ProposeError,
 };
 
-/// Makes a replica's disk access wait while the test says that its disk hangs.
+/// Blocks a replica's disk access for as long as the test simulates a hung disk.
 #[derive(Debug, Clone)]
 struct DiskGate {
     node: NodeId,
@@ -45,7 +45,7 @@ impl BlockingExecutor for DiskGate {
     }
 }
 
-/// An application whose only state is its position. It hangs together with the disk.
+/// A test application that stores only its last applied log position. It blocks while the replica's disk is hung.
 struct PositionOnly {
     applied: Option<LogPosition>,
     disk: DiskGate,
@@ -80,7 +80,7 @@ pub(crate) enum Flow {
 pub(crate) struct Wires {
     listening: Mutex<BTreeMap<NodeId, mpsc::UnboundedSender<DuplexStream>>>,
     pub(crate) refused: watch::Sender<usize>,
-    /// Replicas without power. Traffic to and from them is silently dropped.
+    /// The replicas that the test has powered off. Traffic to and from them is silently dropped.
     silent: watch::Sender<BTreeSet<NodeId>>,
     hung_disks: watch::Sender<BTreeSet<NodeId>>,
     delayed: watch::Sender<BTreeSet<Flow>>,
@@ -91,7 +91,7 @@ impl Wires {
         self.silent.send_if_modified(|silent| silent.insert(node));
     }
 
-    /// Powers the replica on again. Connections that were open when it went silent stay dead.
+    /// Powers the replica back on. Connections that were open when it lost power stay dead.
     pub(crate) fn end_silence(&self, node: NodeId) {
         self.silent.send_if_modified(|silent| silent.remove(&node));
     }
@@ -105,7 +105,7 @@ impl Wires {
         self.hung_disks.send_if_modified(|hung| hung.remove(&node));
     }
 
-    /// Holds the bytes of `flow` back until [`deliver`](Self::deliver). None are lost.
+    /// Holds back traffic in the direction `flow` until [`deliver`](Self::deliver) is called. No bytes are lost.
     pub(crate) fn delay(&self, flow: Flow) {
         self.delayed.send_if_modified(|delayed| delayed.insert(flow));
     }
@@ -114,7 +114,7 @@ impl Wires {
         self.delayed.send_if_modified(|delayed| delayed.remove(&flow));
     }
 
-    /// Copies the bytes of `flow` until its source ends.
+    /// Forwards the bytes for one direction of a connection, `flow`, until the sending side closes.
     async fn carry(
         &self,
         flow: Flow,
@@ -134,7 +134,7 @@ impl Wires {
     }
 }
 
-/// The dialer of one replica.
+/// A dialer that opens connections from one replica over the in-memory network.
 #[derive(Debug)]
 struct From(NodeId, Arc<Wires>);
 
@@ -213,7 +213,7 @@ pub(crate) async fn cluster(wires: &Arc<Wires>, running: u64) -> Vec<Consensus> 
     cluster
 }
 
-/// Waits until `asked` knows a leader, and returns that leader's index in the cluster.
+/// Waits until the replica `asked` knows of a leader, and returns the leader's index in the cluster.
 pub(crate) async fn leader(asked: &Consensus) -> usize {
     let mut status = asked.watch_status();
     let leader = status.wait_for(|status| status.leader.is_some()).await.unwrap().leader.clone().unwrap();

@@ -39,7 +39,7 @@ impl Application for PositionOnly {
         Ok(entries.iter().filter(|entry| entry.kind == EntryKind::Normal).map(|_| Bytes::new()).collect())
     }
 
-    /// Succeeds the first time, and fails with a lost connection after that.
+    /// Installs the first snapshot successfully, and fails every later installation with a connection error.
     async fn install(&mut self, position: LogPosition, _: Bytes) -> Result<(), InstallError> {
         match self.0 {
             None => self.0 = Some(position),
@@ -104,7 +104,7 @@ fn files(disk: &MemDisk) -> MetadataFiles {
     MetadataFiles::new(Arc::new(disk.clone()), Arc::new(Inline), FOLDER.into())
 }
 
-/// Writes the offer file for a snapshot at `position`, as happens before an installation.
+/// Writes the file that records a leader's offer of a snapshot at `position`, as a replica does before installing it.
 async fn offer(disk: &MemDisk, position: LogPosition) {
     files(disk).write_offer(&snapshot(position)).await.unwrap();
 }
@@ -152,8 +152,8 @@ async fn an_application_brought_beyond_the_log_or_past_entries_that_were_never_c
     }
 }
 
-/// openraft rejects a snapshot that the application has installed if the leader changed in the meantime. The new leader
-/// then offers a later snapshot, and this node stops while installing it.
+/// Scenario: the application installs a snapshot, but openraft rejects it because the leader has changed in the
+/// meantime. The new leader then offers a later snapshot, and this node stops while installing that one.
 #[tokio::test]
 async fn the_members_at_a_snapshot_that_was_reached_outlast_the_next_offer() {
     let disk = MemDisk::default();
@@ -168,8 +168,9 @@ async fn the_members_at_a_snapshot_that_was_reached_outlast_the_next_offer() {
     assert_eq!(status.snapshot, Some(at(3, 10)));
 }
 
-/// A leader replicated a membership change only to this node and was then replaced. This node stayed offline until the
-/// others had purged past its log, and stopped just after its application had installed a snapshot.
+/// Scenario: a leader replicates a membership change only to this node and is then replaced. This node stays offline
+/// until the others have purged entries beyond the end of its log. It then installs a snapshot in its application, and
+/// stops immediately afterwards.
 #[tokio::test]
 async fn members_that_were_never_committed_do_not_outlive_the_way_to_a_snapshot() {
     let disk = MemDisk::default();

@@ -28,7 +28,7 @@ use crate::codec::{Membership, Reader, put_position};
 use crate::error::{DecodeError, Fatal};
 use crate::types::{LogPosition, Member, NodeId, SNAPSHOT_BYTES_MAX};
 
-/// An upper bound on an encoded membership, which has at most 128 members with 256-byte addresses.
+/// The maximum size of an encoded cluster membership, in bytes. It allows for 128 members with 256-byte addresses.
 const MEMBERSHIP_BYTES_MAX: usize = 64 * 1024;
 const FILE_BYTES_MAX: u64 = (MEMBERSHIP_BYTES_MAX + SNAPSHOT_BYTES_MAX + 1024) as u64;
 const MEMBERSHIP_MAGIC: &[u8; 8] = b"TAMGAMEM";
@@ -38,7 +38,7 @@ const SNAPSHOT_MAGIC: &[u8; 8] = b"TAMGASNP";
 #[derive(Debug, Default)]
 pub(super) struct StoredMetadata {
     pub(super) membership: Option<StoredMembership>,
-    /// The current snapshot. It is never ahead of the application.
+    /// The current snapshot. Its position is never later than the last entry that the application has applied.
     pub(super) snapshot: Option<Snapshot>,
 }
 
@@ -62,8 +62,9 @@ impl MetadataFiles {
         Ok(StoredMetadata { membership, snapshot })
     }
 
-    /// Returns the newest snapshot that the application has reached. If that is the one another replica offered, it is
-    /// saved as the current snapshot, so that its membership is not lost when the next offer overwrites it.
+    /// Returns the newest snapshot whose position the application has reached. If another replica offered this
+    /// snapshot, it is saved as the current one, so that its membership is not lost when the next offer overwrites the
+    /// offer file.
     pub(super) async fn adopt_offer_if_reached(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;
@@ -161,7 +162,7 @@ fn unseal<'a>(what: &'static str, magic: &[u8; 8], bytes: &'a [u8]) -> Result<&'
     if crc32c::crc32c(body) == crc { Ok(body) } else { Err(DecodeError::Missing("a matching checksum of a file")) }
 }
 
-/// Encodes `position of the entry ‖ membership`.
+/// Encodes the membership file, whose body is the log position of the membership entry followed by the membership.
 fn encode_membership(stored: &StoredMembership) -> Vec<u8> {
     let mut body = Vec::new();
     put_position(&mut body, stored.log_id().map(position_from_raft));

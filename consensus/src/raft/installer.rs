@@ -20,7 +20,7 @@ use tokio::sync::Mutex;
 use super::{Raft, Signals, Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::error::{Fatal, InstallError};
 
-/// The outcome of a snapshot offer.
+/// The outcome of handling a snapshot that the leader offered to this replica.
 #[derive(Debug)]
 pub(crate) enum OfferOutcome {
     /// openraft's response to the offered snapshot, to be returned to the leader.
@@ -47,7 +47,7 @@ impl Installer {
         Self { raft, signals, time_limit, busy: Arc::default() }
     }
 
-    /// Handles a snapshot offered by the leader with this `vote`.
+    /// Handles a snapshot offered by the leader. `vote` is the leader's Raft vote.
     pub(crate) async fn offer(&self, vote: Vote, snapshot: Snapshot) -> OfferOutcome {
         let stale = {
             let metrics = self.raft.metrics();
@@ -97,8 +97,8 @@ impl Installer {
         }
     }
 
-    /// Handles the loss of the state machine, caused by a shutdown or by a panic in the application. A panic is
-    /// reported here because openraft would not notice it until the next entry is applied.
+    /// Handles the state machine stopping during a snapshot installation, because of a shutdown or a panic in the
+    /// application. A panic is reported here because openraft would not notice it until the next entry is applied.
     fn ended(&self, why: &str) -> OfferOutcome {
         let story = Fatal::new(format!("the state machine ended while a snapshot was being installed ({why})"));
         if !*self.signals.stop.borrow() {

@@ -17,8 +17,8 @@ use crate::application::Observer;
 use crate::types::{EntryKind, MESSAGE_BYTES_MAX};
 use crate::wal::Wal;
 
-/// The size limit of one read for replication or applying. It keeps a message well below the message size limit, even
-/// if the last entry is as large as possible.
+/// Maximum number of bytes read from the Raft log at once, to replicate or apply entries. This keeps a message well
+/// below the message size limit, even if its last entry is as large as possible.
 const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4;
 
 /// The log storage that openraft uses. It is cheap to clone, and a clone serves as the log reader.
@@ -61,8 +61,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
         self.read(plain(&range), usize::MAX).await
     }
 
-    /// Returns no entries if `start` has been purged. openraft would otherwise send later entries as if they followed
-    /// the one before `start`. `network/pipeline.rs` explains when this happens.
+    /// Reads entries from `start`, or returns none if `start` has been purged. Otherwise openraft would send later
+    /// entries as if they directly followed entry `start - 1`. `network/pipeline.rs` explains when this happens.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, READ_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })

@@ -13,7 +13,7 @@ use super::files::MetadataFiles;
 use super::state_machine::Writes;
 use super::{Snapshot, TypeConfig};
 
-/// The current snapshot, as openraft reads it.
+/// A shared handle to the replica's current snapshot, from which openraft reads it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SnapshotState(Arc<Mutex<Option<Snapshot>>>);
 

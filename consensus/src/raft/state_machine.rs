@@ -48,8 +48,8 @@ pub(crate) struct Signals {
     pub(crate) stop: watch::Sender<bool>,
     /// Set once openraft has stopped. Entries that are still unapplied are replayed at the next start.
     pub(crate) over: watch::Sender<bool>,
-    /// Tracks pending writes. Every task that writes for the state machine holds a receiver, so once none is left,
-    /// writing has finished.
+    /// Tracks pending disk writes. Every task that writes the state machine's files holds a receiver, so writing has
+    /// finished once all receivers are dropped.
     pub(crate) writers: watch::Sender<()>,
 }
 
@@ -73,11 +73,13 @@ pub(crate) struct StateMachine {
     /// The membership history, oldest first. The last one is current; older ones are kept while a snapshot may need
     /// them.
     memberships: Vec<StoredMembership>,
-    /// The application's position. It is ahead of `known` between preparing and installing a snapshot.
+    /// The last log position that the application has applied. It is ahead of openraft's view (`known`) when the
+    /// application has installed a snapshot that openraft has not been told about yet.
     applied: Option<LogPosition>,
-    /// The applied position as openraft knows it.
+    /// The last applied log position that openraft has been told about.
     known: Option<LogPosition>,
-    /// The position after which the log started when it was opened. A snapshot must reach at least this far.
+    /// The last position that was missing from the log at startup, because it had been purged or the application was
+    /// already past the end of the log. A snapshot must cover at least this position.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: MetadataFiles,
@@ -89,7 +91,8 @@ pub(crate) struct StateMachine {
 /// shutdown, so [`Consensus::shutdown`](crate::Consensus::shutdown) waits until the last guard is dropped.
 pub(super) type Writes = watch::Receiver<()>;
 
-/// Drops memberships whose entries are in neither the log nor the application, unless no other membership is known.
+/// Drops memberships whose entries lie beyond both the end of the log and the application's applied position, unless
+/// that would leave no membership at all.
 ///
 /// openraft applies an entry once a quorum has made it durable, possibly before this node has. The membership file can
 /// then survive a power loss while the entry does not. The entry will be replicated again, and openraft requires its
@@ -101,7 +104,8 @@ fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
     }
 }
 
-/// Drops memberships from the log that precede the snapshot but are newer than the snapshot's own membership.
+/// Drops memberships read from the log that cannot have been committed: their index is within the snapshot, yet they
+/// are newer than the snapshot's own membership.
 ///
 /// If the application has installed a snapshot beyond the end of the log, the log may end with uncommitted entries.
 /// Using an uncommitted membership could let this node elect a second leader.
@@ -112,7 +116,8 @@ fn forget_uncommitted(memberships: &mut Vec<StoredMembership>, snapshot: &Snapsh
 }
 
 impl StateMachine {
-    /// Takes ownership of the application and recovers the membership at its position.
+    /// Opens the state machine around the application, and recovers the cluster membership as of its last applied
+    /// entry.
     pub(crate) async fn open(
         application: Box<dyn Application>,
         wal: &Wal,
@@ -247,7 +252,7 @@ impl StateMachine {
         Some(Snapshot { meta, snapshot: bytes })
     }
 
-    /// Returns a snapshot without the application's metadata. It only records how far the log was purged.
+    /// Returns a placeholder snapshot with no application data. It only records how far the log was purged.
     fn bare(&self) -> Snapshot {
         let meta = SnapshotMeta { last_log_id: self.known.map(position_to_raft), last_membership: self.membership() };
         Snapshot { meta, snapshot: Bytes::new() }
@@ -366,8 +371,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         Ok(())
     }
 
-    /// Returns the snapshot for a replica that needs purged entries. A snapshot without the application's metadata is
-    /// replaced as soon as the application can supply a usable one.
+    /// Returns the snapshot to send to a replica that needs purged entries. A placeholder snapshot with no application
+    /// data is replaced as soon as the application can supply a real one.
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
         let Some(current) = self.snapshot.get() else { return Ok(None) };
         if !usable(&current)

@@ -12,24 +12,25 @@ use crate::wal::DiskSpace;
 #[derive(Debug, Clone)]
 pub(crate) struct Local {
     pub(crate) space: watch::Receiver<DiskSpace>,
-    /// Whether the caller is unable to store further entries.
+    /// Whether the node that embeds this replica has reported that it cannot store any more entries.
     pub(crate) held: watch::Receiver<bool>,
     pub(crate) installing: watch::Receiver<Option<LogPosition>>,
-    /// Whether the caller has marked this replica as unfit to lead.
+    /// Whether the node that embeds this replica has marked it as unfit to lead.
     pub(crate) unfit: watch::Receiver<bool>,
     /// The term and id of the newest leader whose requests were passed to openraft.
     pub(crate) newest_leader: watch::Receiver<Option<(u64, NodeId)>>,
 }
 
 impl Local {
-    /// Returns the log's disk space status, or "full" if the caller cannot store entries.
+    /// Returns whether the log's disk is low on space or full. It also counts as full if the node that embeds this
+    /// replica cannot store any more entries.
     pub(crate) fn disk_space(&self) -> DiskSpace {
         let space = *self.space.borrow();
         let held = *self.held.borrow();
         DiskSpace { low: space.low || held, full: space.full || held }
     }
 
-    /// Returns whether `metrics` still show this replica as the leader although a newer one has contacted it.
+    /// Returns whether `metrics` still show this replica as the leader even though a newer leader has contacted it.
     ///
     /// openraft publishes no metrics while it waits for a vote or a purge to reach the disk. With a hung disk, they
     /// would show a replaced leader as leading for as long as the disk hangs.

@@ -10,8 +10,8 @@ use super::repair::rewrite::write_first;
 use super::segment::{SegmentHeader, io, path_of};
 use crate::types::LogPosition;
 
-/// Durably writes a log in which everything up to `position` is committed and purged. It records that the node voted
-/// for itself in that term, so any new entries belong to a later term.
+/// Durably creates a Raft log that starts after `position`, with all earlier entries marked as committed and purged. It
+/// records a vote by this node for itself in the term of `position`, so any new entries belong to a later term.
 pub(crate) fn begin_log_behind(
     disk: &dyn Disk,
     place: &LogPlace,

@@ -23,7 +23,7 @@ pub enum WalError {
         path = .path.display()
     )]
     Damaged {
-        /// The file.
+        /// The path of the damaged file.
         path: PathBuf,
         /// The byte offset of the damage.
         offset: u64,
@@ -33,15 +33,15 @@ pub enum WalError {
     /// The log is missing, although this node has had one before.
     #[error("{path} holds no log, but this node has had one", path = .path.display())]
     Gone {
-        /// The folder.
+        /// The folder that should contain the Raft log.
         path: PathBuf,
     },
     /// The folder belongs to another cluster or node, or to another version of this program.
     #[error("{path}: {what}; nothing was changed. Point this node at its own folder", path = .path.display())]
     Foreign {
-        /// The file.
+        /// The path of the file that belongs to another cluster, node or program version.
         path: PathBuf,
-        /// A description of the mismatch.
+        /// A description of how the file's cluster, node or version differs from the expected one.
         what: String,
     },
 }

@@ -3,7 +3,7 @@
 use crate::error::DecodeError;
 
 const MAGIC: [u8; 4] = *b"tmgF";
-/// Bytes before a frame's body.
+/// The size of a frame's header, in bytes.
 pub(crate) const FRAME_HEADER_BYTES: usize = 24;
 const ALIGN: usize = 8;
 const END_MARK: u8 = 0xa5;
@@ -14,8 +14,8 @@ pub(crate) const fn frame_bytes(body: usize) -> usize {
     (FRAME_HEADER_BYTES + body + 1).next_multiple_of(ALIGN)
 }
 
-/// Turns `out` into a complete frame for `offset` in the segment. `out` must contain space for the header, followed by
-/// the body.
+/// Completes the frame in `out` by adding its header, padding and end mark, ready to be written at `offset` in the
+/// segment. `out` must contain space for the header, followed by the body.
 pub(crate) fn seal(seed: u32, offset: u64, number: u64, out: &mut Vec<u8>) {
     debug_assert!(out.len() >= FRAME_HEADER_BYTES);
     let body = out.len() - FRAME_HEADER_BYTES;
@@ -65,7 +65,7 @@ impl Header {
 pub(crate) enum FrameStatus<'a> {
     /// A valid frame.
     Frame { number: u64, body: &'a [u8], end: usize },
-    /// Zeros up to the end of the segment.
+    /// The end of the data: the rest of the segment is all zeros.
     End,
     /// An unfinished write. The caller should zero the rest of the segment and continue.
     Torn,
@@ -115,8 +115,8 @@ fn complete(seed: u32, segment: &[u8], offset: usize, header: Header) -> Option<
     good.then_some(((header.number, body), end))
 }
 
-/// Returns whether a valid frame starts in `from..to`. A payload cannot imitate a frame, because its author does not
-/// know the segment's checksum salt.
+/// Returns whether a valid frame starts in `from..to`. An entry's payload cannot be crafted to look like a frame,
+/// because its author does not know the segment's checksum salt.
 fn any_frame(seed: u32, segment: &[u8], from: usize, to: usize) -> bool {
     next_good(seed, segment, from, to).is_some()
 }
@@ -147,7 +147,7 @@ fn unfinished(segment: &[u8], offset: usize, used: usize, header: Option<Header>
     used <= end && (used < end || zero_sector(segment, offset, end, offset, end))
 }
 
-/// Returns whether any sector that overlaps `from..to` is all zeros within the frame `start..end`.
+/// Returns whether the frame `start..end` contains only zeros in any of the disk sectors that overlap `from..to`.
 fn zero_sector(segment: &[u8], start: usize, end: usize, from: usize, to: usize) -> bool {
     (from / SECTOR_BYTES..to.div_ceil(SECTOR_BYTES)).any(|sector| {
         let piece = (sector * SECTOR_BYTES).max(start)..((sector + 1) * SECTOR_BYTES).min(end);

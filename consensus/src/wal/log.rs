@@ -51,7 +51,7 @@ pub(crate) struct WalDeps {
 /// A callback that runs once, when the queued log operation is durable or the log has failed.
 pub(crate) type Done = Box<dyn FnOnce(Result<(), Fatal>) + Send>;
 
-/// A log operation (a step) that is queued for the writer.
+/// An operation on the Raft log that is queued for the writer task.
 pub(super) enum Op {
     Append { entries: Vec<WalEntry>, done: Option<Done> },
     Vote { vote: RaftVote, done: Done },
@@ -68,7 +68,7 @@ pub(super) struct QueuedStep {
     pub(super) permits: u32,
 }
 
-/// State shared between the handles and the writer.
+/// State shared between the `Wal` handles and the writer task.
 pub(super) struct WalState {
     view: Mutex<View>,
     segments: Mutex<BTreeMap<u64, WalSegment>>,
@@ -118,7 +118,8 @@ pub(crate) struct Wal {
     shared: Arc<WalState>,
     queue: mpsc::UnboundedSender<QueuedStep>,
     blocking: Arc<dyn BlockingExecutor>,
-    /// A weak sender, so that handles do not keep the segment pool running after the writer stops.
+    /// Sends requests to the pool of segment files. The sender is weak so that `Wal` handles do not keep the pool
+    /// running after the writer stops.
     #[cfg(test)]
     pool: mpsc::WeakUnboundedSender<PoolRequest>,
 }
@@ -161,7 +162,8 @@ impl Wal {
         })
     }
 
-    /// Waits until purged segments are removed and, if disk space allows, the spare and the reserve are prepared.
+    /// Waits until purged segments are removed and, if disk space allows, the next segment's file and the reserve file
+    /// (kept for a full disk) are ready.
     #[cfg(test)]
     pub(crate) async fn pool_is_idle(&self) {
         let (reply, done) = oneshot::channel();
@@ -229,8 +231,8 @@ impl Wal {
         self.wait(wait).await
     }
 
-    /// Records the commit position. It is written with the next log operation or after a short idle period, since
-    /// losing it only delays a restarted node.
+    /// Records the commit position. The write is deferred until the next log operation or a short idle period, since
+    /// losing it in a crash only slows down the node's restart.
     pub(crate) fn save_committed(&self, committed: Option<LogPosition>) -> Result<(), Fatal> {
         self.step(Op::Committed(committed), |view| view.committed = committed)
     }
@@ -282,7 +284,8 @@ impl Wal {
         self.shared.failure().unwrap_or_else(|| Fatal::new("the log is closed"))
     }
 
-    /// Reads live entries from the start of `range`, up to `bytes_max` in total. Returns at least one if any exists.
+    /// Reads unpurged entries from the start of `range`, up to `bytes_max` bytes in total. Returns at least one entry
+    /// if any exists.
     pub(crate) async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<WalEntry>, Fatal> {
         if let Some(fatal) = self.shared.failure() {
             return Err(fatal);

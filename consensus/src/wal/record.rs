@@ -9,7 +9,7 @@ use crate::codec::{Reader, put_position};
 use crate::error::DecodeError;
 use crate::types::{EntryKind, LogPosition, NodeId, PAYLOAD_BYTES_MAX};
 
-/// Raft's vote, as stored.
+/// A replica's Raft vote, as stored in the write-ahead log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RaftVote {
     pub(crate) term: u64,
@@ -34,7 +34,7 @@ pub(crate) enum WalRecord {
     Committed(Option<LogPosition>),
     /// Removes the entries after this index, or all entries for `None`.
     Truncate(Option<u64>),
-    /// Removes the entries up to and including this one.
+    /// Removes all entries up to and including this position.
     Purge(LogPosition),
     /// The current vote, commit position and purge position, which are repeated in the first frame of each segment.
     Head {
@@ -44,9 +44,9 @@ pub(crate) enum WalRecord {
     },
 }
 
-/// Bytes before a record's body.
+/// The size of a record's header, in bytes.
 pub(crate) const RECORD_HEADER_BYTES: usize = 12;
-/// Bytes of an entry's body before its payload.
+/// The size of the fixed fields that precede the payload in an entry record's body, in bytes.
 const ENTRY_FIXED_BYTES: usize = 25;
 /// Maximum length of a record, including its header.
 pub(crate) const RECORD_BYTES_MAX: usize = RECORD_HEADER_BYTES + ENTRY_FIXED_BYTES + PAYLOAD_BYTES_MAX;

@@ -24,7 +24,7 @@ pub(crate) struct RecoveredLog {
     pub(crate) active: u64,
     /// The offset in the active segment at which to append.
     pub(crate) offset: u64,
-    /// Number of the next frame.
+    /// The sequence number of the next frame to be written.
     pub(crate) frame: u64,
 }
 
@@ -195,8 +195,8 @@ impl RecoveredLog {
         Ok(())
     }
 
-    /// Checks that nothing is missing at the start: either the oldest segment is segment 1, or the earlier entries were
-    /// purged.
+    /// Checks that no segments are missing from the start of the log: either the oldest one is segment 1, or the
+    /// earlier entries were purged.
     fn check_start(&self, folder: &Path, oldest: u64) -> Result<(), WalError> {
         let first = self.view.range().start;
         let hole = match self.view.purged {

@@ -57,10 +57,10 @@ use crate::types::{ClusterId, LogPosition, NodeId};
 
 use self::scan::LogScan;
 
-/// The location and owner of a log.
+/// Identifies a Raft log by its folder, cluster and node.
 #[derive(Debug, Clone)]
 pub struct LogPlace {
-    /// The same folder as [`Config::folder`](crate::Config::folder).
+    /// The folder that contains the log, as in [`Config::folder`](crate::Config::folder).
     pub folder: PathBuf,
     /// The cluster that the log belongs to.
     pub cluster: ClusterId,
@@ -98,7 +98,7 @@ impl fmt::Display for LogDamage {
      anew under a new node id, so that it copies everything from the others"
 )]
 pub struct NewIdentity {
-    /// Describes the vote or acknowledgement that this node may have given and can no longer recover.
+    /// Why repair is unsafe: a description of the vote or acknowledgement that this node may have sent but has lost.
     pub why: String,
 }
 
@@ -109,11 +109,11 @@ pub enum LogRemedy {
     Nothing,
     /// The log can be repaired in place, by fixing this many frames and headers.
     InPlace(usize),
-    /// The log is rewritten to start after `purge`.
+    /// The log is rewritten without the entries up to and including the position `purge`.
     BeginBehind {
         /// The last position to remove from the log. Everything up to it has been applied.
         purge: LogPosition,
-        /// The number of entries kept after `purge`.
+        /// The number of entries that remain in the rewritten log.
         kept: u64,
     },
 }

@@ -11,10 +11,10 @@ use crate::types::{ClusterId, NodeId};
 
 const MAGIC: [u8; 8] = *b"TAMGAWAL";
 const VERSION: u32 = 1;
-/// Bytes before the first frame: one sector.
+/// The size of a segment's header in bytes, which is one disk sector.
 pub(crate) const SEGMENT_HEADER_BYTES: usize = 512;
 const HEADER_FIELDS_BYTES: usize = 88;
-/// The offset of the header marker which says that the next segment exists.
+/// The byte offset, in a segment's header, of the marker that is written once the next segment exists.
 const FOLLOWED_AT: usize = 256;
 const FOLLOWED: &[u8; 8] = b"FOLLOWED";
 const SPARE: &str = "spare-";
@@ -32,7 +32,7 @@ pub(crate) struct SegmentHeader {
     /// The number of the segment's first frame.
     pub(crate) first_frame: u64,
     pub(crate) salt: [u8; 8],
-    /// The creation time. It is only for people inspecting the file.
+    /// The time at which the segment was created, in Unix milliseconds. It is purely informational.
     pub(crate) created_ms: u64,
 }
 
@@ -65,7 +65,7 @@ impl SegmentHeader {
         [FOLLOWED.as_slice(), &sum.to_le_bytes()].concat()
     }
 
-    /// Returns whether this segment's contents, `bytes`, have the marker which says that the next segment exists.
+    /// Returns whether the segment whose contents are `bytes` is marked as having a successor.
     pub(crate) fn is_followed(&self, bytes: &[u8]) -> bool {
         bytes.get(FOLLOWED_AT..).is_some_and(|rest| rest.starts_with(&self.followed()))
     }
@@ -142,7 +142,7 @@ pub(crate) fn io<'a>(doing: &'static str, path: &'a Path) -> impl FnOnce(std::io
     move |source| WalError::Io { doing, path: path.to_owned(), source }
 }
 
-/// Returns the sorted sequence numbers of the segments in `folder`, and removes leftover spares.
+/// Returns the sorted sequence numbers of the segments in `folder`, and removes leftover preallocated files.
 pub(crate) fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalError> {
     let mut sequences = Vec::new();
     for name in disk.list(folder).map_err(io("listing", folder))? {
@@ -157,7 +157,7 @@ pub(crate) fn list(disk: &dyn Disk, folder: &Path) -> Result<Vec<u64>, WalError>
     Ok(sequences)
 }
 
-/// A durably zero-filled file that is ready to become the next segment.
+/// A preallocated file, filled with zeros and synced, that is ready to become the next segment.
 #[derive(Debug)]
 pub(crate) struct Spare {
     path: PathBuf,
@@ -183,10 +183,10 @@ impl Spare {
     }
 }
 
-/// Creates a spare of `capacity` bytes. Zeros are written explicitly, because `set_len` alone leaves holes. The space
-/// is then really allocated, and syncing a frame changes no metadata.
+/// Preallocates a file of `capacity` bytes for a future segment. Zeros are written explicitly, because `set_len` alone
+/// creates a sparse file. With the space really allocated, syncing a frame changes no file metadata.
 ///
-/// `unique` avoids a name clash with an earlier preparation that was abandoned but is still running.
+/// `unique` keeps the file name distinct from that of an earlier call that was abandoned but is still running.
 pub(crate) fn prepare(disk: &dyn Disk, folder: &Path, capacity: u64, unique: [u8; 8]) -> Result<Spare, WalError> {
     let path = name_of(folder, SPARE, unique);
     let file: Arc<dyn DiskFile> = disk.open(&path, Open::ReadWrite).map_err(io("creating", &path))?.into();
@@ -194,7 +194,7 @@ pub(crate) fn prepare(disk: &dyn Disk, folder: &Path, capacity: u64, unique: [u8
     renew(disk, Spare { path, file, capacity })
 }
 
-/// Turns an unused file into a spare by zeroing it. Removes the file if that fails.
+/// Zeroes an unused file so that it can become a segment. Removes the file if zeroing fails.
 pub(crate) fn renew(disk: &dyn Disk, spare: Spare) -> Result<Spare, WalError> {
     let path = spare.path.clone();
     zero(spare).inspect_err(|error| {
@@ -266,7 +266,7 @@ pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Res
     Ok(found)
 }
 
-/// Makes `spare` the segment that `label` describes.
+/// Turns the preallocated file `spare` into a segment with the header `label`.
 pub(crate) fn activate(
     disk: &dyn Disk,
     folder: &Path,

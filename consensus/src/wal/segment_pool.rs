@@ -33,7 +33,7 @@ use super::error::WalError;
 use super::log::{Settings, WalDeps, WalState};
 use super::segment::{self, Spare, WalSegment, io};
 
-/// How often the free space is measured.
+/// How often free disk space is measured.
 const MEASURE: Duration = Duration::from_secs(1);
 /// Maximum number of purged segments kept for recycling.
 const RETIRED_MAX: usize = 2;
@@ -41,15 +41,15 @@ const RETIRED_MAX: usize = 2;
 /// Whether the disk is running out of space.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct DiskSpace {
-    /// Whether new proposals should be refused.
+    /// Whether the disk is low on space, so that new proposals should be refused.
     pub(crate) low: bool,
-    /// Whether entries from the leader should be refused too.
+    /// Whether the disk is full, so that even entries replicated from the leader should be refused.
     pub(crate) full: bool,
 }
 
 /// A request from the writer to the segment pool.
 pub(super) enum PoolRequest {
-    /// Supply a zero-filled file for the next segment, of at least `need` bytes now.
+    /// Requests a zero-filled file of at least `need` bytes for the next segment.
     Take { need: u64, reply: oneshot::Sender<Result<Spare, WalError>> },
     /// Remove or recycle these purged segments, which are listed oldest first.
     Retire(Vec<WalSegment>),
@@ -69,7 +69,7 @@ pub(super) struct SegmentPool {
     spare: Option<Spare>,
     reserve: Option<Spare>,
     retired: VecDeque<WalSegment>,
-    /// Free bytes at the last measurement.
+    /// The free disk space when it was last measured, in bytes.
     free: u64,
     /// Whether the last attempt to create the next segment's file or the reserve file failed for lack of space.
     lacks: MissingFiles,
@@ -81,7 +81,7 @@ struct MissingFiles {
     reserve: bool,
 }
 
-/// The purpose of a file that is being prepared.
+/// The purpose of a preallocated file: the next segment, or the reserve that is kept for a full disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Use {
     Spare,
@@ -244,7 +244,8 @@ impl SegmentPool {
         self.measure().await
     }
 
-    /// Adopts the previous run's reserve file and zeroes it again, in case that run stopped while using it.
+    /// Takes over the reserve file (kept for a full disk) from the previous run, and zeroes it again in case that run
+    /// stopped while using it.
     async fn adopt_reserve(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let capacity = self.settings.segment_bytes;

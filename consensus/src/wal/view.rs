@@ -22,7 +22,7 @@ pub(crate) struct Location {
     pub(crate) segment: u64,
     /// The record's offset in the segment. Segments are smaller than 4 GiB.
     pub(crate) offset: u32,
-    /// Length of the record.
+    /// The length of the record, in bytes.
     pub(crate) length: u32,
 }
 
@@ -145,13 +145,13 @@ impl View {
         self.cached(index).map_or_else(placed, |entry| entry_record_bytes(entry) as u64)
     }
 
-    /// Returns the number of the last log operation that was queued.
+    /// Returns the sequence number of the last log operation that was queued.
     #[cfg(feature = "testing")]
     pub(crate) const fn version(&self) -> u64 {
         self.step
     }
 
-    /// Allocates the number of the next log operation.
+    /// Allocates the sequence number for the next log operation.
     pub(crate) const fn next_step(&mut self) -> u64 {
         self.step += 1;
         self.step

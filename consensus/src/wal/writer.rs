@@ -22,9 +22,10 @@ use super::view::{Location, LocationChange};
 use crate::error::Fatal;
 use crate::types::LogPosition;
 
-/// How long a pending commit mark waits for other log operations before it is written on its own.
+/// How long the writer waits for another log operation before it writes a pending commit position on its own.
 const IDLE: Duration = Duration::from_millis(200);
-/// Space reserved for the `Head` record at the start of a segment.
+/// The number of bytes reserved at the start of a segment for the `Head` record, which repeats the vote and the commit
+/// and purge positions.
 const HEAD_BYTES_MAX: usize = 128;
 
 /// The durable vote, commit position and purge position, which are repeated at the start of each segment.
@@ -44,7 +45,7 @@ pub(super) struct WalWriter {
     offset: u64,
     frame: u64,
     marks: Marks,
-    /// A commit mark that is waiting to be written with the next frame.
+    /// A commit position that is waiting to be written with the next frame.
     committed: Option<Option<LogPosition>>,
     pool: mpsc::UnboundedSender<PoolRequest>,
 }
@@ -116,10 +117,10 @@ impl WalWriter {
         batch.done.into_iter().for_each(|done| done(Err(fatal.clone())));
     }
 
-    /// Waits for a log operation and then takes all queued ones, up to as many as fit in a frame.
+    /// Waits for a log operation, then takes as many queued operations as fit in one frame.
     ///
-    /// Returns an empty list when a pending commit mark should be written on its own, and `None` when all handles are
-    /// gone and nothing is left to write.
+    /// Returns an empty list when a pending commit position should be written on its own, and `None` when all handles
+    /// are gone and nothing is left to write.
     async fn gather(&mut self) -> Option<Vec<QueuedStep>> {
         let first = if self.committed.is_none() {
             self.steps.recv().await
@@ -142,8 +143,8 @@ impl WalWriter {
         Some(queued)
     }
 
-    /// Converts queued operations into records. A commit mark is only included if a frame is being written anyway, or
-    /// if the log is idle or closing.
+    /// Converts queued operations into records. A new commit position is only included if a frame is being written
+    /// anyway, or if the log is idle or closing.
     fn batch(&mut self, queued: Vec<QueuedStep>) -> Batch {
         let idle = queued.is_empty();
         let mut batch = Batch::default();
@@ -292,8 +293,8 @@ impl WalWriter {
         })
     }
 
-    /// Retires segments, oldest first, until one still has unpurged entries. The order matters, because a truncation
-    /// may be in a later segment than the entries it dropped.
+    /// Hands fully purged segments to the segment pool, oldest first, stopping at the first one with unpurged entries.
+    /// The order matters, because a truncation record may be in a later segment than the entries it dropped.
     fn retire_purged(&self) {
         let Some(purged) = self.marks.purged else { return };
         let mut segments = self.shared.segments();
@@ -309,8 +310,8 @@ impl WalWriter {
 }
 
 impl Batch {
-    /// Adds a queued operation to the batch. A commit mark is returned instead, because the caller handles it
-    /// separately.
+    /// Adds a queued operation to the batch. If the operation sets the commit position, returns that position instead,
+    /// for the caller to handle separately.
     fn take(&mut self, queued: QueuedStep) -> Option<Option<LogPosition>> {
         self.last_step = queued.step;
         self.permits = self.permits.saturating_add(queued.permits);

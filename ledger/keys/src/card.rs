@@ -38,7 +38,7 @@ pub enum CardError {
     Proof {
         /// The purpose of the key whose proof failed.
         key: &'static str,
-        /// The node or organisation that the key belongs to.
+        /// The node or organisation whose key failed the proof of possession.
         holder: String,
     },
 }
@@ -124,7 +124,7 @@ impl NodeCard {
         Ok(card)
     }
 
-    /// Returns the text that the keys sign, with one field per line.
+    /// Returns the card's fields as text, one per line. The proofs of possession sign this text.
     #[must_use]
     pub fn text(&self) -> String {
         let address = self.address.as_ref().map_or_else(String::new, |address| format!("address {address}\n"));
@@ -245,7 +245,7 @@ impl OrganisationCard {
         Ok(card)
     }
 
-    /// Returns the text that the keys sign, with one field per line, including the nodes' fields.
+    /// Returns the card's fields and those of its nodes as text, one per line. The proofs of possession sign this text.
     #[must_use]
     pub fn text(&self) -> String {
         let Title { ky, ru, en } = &self.title;
@@ -286,8 +286,8 @@ impl OrganisationCard {
         })
     }
 
-    /// Returns the fingerprint that people read aloud: 128 bits of the text's SHA-256, in groups of four hex digits.
-    /// Forging a card with the same fingerprint requires a second preimage.
+    /// Returns the card's fingerprint, for people to read aloud: 128 bits of the SHA-256 hash of its signed text, in
+    /// groups of four hex digits. Forging a card with the same fingerprint requires a second preimage.
     #[must_use]
     pub fn fingerprint(&self) -> String {
         grouped(&hex::encode(&Sha256::digest(self.text())[..16]))

@@ -22,7 +22,7 @@ pub enum KeyFileError {
         /// The underlying I/O error.
         source: io::Error,
     },
-    /// Others on this machine could read a secret.
+    /// The key file's permissions would let other users on this machine read the secret key.
     #[error(
         "{path} has mode {mode:04o}: others on this machine could read it; run chmod 600 on it, and replace the key if they may have"
     )]
@@ -51,7 +51,7 @@ pub enum KeyFileError {
     OtherPurpose {
         /// The key file.
         path: PathBuf,
-        /// The expected purpose.
+        /// The key purpose that the caller expected.
         expected: Purpose,
         /// The purpose stated in the file.
         found: String,
@@ -69,7 +69,7 @@ pub enum KeyFileError {
     Encryption {
         /// The key file.
         path: PathBuf,
-        /// The underlying error.
+        /// The underlying decryption error.
         source: EncryptError,
     },
     /// The secret key does not match the public key stated in the file.

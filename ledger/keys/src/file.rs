@@ -29,9 +29,9 @@ use crate::pbes2;
 use crate::purpose::Purpose;
 use crate::uri::TokenUri;
 
-/// The first word of an unencrypted key file.
+/// The format identifier at the start of an unencrypted key file.
 const CLEAR: &str = "tamga-key/v1";
-/// The first word of a file whose key is encrypted or held by a device.
+/// The format identifier at the start of a key file whose key is encrypted or held in a hardware device.
 pub(crate) const SEALED: &str = "tamga-key/v2";
 /// The maximum size of a key or certificate file.
 pub const KEY_FILE_BYTES_MAX: u64 = 64 * 1024;
@@ -142,8 +142,8 @@ impl KeyFile {
         Ok(Self { path, public, form })
     }
 
-    /// Returns the public key. For an encrypted or device key, this is only the file's claim until unlocking verifies
-    /// it.
+    /// Returns the public key. If the key is encrypted or held in a device, this value is read from the file and is not
+    /// verified until the key is unlocked.
     #[must_use]
     pub const fn public_key(&self) -> PublicKey {
         self.public

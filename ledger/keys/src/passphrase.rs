@@ -33,10 +33,10 @@ pub enum PassphraseError {
         "it is encrypted: give its passphrase with --passphrase-file, --passphrase-fd, {PASSPHRASE_VARIABLE}, or at a terminal"
     )]
     None,
-    /// The source could not be read.
+    /// The passphrase could not be read from its file, file descriptor or terminal.
     #[error("cannot read the passphrase from {from}: {what}")]
     Unreadable {
-        /// The file, descriptor or terminal.
+        /// The name of the file, file descriptor or terminal that could not be read.
         from: String,
         /// A description of the failure.
         what: String,
@@ -68,9 +68,9 @@ impl Passphrase {
         self.0.trim_start_matches('\u{feff}')
     }
 
-    /// Returns the passphrase with the byte order mark that its file had, if it had one.
+    /// Returns the passphrase including its leading byte order mark, or `None` if its file did not start with one.
     ///
-    /// Earlier versions took the mark for part of the passphrase, and the keys that they encrypted must still open.
+    /// Earlier versions treated the mark as part of the passphrase, and keys that they encrypted must still decrypt.
     pub(crate) fn with_byte_order_mark(&self) -> Option<&str> {
         self.0.starts_with('\u{feff}').then_some(self.0.as_str())
     }
@@ -147,13 +147,13 @@ impl Passphrases {
         }
     }
 
-    /// Returns whether a source is available.
+    /// Returns whether there is anywhere to read a passphrase from.
     #[must_use]
     pub const fn are_somewhere(&self) -> bool {
         !matches!(self.source, PassphraseSource::Nowhere)
     }
 
-    /// Returns the passphrase for existing files.
+    /// Returns the passphrase for decrypting existing key files.
     ///
     /// # Errors
     /// Returns a [`PassphraseError`] if there is no source or it cannot be read.
@@ -167,7 +167,7 @@ impl Passphrases {
         Ok(found)
     }
 
-    /// Returns the passphrase for new files. At a terminal it has to be typed twice.
+    /// Returns the passphrase for encrypting new key files. At a terminal it has to be typed twice.
     ///
     /// # Errors
     /// Returns a [`PassphraseError`] if the passphrase cannot be read, is too short or was not repeated correctly.

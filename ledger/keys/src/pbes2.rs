@@ -85,7 +85,8 @@ pub(crate) fn encrypt_pin(
     encrypt_secret(DATA, pin.as_str().as_bytes(), passphrase, entropy)
 }
 
-/// Decrypts a PIN. A wrong passphrase fails here, on the DER structure, and so never uses up one of the device's tries.
+/// Decrypts a hardware device's PIN. A wrong passphrase yields invalid DER and is detected here, so it never uses up
+/// one of the device's PIN attempts.
 pub(crate) fn decrypt_pin(pem: &str, passphrase: &Passphrase) -> Result<Passphrase, EncryptError> {
     let document = decrypt_document(pem, passphrase)?;
     let info = PrivateKeyInfoRef::from_der(document.as_bytes()).map_err(|_| EncryptError::Passphrase)?;

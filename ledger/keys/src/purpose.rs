@@ -3,17 +3,17 @@
 /// The purpose of a key. A key is never used for two purposes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Purpose {
-    /// Cosigns checkpoints.
+    /// The key cosigns checkpoints.
     Cosigner,
-    /// Signs published checkpoints on behalf of the log itself, rather than as a cosigner.
+    /// The key signs published checkpoints in the ledger's own name, rather than as a cosigner.
     Log,
-    /// Signs promises and refusals.
+    /// The key signs a node's promises and its refusals to take a submission.
     Promise,
-    /// Signs the batches of submissions that a node proposes to the cluster.
+    /// The key signs the batches of submissions that a node proposes to the cluster.
     Batch,
-    /// Signs an organisation's records.
+    /// The key signs an organisation's records.
     Record,
-    /// Cosigns for an organisation if a node's own key is lost.
+    /// The key cosigns for an organisation if a node's own key is lost.
     Standby,
 }
 

@@ -39,7 +39,7 @@ pub enum Message {
         /// The value of each placeholder.
         arguments: Vec<(&'static str, Self)>,
     },
-    /// Text that may be an already formatted error, such as one from the operating system or another process.
+    /// Plain text with no error code, such as an already formatted error from the operating system or another process.
     Text(String),
     /// A value that is never translated, such as a path.
     Verbatim(String),

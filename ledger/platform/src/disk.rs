@@ -315,8 +315,8 @@ fn is_missing(path: &Path) -> bool {
         && fs::symlink_metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
-/// Makes a folder's entry in its parent durable. An unreadable parent is skipped, because this process did not change
-/// it.
+/// Makes a folder's entry in its parent folder durable. Does nothing if the parent is unreadable, because this process
+/// did not change it in that case.
 fn sync_name(folder: &Path) -> io::Result<()> {
     let Some(parent) = folder.parent() else { return Ok(()) };
     let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };

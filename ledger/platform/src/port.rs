@@ -12,8 +12,8 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 #[derive(Debug)]
 pub struct ReservedPort {
     address: SocketAddr,
-    /// Both ends of a connection to the port, which keeps it in use. Keeping a listener instead would block the server
-    /// that the port is reserved for.
+    /// Both ends of a TCP connection that keeps the port in use. Holding a listener instead would prevent the intended
+    /// server from binding to the port.
     _connection: [TcpStream; 2],
 }
 

@@ -40,8 +40,8 @@ struct EntryBytes {
 /// A record with its verdict and the time that the ledger assigned to it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// The time that the ledger assigned to the entry (its sequenced time), in Unix milliseconds. It never decreases
-    /// from one leaf to the next.
+    /// The ledger time of the entry, in Unix milliseconds. It only decreases from one leaf to the next after a clock
+    /// error of more than ten minutes.
     pub time_ms: u64,
     /// The outcome of judging the record.
     pub verdict: Verdict,
@@ -54,15 +54,15 @@ pub struct Entry {
 pub enum Payload {
     /// The signed record itself.
     Full(SignedRecord),
-    /// A placeholder for a refused record whose content must not become public.
+    /// A placeholder for a rejected record whose content must not become public.
     Stub(Stub),
 }
 
-/// The metadata kept for a refused record whose content must not become public.
+/// The metadata kept for a rejected record whose content must not become public.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Stub {
-    /// The id of the refused record.
+    /// The id of the rejected record.
     #[n(0)]
     pub id: RecordId,
     /// The record's kind, as a number.
@@ -71,7 +71,7 @@ pub struct Stub {
     /// The keys that signed the record.
     #[n(2)]
     pub signers: Vec<KeyId>,
-    /// The author's index in `signers`.
+    /// The index of the record's author in the list of signers.
     #[n(3)]
     pub author: u32,
     /// The sequence number that the author gave the record.

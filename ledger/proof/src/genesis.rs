@@ -23,7 +23,7 @@ pub struct Election {
     /// 1 for a real election, 0 for a rehearsal.
     #[n(0)]
     pub real: u8,
-    /// Name of the election.
+    /// The name of the election.
     #[n(1)]
     pub title: Title,
     /// The prefix of the log's name in checkpoints (the origin). A slash and 16 hexadecimal digits of the election id
@@ -57,7 +57,7 @@ pub struct Election {
     /// A checkpoint is created whenever the ledger's time crosses a multiple of this many milliseconds.
     #[n(11)]
     pub checkpoint_interval_ms: u64,
-    /// The minimum number of ballots for which a distribution of votes may be shown.
+    /// The minimum number of ballots that a cell or total must contain for its per-candidate counts to be shown.
     #[n(12)]
     pub cell_papers_min: u32,
     /// How long a registry attestation remains valid, in milliseconds.
@@ -69,7 +69,7 @@ pub struct Election {
     /// The maximum number of voters that a unit may identify during one declared offline period.
     #[n(15)]
     pub offline_identifications_max: u32,
-    /// How many months confidential bodies are retained after the results seal.
+    /// How many months confidential bodies are retained after the Results seal.
     #[n(16)]
     pub retention_months: u32,
 }

@@ -79,8 +79,8 @@ pub enum Governance {
         /// a new trust policy lists it.
         #[n(2)]
         standby_cosigner_key: PublicKey,
-        /// Proof of possession: the record key's signature over `tamga_ledger::kinds::KeyGrant::possession_message`,
-        /// for the organisation role and the scope of the whole election.
+        /// Proof that the organisation holds the record key: that key's signature over
+        /// `tamga_ledger::kinds::KeyGrant::possession_message`, with the organisation role and election-wide scope.
         #[n(3)]
         possession: Signature,
         /// The [`RotationReason`], as a number.
@@ -102,9 +102,9 @@ pub enum Governance {
     /// Restarts the cluster from its last published checkpoint, because the nodes have lost or disagree about later
     /// entries.
     ///
-    /// This record must be at the leaf whose index equals that size, so a recovery can neither roll back published
-    /// entries nor skip any. Nodes that are not listed are removed permanently: either their disks are lost, or they
-    /// might continue on their own with the abandoned entries.
+    /// This record's leaf index must equal the checkpoint's size, so a recovery can neither roll back published entries
+    /// nor skip any. Nodes that are not listed are removed permanently: either their disks are lost, or they might
+    /// continue on their own with the abandoned entries.
     #[n(18)]
     #[cbor(array)]
     ClusterEpoch {
@@ -120,10 +120,10 @@ pub enum Governance {
         /// The BLAKE3 root of the checkpoint that the cluster restarts from.
         #[n(3)]
         blake3: Digest,
-        /// The ids of the nodes that continue and vote in consensus, in ascending order.
+        /// The ids of the nodes that remain in the cluster as voting members, in ascending order.
         #[n(4)]
         voters: Vec<u32>,
-        /// The ids of the nodes that continue as learners, without a vote in consensus, in ascending order.
+        /// The ids of the nodes that remain in the cluster as learners, in ascending order.
         #[n(5)]
         learners: Vec<u32>,
     },
@@ -139,8 +139,9 @@ pub enum Governance {
         #[n(1)]
         digests: Vec<Digest>,
     },
-    /// Confirms that the latest backward jump in the ledger's time corrected a clock that was running ahead. Without
-    /// this confirmation, voting hours are judged by the highest time seen. Requires rules version 4.
+    /// Confirms that the latest backward jump in ledger time corrected a clock that was running fast. Without this
+    /// confirmation, the rules check voting hours against the latest time that the ledger has ever reached. Requires
+    /// rules version 4.
     #[n(20)]
     #[cbor(array)]
     ClockCorrection {
@@ -188,7 +189,7 @@ crate::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum RemovalReason: u8 {
-        /// Another node replaces this one, as planned.
+        /// Another node replaces this one as part of a planned change.
         Replaced = 1,
         /// The node's machine or disk is lost.
         Lost = 2,

@@ -98,7 +98,7 @@ pub enum HistoryError {
         /// The decoding error.
         error: EntryError,
     },
-    /// A decision in the history sets a trust policy that the rules would have refused.
+    /// A decision in the history sets a trust policy that the rules would have rejected.
     #[error("the policy of leaf {leaf}: {error}")]
     Policy {
         /// The leaf index of the decision with the invalid policy.
@@ -112,8 +112,8 @@ pub enum HistoryError {
 }
 
 impl History {
-    /// Builds a history from receipts for the governance decisions behind a node registry ([`Nodes::leaves`]), in
-    /// ascending leaf order.
+    /// Builds a governance history from the receipts, in ascending leaf order, of the decisions that produced a node
+    /// registry ([`Nodes::leaves`]).
     ///
     /// The registry only remembers a node's last role change. If that change restores the node's original role, it has
     /// no effect on replay. Such a step would make the history invalid (FORMAT.md §8), so it is omitted.

@@ -157,7 +157,7 @@ impl RecordId {
         Self(derive(RECORD_ID, record))
     }
 
-    /// Returns the first half of the id, which is all that a node keeps in memory for judging records.
+    /// Returns the first 16 bytes of the record id. A node keeps only these in memory for judging records.
     #[must_use]
     pub fn short(&self) -> [u8; 16] {
         let mut short = [0; 16];

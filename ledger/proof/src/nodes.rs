@@ -82,7 +82,8 @@ impl NodeEntry {
         std::iter::once(&self.keys).chain(self.retired.iter().rev().map(|retired| &retired.keys))
     }
 
-    /// Returns the node's accepted TLS keys: the current one, plus the previous one if the last rotation was routine.
+    /// Returns the digests of the node's accepted TLS keys: the current one, plus the previous one if the last key
+    /// rotation was routine.
     pub fn pins(&self) -> impl Iterator<Item = Digest> {
         let last = self.retired.last().filter(|last| last.reason == RotationReason::Routine as u8);
         let before = last.map(|last| last.keys.tls_spki_sha256).filter(|pin| *pin != self.keys.tls_spki_sha256);
@@ -143,7 +144,7 @@ pub struct Nodes {
     epochs: Vec<PolicyEpoch>,
     #[n(3)]
     cluster_epochs: Vec<ClusterEpoch>,
-    /// The cluster epoch number that the genesis record states.
+    /// The initial cluster epoch, as set by the genesis record.
     #[n(4)]
     cluster_epoch_first: u32,
 }
@@ -257,8 +258,8 @@ impl Nodes {
         self.get(id).map(|node| node.keys.batch_key)
     }
 
-    /// Returns every key that a node has used for promises and refusals, newest first. Removed nodes are included,
-    /// because a promise outlives its node and its key.
+    /// Returns every key that a node has used to sign promises and refusals, newest first. Removed nodes are included,
+    /// because a promise stays valid after its node is removed or its key is replaced.
     pub fn promise_keys(&self, id: u32) -> impl Iterator<Item = PublicKey> {
         self.get(id).into_iter().flat_map(NodeEntry::all_keys).map(|keys| keys.promise_key)
     }
@@ -287,8 +288,8 @@ impl Nodes {
         self.nodes.values().filter_map(since).min()
     }
 
-    /// Returns the leaf that replaced this key, or `None` if it is still current or never belonged to a node or an
-    /// organisation.
+    /// Returns the leaf index of the decision that replaced this key, or `None` if the key is still current or never
+    /// belonged to a node or an organisation.
     #[must_use]
     pub fn replaced_at(&self, key: &PublicKey) -> Option<u64> {
         let nodes = self.nodes.values().filter(|node| !signing_keys(&node.keys).contains(key));

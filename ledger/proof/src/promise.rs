@@ -75,7 +75,8 @@ pub struct Judgement {
     pub verdict: Verdict,
 }
 
-/// A node's statement of why it rejected a submission. Refusals of this kind are not recorded in the ledger.
+/// A node's statement of why it refused to take a submission. Unlike a rejected record, a refused submission is not
+/// recorded in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct NodeRefusal {
@@ -103,7 +104,7 @@ pub struct NodeRefusal {
 }
 
 impl Promise {
-    /// Signs with the node's promise key.
+    /// Signs the promise with the node's promise key, and returns the encoded message.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
         SignedMessage::seal(key, Domain::Promise, self.message())
@@ -146,7 +147,8 @@ impl Promise {
         Self::verify_prepared(bytes, |node| keys_of(node).into_iter().map(|key| VerificationKey::new(&key)))
     }
 
-    /// Like [`verify`](Self::verify), but takes prepared keys. This is faster for many promises from the same nodes.
+    /// Like [`verify`](Self::verify), but takes keys that are already decompressed. This is faster when verifying many
+    /// promises from the same nodes.
     ///
     /// # Errors
     /// A [`PromiseError`] if the promise is malformed, the node is unknown or the signature is invalid.
@@ -173,7 +175,7 @@ impl Promise {
 }
 
 impl NodeRefusal {
-    /// Signs with the node's promise key.
+    /// Signs the refusal with the node's promise key, and returns the encoded message.
     #[must_use]
     pub fn sign(&self, key: &SigningKey) -> Vec<u8> {
         SignedMessage::seal(key, Domain::Refusal, codec::encode(self))

@@ -24,8 +24,8 @@ pub const SIGNERS_MAX: usize = 32;
 /// Maximum size of a signed record.
 pub const SIGNED_RECORD_BYTES_MAX: usize = RECORD_BYTES_MAX + SIGNERS_MAX * 66 + 16;
 
-/// The part of the election that a record concerns, used for permission checks. It is encoded as a level and up to two
-/// numbers.
+/// The part of the election that a record concerns: the whole election, a constituency, a station or a unit. It is used
+/// for permission checks, and is encoded as a level number and up to two ids.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Scope {
     /// The whole election.
@@ -138,7 +138,8 @@ pub struct Record {
     /// The part of the election that the record concerns.
     #[n(4)]
     pub scope: Scope,
-    /// The keys that must sign, in ascending order without duplicates. Exactly these keys must sign.
+    /// The ids of the keys that sign the record, in ascending order without duplicates. All of them must sign, and no
+    /// others.
     #[n(5)]
     pub signers: Vec<KeyId>,
     /// Which of the signers is the author, as an index into `signers`.
@@ -147,8 +148,8 @@ pub struct Record {
     /// The author's sequence number for this record. Each number may be used only once.
     #[n(7)]
     pub sequence: u64,
-    /// The record is refused if the ledger's time is later than this, in milliseconds. Zero means that it never
-    /// expires.
+    /// The record's expiry time, in Unix milliseconds. The record is rejected if the ledger time is later. Zero means
+    /// that it never expires.
     #[n(8)]
     pub not_after_ms: u64,
     /// The record that this one corrects, if any.
@@ -308,7 +309,7 @@ impl SignedRecord {
         self.verify_by(record, find, &mut VerificationKey::verify)
     }
 
-    /// Like [`verify`](Self::verify), but calls `holds` to check each signature.
+    /// Like [`verify`](Self::verify), but uses the callback `holds` to check each signature.
     ///
     /// # Errors
     /// Returns the same errors as [`verify`](Self::verify).

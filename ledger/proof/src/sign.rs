@@ -23,7 +23,7 @@ pub use crate::compat::sign::*;
 pub enum Domain {
     /// A record (FORMAT.md §3).
     Record,
-    /// Possession of a key that is being registered.
+    /// A proof of possession for a key that is being registered.
     Possession,
     /// The registry's attestation of one voter at one unit.
     Attestation,
@@ -33,7 +33,7 @@ pub enum Domain {
     Refusal,
     /// A batch of submissions, signed by the node that proposes it.
     Batch,
-    /// An inquiry that asks a node whether a voter has already been admitted.
+    /// An inquiry that asks a node whether a voter has already been admitted to vote.
     Inquiry,
     /// A node's answer to an inquiry about a voter.
     Answer,
@@ -77,8 +77,7 @@ pub trait Signer: Send + Sync + std::fmt::Debug {
     /// [`SignerError`] if the device fails to sign.
     fn sign_bytes(&self, message: &[u8]) -> Result<Signature, SignerError>;
 
-    /// Returns whether signing is a pure computation. If not, it may block, so async code must sign on a blocking
-    /// thread.
+    /// Returns whether signing needs no I/O. Otherwise it may block, so async code must sign on a blocking thread.
     fn is_instant(&self) -> bool {
         false
     }
@@ -175,7 +174,8 @@ pub fn verify(key: &PublicKey, domain: Domain, bytes: &[u8], signature: &Signatu
     VerificationKey::new(key).verify(domain, bytes, signature)
 }
 
-/// A public key with its point already decompressed. Decompressing it each time would cost a fifth of a verification.
+/// A public key whose curve point is already decompressed. Decompressing it for every signature would take about a
+/// fifth of the verification time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VerificationKey {
     point: Option<VerifyingKey>,

@@ -101,9 +101,9 @@ impl Trust {
         Ok(Self { id, election, origin, policies, registry, nodes })
     }
 
-    /// Returns the trust anchor for the same election with a different node registry. Nodes added by governance records
-    /// become known, along with their log keys, and each change of trust policy applies from its leaf. The registry can
-    /// come from the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history
+    /// Returns a copy of this `Trust` that uses a different node registry. Nodes added by governance records become
+    /// known, along with their log keys, and each change of trust policy applies from its leaf. The registry can come
+    /// from the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history
     /// ([`Trust::follow`]).
     ///
     /// # Errors
@@ -137,7 +137,7 @@ impl Trust {
         &self.origin
     }
 
-    /// Returns the policy for the next checkpoint, including the nodes' log keys.
+    /// Returns the trust policy that the next checkpoint must satisfy. It includes the nodes' log keys.
     #[must_use]
     pub fn policy(&self) -> &Policy {
         self.policy_of(self.policies.len())

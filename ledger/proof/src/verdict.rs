@@ -56,7 +56,7 @@ macro_rules! codes {
 }
 
 codes! {
-    /// Why a record was refused.
+    /// The reason why the rules rejected a record.
     Refusal {
         KeyNotAuthorised = 100, "key-not-authorised", "A signing key may not sign this kind of record for this place.";
         KeyNotValidNow = 101, "key-not-valid-now", "A signing key is not valid at this time.";
@@ -263,7 +263,7 @@ impl Verdict {
         matches!(self, Self::Accepted(_))
     }
 
-    /// Returns the verdict's number: 0 for accepted, 1 for accepted with flags, 2 for refused.
+    /// Returns the verdict's number: 0 for accepted, 1 for accepted with flags, 2 for rejected.
     #[must_use]
     pub fn number(&self) -> u8 {
         match self {
@@ -273,7 +273,7 @@ impl Verdict {
         }
     }
 
-    /// Returns the refusal code, or 0 if the record was accepted.
+    /// Returns the rejection code, or 0 if the record was accepted.
     #[must_use]
     pub fn code(&self) -> u16 {
         match self {
@@ -282,7 +282,7 @@ impl Verdict {
         }
     }
 
-    /// Returns the flags. A refused record has none.
+    /// Returns the flags. A rejected record has none.
     #[must_use]
     pub fn flags(&self) -> &[Flag] {
         match self {

@@ -28,13 +28,13 @@ pub enum Check {
     EntryMalformed = 101,
     /// 102: a record's bytes or signatures are not authentic.
     RecordUnauthentic = 102,
-    /// 103: an entry's sequenced time goes backwards.
+    /// 103: an entry's ledger time goes backwards where the rules do not allow it.
     TimeReversed = 103,
     /// 104: a record appears twice.
     Duplicate = 104,
     /// 105: an entry's verdict or bytes differ from what the rules produce.
     VerdictDiffers = 105,
-    /// 106: an entry is backdated. Its time is well before the cosigning of a checkpoint that does not include it.
+    /// 106: an entry is backdated. It is dated well before the time at which a checkpoint without it was cosigned.
     Backdated = 106,
     /// 201: a checkpoint does not satisfy the trust policy.
     CheckpointInvalid = 201,
@@ -182,13 +182,13 @@ pub enum NotProven {
     Weightless,
     /// The audit cannot check the contents of withheld confidential bodies.
     Withheld,
-    /// The audit cannot prove that records whose content is hidden were refused correctly.
+    /// The audit cannot prove that records stored only as stubs were correctly rejected.
     Stubs,
     /// The audited copy has no checkpoint archive, so the audit cannot prove that earlier checkpoints were properly
     /// published.
     Archive,
-    /// Only an earlier audit run read the first entries, so this run cannot prove that they are unchanged in the
-    /// audited copy.
+    /// This audit resumed from an earlier run and did not reread the entries before that point, so it cannot prove that
+    /// they are unchanged in the audited copy.
     EarlierRun,
     /// The audit proves nothing about the entries after the last published checkpoint.
     Unpublished,

@@ -64,8 +64,8 @@ pub struct Auditor {
     pending: BTreeMap<u64, Vec<Finding>>,
     keep_at: Option<u64>,
     kept: Option<Box<State>>,
-    /// Set after reading an entry that differs from the published one. From then on, rule violations say nothing about
-    /// the real ledger.
+    /// Whether the audit has read an entry that differs from the published one. Any later rule violations may exist
+    /// only in the audited copy, not in the real ledger.
     has_diverged: bool,
 }
 
@@ -145,8 +145,9 @@ struct CheckedEntry {
 }
 
 impl CheckedEntry {
-    /// Returns the record if it is a cell proof whose stated verdict depends on verifying the proof. This only affects
-    /// speed: if the stated verdict is wrong, the proof is verified when the record is judged.
+    /// Returns the record if it is a cell proof that can be verified in advance, because the entry's verdict depends on
+    /// the proof. This is only an optimisation: if that verdict is wrong, the proof is verified when the record is
+    /// judged.
     fn proof_to_verify(&self) -> Option<&Authentic> {
         let authentic = self.authentic.as_ref()?.as_ref().ok()?;
         let stated = &self.entry.as_ref().ok()?.verdict;
@@ -184,15 +185,15 @@ impl Auditor {
         Self { state, progress, ..Self::new(trust) }
     }
 
-    /// Returns the latest time on which the ledger and a cosigner's clock have agreed. Save it with the state, and give
-    /// it to a resumed audit with [`with_confirmed_time`](Self::with_confirmed_time).
+    /// Returns the latest ledger time that a cosigner's clock has confirmed. Save it with the state, and pass it to a
+    /// resumed audit with [`with_confirmed_time`](Self::with_confirmed_time).
     #[must_use]
     pub const fn confirmed_time(&self) -> ConfirmedTime {
         self.confirmed_time
     }
 
-    /// Restores the confirmed time that an earlier audit run saved, so that a backdated entry at the start of this run
-    /// is detected.
+    /// Restores the latest ledger time that cosigners had confirmed in an earlier audit run, so that a backdated entry
+    /// at the start of this run is detected.
     #[must_use]
     pub const fn with_confirmed_time(mut self, time: ConfirmedTime) -> Self {
         self.confirmed_time = time;
@@ -210,7 +211,8 @@ impl Auditor {
         &self.progress
     }
 
-    /// Asks the auditor to keep a snapshot of the state at `size`, to show what the ledger said before some event.
+    /// Asks the auditor to keep a snapshot of the state after the first `size` entries, for example to show what the
+    /// ledger said before a given event.
     pub fn keep_state_at(&mut self, size: TreeSize) {
         self.keep_at = Some(size.get());
         self.keep();
@@ -239,14 +241,14 @@ impl Auditor {
         &self.progress.findings
     }
 
-    /// Returns the trust anchor of this audit.
+    /// Returns the election, keys and trust policies that this audit verifies against.
     #[must_use]
     pub const fn trust(&self) -> &Trust {
         &self.trust
     }
 
-    /// Replaces the trust anchor with one for the same election that includes the organisations' later decisions. It is
-    /// used for all checkpoints added from now on.
+    /// Replaces the auditor's `Trust` with one for the same election that includes the organisations' later decisions.
+    /// It is used for all checkpoints added from now on.
     pub fn renew_trust(&mut self, trust: Trust) {
         self.trust = trust;
     }
@@ -512,9 +514,9 @@ impl Auditor {
         }
     }
 
-    /// Reports a copy of the ledger that has only some of the confidential bodies. Bodies become public together at the
-    /// Voting seal, and may be erased after the Archive seal. Omitting some in between could hide a false admission,
-    /// and disables the check of the root hash of admitted voters.
+    /// Adds a finding if the audited copy has some confidential bodies but not all. Bodies become public together at
+    /// the Voting seal, and may be erased after the Archive seal. Between those seals, omitting a body could hide a
+    /// false admission of a voter, and prevents checking the root hash of admitted voters.
     fn check_bodies_complete(&mut self) {
         let BodyCount { present, missing, first_missing } = self.bodies;
         let are_due = self.state.seal(Stage::Voting).is_some() && self.state.seal(Stage::Archive).is_none();
@@ -525,8 +527,8 @@ impl Auditor {
         }
     }
 
-    /// If the entry just added moves the ledger's time backwards, checks the cosignature times around it for
-    /// backdating.
+    /// If the entry just added moves ledger time backwards, compares its time with the cosigning times of the
+    /// surrounding checkpoints to detect backdating.
     fn check_step_back(&mut self, bytes: &[u8]) {
         let size = self.state.size().get();
         let Some(step) = self.state.steps_back().last().copied().filter(|step| step.leaf + 1 == size) else { return };
@@ -652,7 +654,7 @@ impl Auditor {
     }
 }
 
-/// Returns whether a checkpoint file is truncated, which is not the signers' fault.
+/// Returns whether a checkpoint file is truncated, so that the damage is not blamed on its signers.
 ///
 /// A complete file has at least four lines of text, an empty line and one signature. A file that has only lost some
 /// signatures is indistinguishable from a checkpoint that never had them.

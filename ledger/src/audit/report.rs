@@ -12,19 +12,19 @@ use std::collections::BTreeMap;
 pub struct Progress {
     /// The tree size at which this run started, or 0 if it started from the first entry.
     pub resumed_from: u64,
-    /// The size of the largest published checkpoint that matched the entries.
+    /// The size of the largest published checkpoint whose roots matched those computed from the audited entries.
     pub confirmed: u64,
-    /// The number of published checkpoints that matched.
+    /// The number of published checkpoints whose roots matched those computed from the audited entries.
     pub checkpoints: u64,
     /// The number of archived checkpoints that were examined.
     pub archived: u64,
     /// The number of identifications whose stated verdict was taken on trust because their confidential body is
     /// withheld.
     pub withheld: u64,
-    /// The number of refused records of which only a stub is public.
+    /// The number of rejected records of which only a stub is public.
     pub stubs: u64,
-    /// The findings in order of discovery. The first finding of each check is always kept, and others up to
-    /// [`FINDINGS_MAX`].
+    /// The findings in order of discovery. At most [`FINDINGS_MAX`] are kept, except that the first finding of each
+    /// check is always kept.
     pub findings: Vec<Finding>,
     /// The number of findings for each check number.
     pub counts: BTreeMap<u16, u64>,
@@ -50,8 +50,8 @@ impl Progress {
         self.counts.values().sum()
     }
 
-    /// Returns this progress without the findings that concern only the files of the audited copy. They say nothing
-    /// about the ledger itself, and the next run may read a different copy.
+    /// Returns a copy without the findings that concern only the files of the audited copy of the ledger. Those
+    /// findings say nothing about the ledger itself, and the next run may read a different copy.
     #[must_use]
     pub fn of_ledger(&self) -> Self {
         let mut kept = self.clone();
@@ -97,11 +97,12 @@ pub struct Report {
     /// The number of identifications whose stated verdict was taken on trust because their confidential body is not
     /// yet, or no longer, public.
     pub verdicts_not_rederived: u64,
-    /// The number of refused records of which only a stub is public.
+    /// The number of rejected records of which only a stub is public.
     pub stubs: u64,
     /// Every check that was performed, in ascending order of number.
     pub checks: Vec<CheckCount>,
-    /// The findings in leaf order. The first finding of each check is always listed, and others up to [`FINDINGS_MAX`].
+    /// The findings in leaf order. At most [`FINDINGS_MAX`] are listed, except that the first finding of each check is
+    /// always listed.
     pub findings: Vec<Finding>,
     /// The total number of findings, including those not listed.
     pub findings_total: u64,

@@ -9,7 +9,7 @@ use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
 
-/// Rejections of an online identification that depend on its confidential body.
+/// The rejection codes for an online identification that cannot be checked without its confidential body.
 const ONLINE_REFUSALS: [Refusal; 8] = [
     Refusal::AttestationMissing,
     Refusal::AttestationInvalid,
@@ -21,7 +21,7 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
     Refusal::ModeMismatch,
 ];
 
-/// Flags of an offline identification that depend on its confidential body.
+/// The flags on an offline identification that cannot be checked without its confidential body.
 const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
 
 /// Explains why the rules cannot have produced this stub as the next entry. Returns `None` if they could have.
@@ -50,7 +50,8 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
     })
 }
 
-/// Explains why no confidential body could give this identification the entry's verdict. Returns `None` if one could.
+/// Explains why the entry's verdict on this identification is impossible, whatever the withheld confidential body
+/// contains. Returns `None` if the verdict is possible.
 pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Authentic) -> Option<String> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let time_ms = state.sequenced_ms(entry.time_ms);

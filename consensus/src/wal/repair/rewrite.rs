@@ -16,7 +16,7 @@ use super::scan::{EntrySlot, Fix, LogScan, sequences};
 use super::{LogPlace, LogRepair};
 use crate::types::LogPosition;
 
-/// Zero bytes added after the last frame, so that the segment can be appended to.
+/// The number of zero bytes added after the last frame of a rewritten segment, to leave room for appends.
 const PADDING_BYTES: usize = 256 << 10;
 
 /// Replaces each damaged segment with a copy that has all fixes applied, and quarantines the original.
@@ -88,7 +88,7 @@ pub(super) fn begin_behind(
     Ok(())
 }
 
-/// Writes the first segment of a new log, with a single frame that contains `head`.
+/// Writes the first segment of a new log, with a single frame that contains the record `head`.
 pub(in super::super) fn write_first(
     disk: &dyn Disk,
     path: &Path,

@@ -3,11 +3,12 @@
 use super::super::frame::{FRAME_HEADER_BYTES, frame_bytes};
 use super::super::record::{RECORD_HEADER_BYTES, WalRecord};
 
-/// The longest body of a non-entry record: a `Head` with a vote, a commit mark and a purge mark.
+/// The maximum body size, in bytes, of a record that is not a log entry. The largest is a `Head` record with a vote, a
+/// commit position and a purge position.
 const OTHERS_BYTES_MAX: usize = 68;
-/// Offset of the index in the body of an entry.
+/// The byte offset of the log index field in the body of an entry record.
 const INDEX_AT: usize = 16;
-/// Shortest body of an entry.
+/// The minimum body size of an entry record, in bytes.
 const ENTRY_BYTES_MIN: usize = 25;
 
 /// One record of a corrupt frame.
@@ -16,9 +17,9 @@ pub(super) enum SalvagedRecord {
     /// A record with a valid checksum, and its location in the body. `put_right` is set if a flipped bit in its header
     /// had to be corrected.
     Sound { record: WalRecord, at: usize, length: usize, put_right: bool },
-    /// A corrupt record that is certainly an entry, with the unverified index it contains.
+    /// A corrupt record that is certainly a log entry. `stated` is the log index that it contains, which may be wrong.
     Entry { stated: u64 },
-    /// A corrupt record that is a commit mark, a purge mark or an entry without a payload.
+    /// A corrupt record that holds a commit position, a purge position or an entry without a payload.
     Small,
 }
 
@@ -77,8 +78,8 @@ fn is_padding(rest: &[u8], at: usize) -> bool {
 
 type Header = [u8; RECORD_HEADER_BYTES];
 
-/// Decodes the record at the start of `bytes`. If that takes flipping one header bit, also returns the corrected
-/// header.
+/// Decodes the record at the start of `bytes`. If it only decodes after one header bit is flipped, also returns the
+/// corrected header.
 fn sound(seed: u32, bytes: &[u8]) -> Option<(WalRecord, usize, Option<Header>)> {
     if let Ok((record, length)) = WalRecord::decode(seed, bytes) {
         return Some((record, length, None));

@@ -14,7 +14,8 @@ use super::salvage::{SalvagedFrame, SalvagedRecord, salvage};
 use super::{LogDamage, LogPlace, LogRemedy, NewIdentity};
 use crate::types::LogPosition;
 
-/// The largest index gap that is tracked entry by entry. A wider gap makes all earlier entries suspect.
+/// The largest gap in log indexes for which each missing entry is tracked individually. After a wider gap, none of the
+/// earlier entries are trusted.
 const GAP_MAX: u64 = 1 << 24;
 
 /// Where an entry can be read from.
@@ -51,22 +52,22 @@ pub(super) struct Fix {
 pub(super) struct LogScan {
     pub(super) damages: Vec<LogDamage>,
     pub(super) fixes: Vec<Fix>,
-    /// The number of damaged ranges that have no fix.
+    /// The number of damaged byte ranges that cannot be reconstructed.
     unfixed: usize,
     pub(super) vote: Option<RaftVote>,
-    /// Whether a newer vote may have been lost.
+    /// Whether the damaged data may have contained a newer Raft vote than the last one that was read.
     vote_doubtful: bool,
     pub(super) committed: Option<LogPosition>,
     pub(super) purged: Option<LogPosition>,
     pub(super) slots: BTreeMap<u64, EntrySlot>,
     lost: BTreeSet<u64>,
-    /// Entries up to this index are suspect, because they may have been truncated and replaced.
+    /// Entries up to this index cannot be trusted, because the damaged data may have truncated and replaced them.
     doubtful: Option<u64>,
     /// Whether more entries may have been lost at the end of the log.
     end_doubtful: bool,
     /// The path and checksum seed of each segment, by sequence number.
     pub(super) segments: BTreeMap<u64, (PathBuf, u32)>,
-    /// Number of the next frame.
+    /// The sequence number that the next frame is expected to have.
     pub(super) frame: u64,
 }
 
@@ -160,8 +161,8 @@ impl LogScan {
         Ok(())
     }
 
-    /// Reconstructs a damaged segment header from the known fields. The salt, allowing for one flipped bit, must be
-    /// confirmed by the first frame's checksum.
+    /// Reconstructs a damaged segment header from the known cluster, node and sequence number. The header's checksum
+    /// salt must validate the first frame, either as stored or with one bit corrected.
     fn label(&self, place: &LogPlace, sequence: u64, bytes: &[u8], newest: bool) -> Option<SegmentHeader> {
         const SALT_AT: usize = 72;
         let word = |at: usize| bytes.get(at..).and_then(|rest| rest.first_chunk::<8>()).copied();
@@ -189,7 +190,7 @@ impl LogScan {
         Some(labels.find(|label| label.encode().get(88..92) == Some(sum)).unwrap_or(label))
     }
 
-    /// Records that frame `next` was found where a different frame was expected.
+    /// Records a gap in the sequence of frames: frame number `next` was found instead of the expected one.
     fn missing_frames(&mut self, path: &Path, offset: usize, next: u64) {
         let what = format!("frame {next} stands where {} should", self.frame);
         self.unknown(path.to_owned(), offset, &what);
@@ -353,8 +354,8 @@ impl LogScan {
         self.doubtful = self.doubtful.filter(|doubtful| *doubtful >= first);
     }
 
-    /// Checks that nothing is missing at the start: either the oldest segment is segment 1, or the earlier entries were
-    /// purged.
+    /// Checks that no segments are missing from the start of the log: either the oldest one is segment 1, or the
+    /// earlier entries were purged.
     fn check_start(&mut self, path: PathBuf, oldest: u64) {
         let first = self.slots.first_key_value().map(|(index, _)| *index);
         let hole = match (self.purged, first) {
@@ -370,7 +371,7 @@ impl LogScan {
         }
     }
 
-    /// Returns the index of the last entry that is lost or suspect.
+    /// Returns the index of the last entry that is lost or cannot be trusted.
     fn bad_upto(&self) -> Option<u64> {
         self.lost.last().copied().max(self.doubtful)
     }

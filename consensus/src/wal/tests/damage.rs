@@ -74,7 +74,8 @@ async fn a_missing_segment_halts_the_log() {
     }
 }
 
-/// File system checkers delete files they cannot read, and so do hurried operators. The rest looks like a complete log.
+/// Checks that the loss of the newest segment is detected, although the remaining segments look like a complete log.
+/// File system checkers may delete an unreadable file, and so may an operator in a hurry.
 #[tokio::test]
 async fn a_missing_newest_segment_halts_the_log_and_demands_a_new_identity() {
     let disk = MemDisk::default();

@@ -84,8 +84,8 @@ struct SmallFile {
 }
 
 impl SmallFile {
-    /// Charges growth to the name the file was opened under. That is correct because the log never grows a renamed
-    /// file.
+    /// Counts the file's growth to `length` against the disk's capacity. Usage is tracked under the name that the file
+    /// was opened with, which is safe because the log never grows a renamed file.
     fn charge(&self, length: u64) -> io::Result<()> {
         let before = self.file.len()?;
         let mut used = self.disk.used();

@@ -8,7 +8,7 @@ use super::*;
 /// A segment size small enough that the test switches segments several times and purges whole segments.
 const SEGMENT_BYTES: u64 = 2_048;
 
-/// The log's expected contents after a step.
+/// The log's expected contents after one step of the test scenario.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct LogContents {
     entries: Vec<WalEntry>,
@@ -16,8 +16,8 @@ struct LogContents {
     purged: Option<LogPosition>,
 }
 
-/// A step of the scenario, with the number of disk operations so far when it was requested and when it was
-/// acknowledged.
+/// One step of the test scenario: the log's expected contents, and the disk's operation count at the times the step was
+/// requested and acknowledged.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,
@@ -56,7 +56,8 @@ impl Story {
         self.acknowledge(asked, held);
     }
 
-    /// Truncates the log. This has no acknowledgement of its own, and is written in the next step's frame.
+    /// Truncates the log. A truncation is not acknowledged separately, and is written together with the next log
+    /// operation.
     fn truncate(&mut self, after: u64) {
         let asked = self.disk.recorded();
         let mut held = self.held();
@@ -117,8 +118,8 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap().block_on(work)
 }
 
-/// Opens the log after a crash. Checks that it is at the last acknowledged step or a later requested one, and that it
-/// still works.
+/// Opens the log after a crash. Checks that it still works, and that its contents match the last acknowledged step of
+/// the scenario or a later step that had been requested.
 fn recover(crash: &Crash<'_>, disk: &SimDisk, told: &[ExpectedState]) {
     let answered = told.iter().rposition(|step| step.answered <= crash.operations).unwrap();
     let asked = told.iter().rposition(|step| step.asked <= crash.operations).unwrap();

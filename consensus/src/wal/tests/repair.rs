@@ -31,7 +31,7 @@ fn frames(bytes: &[u8]) -> Vec<(usize, usize)> {
     found
 }
 
-/// Builds a log with a vote, entries 0 to 19 (one per frame), a commit mark, another vote, and entries 20 to 25.
+/// Builds a log with a vote, entries 0 to 19 (one per frame), a commit position, another vote, and entries 20 to 25.
 async fn healthy(segment_bytes: u64) -> MemDisk {
     let disk = MemDisk::default();
     let wal = open_with(&disk, settings(segment_bytes)).await.unwrap();

@@ -44,7 +44,7 @@ pub(super) enum Action {
     Sync {
         file: Ino,
     },
-    /// A sync that reported an error. `seed` decides which pending sectors reached the disk. None are pending
+    /// A file sync that fails. `seed` decides which unsynced sectors still reach the disk. No sectors are pending
     /// afterwards.
     FailSync {
         file: Ino,
@@ -63,11 +63,11 @@ pub(super) enum Action {
 /// Where a write ends up on the disk, regardless of what the page cache shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// The write lands at the correct location.
+    /// The write reaches the disk at the intended location.
     Good,
     /// The file's sectors `from..to` never reach the disk.
     Lost { from: u64, to: u64 },
-    /// The whole write lands at another location.
+    /// The whole write reaches the disk, but in this file and at this offset instead of the intended ones.
     Misdirected { file: Ino, offset: u64 },
 }
 

@@ -19,8 +19,8 @@ pub struct Plan {
     /// If at most this many changes (to sectors, file lengths or names) are unsynced, every combination of them is
     /// tried.
     pub combined_max: u32,
-    /// The number of random outcomes to try if more than `combined_max` changes are unsynced. Half of them preserve the
-    /// order of the changes.
+    /// The number of random crash outcomes to try when there are too many unsynced changes (more than `combined_max`)
+    /// to try every combination. In half of the outcomes, changes reach the disk in order.
     pub outcomes: u64,
 }
 
@@ -55,7 +55,8 @@ impl fmt::Display for Crash<'_> {
 }
 
 impl Journal {
-    /// Calls `check` for every crash in the plan, and returns the number of calls.
+    /// Calls `check` with the disk as it would be after each crash that `plan` selects, and returns the number of
+    /// calls.
     ///
     /// `promises` lists the journal positions ([`SimDisk::recorded`]) at which the code under test made a guarantee. A
     /// crash is skipped if it leaves the same disk as an earlier crash since the last such position.

@@ -12,17 +12,17 @@ use crate::entropy::SplitMix;
 /// The faults to inject. Probabilities are in parts per million of the relevant operations, and zero means never.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Faults {
-    /// Writes that report success although some or all sectors never reach the disk. Reads still return the data from
-    /// the page cache until power is lost or [`SimDisk::evict`](super::SimDisk::evict) is called.
+    /// The probability that a write reports success although some or all sectors never reach the disk. Reads still
+    /// return the data from the page cache until power is lost or [`SimDisk::evict`](super::SimDisk::evict) is called.
     pub lost_writes: u32,
-    /// Writes that report success but land at another offset or in another file.
+    /// The probability that a write reports success but lands at the wrong offset or in the wrong file.
     pub misdirected_writes: u32,
-    /// Writes that report an error. Some of the bytes may have been written.
+    /// The probability that a write returns an error. Some of its bytes may still have been written.
     pub failed_writes: u32,
-    /// Syncs that report an error. Some pending data reaches the disk and the rest never will. As on Linux, a later
-    /// sync reports success without it.
+    /// The probability that a sync returns an error. Some pending data then reaches the disk and the rest never will.
+    /// As on Linux, a later sync reports success without writing the lost data.
     pub failed_syncs: u32,
-    /// Reads that hit a sector which cannot be read until it is written again.
+    /// The probability that a read hits a bad sector, which stays unreadable until it is written again.
     pub failed_reads: u32,
     /// The probability that one durable bit of a file flips after the file is synced (bit rot).
     pub rot: u32,
@@ -37,9 +37,9 @@ pub struct Faults {
 pub struct Delays {
     /// The mean latency of a read, a write or a change to a directory entry, in microseconds.
     pub operation_us: u64,
-    /// Microseconds per sync of a file or folder.
+    /// The mean latency of syncing a file or folder, in microseconds.
     pub sync_us: u64,
-    /// Additional microseconds per mebibyte written.
+    /// The additional latency per mebibyte written, in microseconds.
     pub mebibyte_us: u64,
     /// The probability that an operation stalls, in parts per million.
     pub stalls: u32,
@@ -50,21 +50,21 @@ pub struct Delays {
 /// Counts of the faults injected so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct InjectedFaults {
-    /// Writes that were partly or wholly lost.
+    /// The number of writes that were partly or wholly lost.
     pub lost_writes: u64,
     /// The number of writes that landed at the wrong offset or in the wrong file.
     pub misdirected_writes: u64,
-    /// Writes that returned an error.
+    /// The number of writes that returned an error.
     pub failed_writes: u64,
-    /// Syncs that returned an error.
+    /// The number of syncs that returned an error.
     pub failed_syncs: u64,
-    /// Reads that returned an error.
+    /// The number of reads that returned an error.
     pub failed_reads: u64,
     /// The number of durable bits that were flipped.
     pub rot: u64,
-    /// Operations that failed because the disk was full.
+    /// The number of operations that failed because the disk was full.
     pub full: u64,
-    /// Operations that stalled.
+    /// The number of operations that stalled.
     pub stalls: u64,
     /// Files whose durable data is silently corrupt or unreadable. If there are any, the disk is damaged.
     pub damaged: BTreeSet<PathBuf>,
@@ -102,7 +102,7 @@ impl Injector {
     }
 
     /// Decides whether a fault with this probability occurs at `path`. A zero probability draws no random number, so a
-    /// disabled fault does not affect the sequence of the others.
+    /// disabled fault does not change when other faults occur.
     pub(super) fn strikes(&mut self, probability: impl Fn(&Faults) -> u32, path: &Path) -> bool {
         let probability = probability(&self.plan);
         let below = &self.plan.only_below;
@@ -128,7 +128,7 @@ impl Injector {
         }
     }
 
-    /// Decides where a write ends up.
+    /// Decides whether a write reaches the disk correctly, is lost or is misdirected.
     pub(super) fn fate(&mut self, volume: &Volume, path: &Path, file: Ino, offset: u64, count: u64) -> Fate {
         if self.strikes(|plan| plan.lost_writes, path) {
             self.injected.lost_writes += 1;

@@ -112,8 +112,8 @@ impl<'a> Replay<'a> {
         true
     }
 
-    /// Returns the number of unsynced changes to sectors, file lengths and names. That many bits of [`Loss::Chosen`]
-    /// are meaningful.
+    /// Returns the number of unsynced changes to sectors, file lengths and directory entries. Each corresponds to one
+    /// bit in the mask of [`Loss::Chosen`].
     #[must_use]
     pub fn unsynced(&self) -> u32 {
         let mut resolver = CrashResolver::new(Loss::Everything, &[]);

@@ -60,7 +60,8 @@ impl CrashResolver {
         self.decided
     }
 
-    /// Decides how many of these changes reached the disk. `stamps` are their sequence numbers, in ascending order.
+    /// Decides how many of the given unsynced changes reached the disk. `stamps` are their sequence numbers, in
+    /// ascending order.
     fn count_persisted(&mut self, stamps: &[u64]) -> usize {
         self.decided += 1;
         match self.loss {

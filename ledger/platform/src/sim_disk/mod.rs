@@ -85,7 +85,7 @@ impl SimDisk {
     }
 
     /// Simulates a crash of the process or machine. Handles and locks become invalid, and `loss` decides which unsynced
-    /// data survives. This also ends [`cut_after`](Self::cut_after).
+    /// data survives. This also clears any limit set by [`cut_after`](Self::cut_after).
     pub fn crash(&self, loss: Loss) {
         self.state().crash(loss);
     }
@@ -105,9 +105,9 @@ impl SimDisk {
         self.state().broken = false;
     }
 
-    /// Allows `changes` more changes (writes, lengths, names, syncs), then fails all further ones until
-    /// [`crash`](Self::crash). This simulates a machine that stops mid-operation: the write that it stops at is partly
-    /// done.
+    /// Allows `changes` more changes (writes, resizes, directory updates and syncs), then fails all further ones until
+    /// [`crash`](Self::crash) is called. This simulates a machine that stops mid-operation, so the interrupted write is
+    /// only partly done.
     pub fn cut_after(&self, changes: u64) {
         self.state().changes_left = Some(changes);
     }
@@ -189,13 +189,13 @@ impl SimDisk {
         self.state().files_below(folder)
     }
 
-    /// Starts recording a new journal from the disk's current state.
+    /// Starts recording disk operations in a new journal, beginning from the disk's current state.
     pub fn record(&self) {
         let mut state = self.state();
         state.journal = Some(Journal { base: state.volume.clone(), operations: Vec::new() });
     }
 
-    /// Returns the journal's length, which is the current position in the sequence of operations.
+    /// Returns the number of disk operations recorded in the journal so far.
     #[must_use]
     pub fn recorded(&self) -> usize {
         self.state().journal.as_ref().map_or(0, |journal| journal.operations.len())

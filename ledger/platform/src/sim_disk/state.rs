@@ -17,7 +17,7 @@ pub(super) struct DiskState {
     pub(super) volume: Volume,
     /// Whether folders are created automatically on first use.
     pub(super) implicit_folders: bool,
-    /// Incremented by each crash. Handles from an earlier epoch are invalid.
+    /// A counter that each crash increments. File handles opened before the latest crash are invalid.
     pub(super) epoch: u64,
     /// The number of open handles for each file.
     pub(super) handles: BTreeMap<Ino, u32>,
@@ -49,7 +49,7 @@ impl DiskState {
         }
     }
 
-    /// Counts one change to the disk, or fails if the disk is broken or the simulated machine has stopped.
+    /// Counts one change to the disk. Fails instead if the disk is broken or the simulated machine has stopped.
     pub(super) fn permit(&mut self, cost: Cost) -> io::Result<()> {
         self.injector.spend(cost);
         if self.broken {

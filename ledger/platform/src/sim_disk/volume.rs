@@ -10,7 +10,7 @@ use super::change::{Action, Fate, FileChange, Ino, NameChange, PendingChange, Pe
 use super::content::{Extents, FileContent, PAGE_BYTES, SECTOR_BYTES};
 use super::loss::{CrashResolver, Loss};
 
-/// The root folder.
+/// The inode number of the root folder.
 pub(super) const ROOT: Ino = 0;
 
 #[derive(Debug, Clone)]
@@ -290,7 +290,7 @@ impl Volume {
         self.count_links();
     }
 
-    /// Frees files and folders that no name, pending name or open handle refers to.
+    /// Frees files and folders that no directory entry (synced or not) or open handle refers to.
     pub(super) fn collect(&mut self, open: &BTreeMap<Ino, u32>) {
         if !self.has_orphans {
             return;

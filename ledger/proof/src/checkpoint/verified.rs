@@ -74,7 +74,7 @@ pub struct Cosignature {
 pub struct CosignatureCheck {
     /// The verified cosignatures, one per key, in the order in which the policy lists the witnesses.
     pub cosignatures: Vec<Cosignature>,
-    /// The log's own keys, as opposed to cosigner keys, that signed the checkpoint.
+    /// The log keys that signed the checkpoint. Cosigner keys are not included.
     pub logs: Vec<VerifierKey>,
     /// Whether the quorum is reached, and by which organisations.
     pub evaluation: Evaluation,
@@ -147,8 +147,8 @@ impl UnverifiedCheckpoint {
         self.drop_bad_signatures_of(policy, |_| true);
     }
 
-    /// Like [`drop_bad_signatures`](Self::drop_bad_signatures), but removes a signature only if the predicate `these`
-    /// is true for every policy key that the signature names.
+    /// Like [`drop_bad_signatures`](Self::drop_bad_signatures), but removes an invalid signature only if the predicate
+    /// returns `true` for every policy key that the signature claims to be from.
     pub(crate) fn drop_bad_signatures_of(&mut self, policy: &Policy, these: impl Fn(&VerifierKey) -> bool) {
         let text = self.note.text().to_owned();
         self.note.retain(|line| {

@@ -80,7 +80,7 @@ impl Nodes {
 }
 
 impl Nodes {
-    /// Gives the listed nodes their roles and removes all the others.
+    /// Assigns the voter and learner roles to the listed nodes, and removes all other nodes from the cluster.
     fn keep_only(&mut self, voters: &[u32], learners: &[u32], leaf: u64) {
         for (id, node) in self.nodes.iter_mut().filter(|(_, node)| node.removed.is_none()) {
             let role = match (voters.contains(id), learners.contains(id)) {

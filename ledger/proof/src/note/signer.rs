@@ -22,7 +22,7 @@ pub enum SignatureError {
     /// The length is wrong: a log signature has 64 bytes and a cosignature has 72.
     #[error("the signature has {actual} bytes, not {expected}")]
     WrongLength {
-        /// The length required for this kind of key.
+        /// The signature length that this kind of key requires, in bytes.
         expected: usize,
         /// The actual length of the signature, in bytes.
         actual: usize,

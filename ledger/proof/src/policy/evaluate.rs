@@ -64,7 +64,7 @@ impl Policy {
     }
 
     /// Evaluates all the policy's groups in definition order, so that members are evaluated before the groups that
-    /// contain them. If `given` returns a value for a member, that value is used. Any other witness counts as not
+    /// contain them. `given` can supply the result for any member. A witness for which it returns `None` counts as not
     /// having cosigned.
     fn evaluate_groups(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
         let mut groups = Groups(Vec::with_capacity(self.groups.len()));

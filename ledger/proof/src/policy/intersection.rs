@@ -73,7 +73,7 @@ pub enum IntersectionError {
         /// The two quorums that share too few organisations: `set_a` satisfies the new policy, and `set_b` the old one.
         example: CounterExample,
     },
-    /// The policy has too many organisations to check.
+    /// The policy has too many organisations for the quorum intersection check.
     #[error("the policy has {0} organisations; at most 16 can be checked")]
     TooManyOrganisations(usize),
     /// No set of organisations satisfies the policy. Parsed thresholds are always satisfiable; this variant ensures
@@ -166,7 +166,8 @@ impl Policy {
         Err(IntersectionError::SplitsFromOld { liars, example: CounterExample { set_a, set_b, shared } })
     }
 
-    /// Converts a bit set of this policy's organisations to the bit positions of `other`, dropping any that it lacks.
+    /// Re-indexes a bit set of this policy's organisations for the policy `other`, dropping organisations that `other`
+    /// does not list.
     fn translate_set(&self, set: u32, other: &Self) -> u32 {
         let place = |name: &Name| other.organisations.iter().position(|one| one.name == *name);
         let members = self.organisations.iter().enumerate().filter(|(at, _)| set >> at & 1 == 1);

@@ -36,7 +36,8 @@ impl fmt::Display for Name {
     }
 }
 
-/// A `log` line of a policy: a key that may sign checkpoints on behalf of the log. The key has the log's name.
+/// A `log` line of a policy, which lists a key that may sign checkpoints on behalf of the log. The key's name is the
+/// log's origin.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Log {
     /// The key that signs on behalf of the log. Its role is [`crate::note::KeyRole::Log`].
@@ -134,9 +135,9 @@ pub enum Quorum {
     Of(Member),
 }
 
-/// An organisation in a policy. It is either a group, nested in the quorum's group, that contains only witnesses, or a
-/// single witness that is listed beside such groups or directly in the quorum's group. The quorum's own group is never
-/// an organisation.
+/// An organisation in a trust policy: usually a group of witnesses (its cosigner keys) nested in the quorum's group. A
+/// single witness is an organisation too, if it is listed directly in the quorum's group or alongside other groups. The
+/// quorum's own group is never an organisation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Organisation {
     /// The name of the group or witness that represents the organisation.
@@ -159,7 +160,7 @@ pub struct Policy {
     pub(super) quorum: Quorum,
     pub(super) organisations: Vec<Organisation>,
     pub(super) unread_logs: Vec<UnsupportedKey>,
-    /// Witnesses with unsupported keys, indexed by the position of their empty placeholder group.
+    /// Witnesses whose key type is unsupported. Each is represented by an empty group, whose index is the map's key.
     pub(super) unread_witnesses: BTreeMap<usize, UnsupportedKey>,
 }
 
@@ -191,7 +192,8 @@ impl Policy {
         text.parse()
     }
 
-    /// Returns the keys that may sign on behalf of the log. If there are none, the log is identified by other means.
+    /// Returns the keys that may sign on behalf of the log. The list is empty if the policy does not identify the log
+    /// by a key.
     #[must_use]
     pub fn logs(&self) -> &[Log] {
         &self.logs
@@ -287,7 +289,8 @@ impl Policy {
         }
     }
 
-    /// Returns the members that can cosign, or `None` if the group contains anything other than witnesses.
+    /// Returns the indices of the group's witnesses, skipping those with unsupported keys, or `None` if the group
+    /// contains another group.
     fn only_witnesses(&self, group: &Group) -> Option<Vec<usize>> {
         let is_unread =
             |member: &&Member| matches!(member, Member::Group(place) if self.unread_witnesses.contains_key(place));

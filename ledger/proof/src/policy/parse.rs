@@ -127,7 +127,8 @@ impl Policy {
         }
     }
 
-    /// Parses the policy in a record, rejecting unsupported key types. Verdicts depend on this behaviour.
+    /// Parses a trust policy taken from a ledger record. Unsupported key types are errors here, and verdicts depend on
+    /// that behaviour.
     ///
     /// # Errors
     /// Returns the same errors as [`Policy::from_bytes`].

@@ -15,9 +15,9 @@ crate::numbered! {
         Election = 1,
         /// A part of the election definition: constituencies, stations, forms or the seat allocation rule.
         DefinitionPart = 2,
-        /// Registration of keys.
+        /// Registers one or more public keys.
         Key = 3,
-        /// Revocation of keys.
+        /// Revokes one or more registered keys.
         KeyRevocation = 4,
         /// A part of one station's roll.
         RollChunk = 5,
@@ -73,8 +73,8 @@ crate::numbered! {
 }
 
 impl Kind {
-    /// Returns the body version of the Rust type that has the same name as this kind. For any other body type, use
-    /// [`Body::VERSION`].
+    /// Returns the format version of this kind's default body type, the Rust type that is named after the kind. For any
+    /// other body type, use [`Body::VERSION`].
     #[must_use]
     pub const fn version(self) -> u16 {
         1

@@ -21,7 +21,7 @@ pub enum BundleError {
     EntryTooLong {
         /// The entry's zero-based index in the bundle.
         place: usize,
-        /// The entry's length.
+        /// The entry's length, in bytes.
         length: usize,
     },
     /// The bundle ends in the middle of an entry.
@@ -52,7 +52,8 @@ pub fn encode_bundle<E: AsRef<[u8]>>(entries: &[E]) -> Result<Vec<u8>, BundleErr
     Ok(bundle)
 }
 
-/// Splits a bundle into borrowed entries. The caller must check their number against the width in the bundle's path.
+/// Splits an entry bundle into borrowed entries. The caller must check that the number of entries matches the count in
+/// the bundle's file path.
 ///
 /// # Errors
 /// [`BundleError::TooManyEntries`] if there are more than 256, or [`BundleError::Truncated`] if the last is cut off.

@@ -58,7 +58,8 @@ pub enum FrontierError {
     Position(#[from] PositionError),
 }
 
-/// The compact range `[0, size)` of one tree: the roots of its complete subtrees, largest and leftmost first.
+/// The right edge of a Merkle tree, also called a compact range: the roots of the complete subtrees that cover the
+/// leaves `[0, size)`, largest and leftmost first.
 ///
 /// Invariant: `edge.len() == size.count_ones()`; the i-th hash covers the i-th highest 1-bit of the size.
 pub struct Frontier<H> {

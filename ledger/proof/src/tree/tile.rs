@@ -61,9 +61,9 @@ pub enum TileKind {
 /// The number of a tile's 256 slots that are filled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TileWidth {
-    /// 1 to 255 slots: the tile is at the right edge of a tree. It is never hashed into the level above.
+    /// The tile has 1 to 255 hashes and lies at the right edge of the tree. The tile level above has no hash for it.
     Partial(NonZeroU8),
-    /// All 256 slots. A full tile never changes.
+    /// The tile has all 256 hashes, and never changes.
     Full,
 }
 

@@ -141,8 +141,8 @@ fn hashes_at(level: u8, size: TreeSize) -> u64 {
     size.get().checked_shr(u32::from(level) * u32::from(TILE_HEIGHT)).unwrap_or(0)
 }
 
-/// The hash tiles that become full when the tree grows from `old` to `new`, lowest level first. The entry bundles that
-/// become full are those of the level-0 tiles.
+/// Returns the hash tiles that become full when the tree grows from size `old` to size `new`, lowest level first. Each
+/// level-0 tile in the result corresponds to an entry bundle that also becomes full.
 pub fn full_tiles_between(old: TreeSize, new: TreeSize) -> impl Iterator<Item = TilePath> {
     (0..8_u8).flat_map(move |level| {
         (hashes_at(level + 1, old)..hashes_at(level + 1, new))

@@ -107,7 +107,8 @@ impl DiskUnderTest {
     }
 }
 
-/// Returns whether the two disks must agree on this call. They may differ on things that Tamga never does.
+/// Returns whether the simulated disk and the real file system must give the same result for this call. They may differ
+/// on operations that Tamga never performs.
 fn in_contract(call: &Call, answers: (&CallResult, &CallResult)) -> bool {
     let both_refuse = answers.0.is_err() && answers.1.is_err();
     match call {
