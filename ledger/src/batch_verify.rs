@@ -61,8 +61,8 @@ impl RandomnessSource {
         }
     }
 
-    /// Returns the number of random subset sums in the prime-order test. A point of any other order passes each sum
-    /// with a probability of at most one half.
+    /// Returns how many random subset sums the prime-order test checks. A point whose order is not prime passes each
+    /// check with a probability of at most one half.
     const fn choices(&self) -> usize {
         match self {
             Self::Public => 128,
@@ -112,8 +112,8 @@ impl BatchVerifier {
         }
     }
 
-    /// Adds a signature. Returns `false` if it is already known to be invalid. After `true`, the signature is only
-    /// known to be valid once [`verify`](Self::verify) succeeds.
+    /// Adds a signature to the batch. Returns `false` if the signature is clearly invalid. `true` does not mean that it
+    /// is valid: only a successful [`verify`](Self::verify) shows that.
     pub(crate) fn add(&mut self, key: &VerificationKey, domain: Domain, bytes: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
         let has_prime_order = key.has_prime_order();
@@ -134,7 +134,8 @@ impl BatchVerifier {
         true
     }
 
-    /// Returns `true` only if every added signature would pass individually. `false` says nothing about any of them.
+    /// Verifies all added signatures at once. Returns `true` only if each would also pass on its own. `false` does not
+    /// prove that any particular signature is invalid.
     pub(crate) fn verify(&self) -> bool {
         if self.claims.len() < self.randomness.group_min() {
             return false;

@@ -65,13 +65,13 @@ pub struct Inquiry {
     /// The id of the node that the inquiry is addressed to. Other nodes refuse it.
     #[n(2)]
     pub node: u32,
-    /// The sender's key.
+    /// The id of the sender's signing key.
     #[n(3)]
     pub key: KeyId,
     /// The time of the inquiry by the sender's clock, in milliseconds (UTC).
     #[n(4)]
     pub at_ms: u64,
-    /// Makes each inquiry, and therefore each answer, unique.
+    /// A nonce that makes each inquiry, and therefore each answer, unique.
     #[n(5)]
     pub nonce: Nonce,
     /// The station on whose roll the voter is listed.
@@ -80,7 +80,8 @@ pub struct Inquiry {
     /// The voter's tag.
     #[n(7)]
     pub tag: Tag,
-    /// Proof of the voter's presence: one element if a device asks, empty if the registry asks.
+    /// The proof that the voter is present. It has one element if the sender is a device, and is empty if the sender is
+    /// the registry.
     #[n(8)]
     pub standing: Vec<VoterPresence>,
 }
@@ -205,7 +206,7 @@ impl Inquiry {
 pub struct Answer {
     /// The id of the election.
     pub election: ElectionId,
-    /// The node that answers.
+    /// The id of the node that gave the answer.
     pub node: u32,
     /// BLAKE3 digest of the inquiry as it was sent.
     pub inquiry: Digest,

@@ -24,7 +24,7 @@ pub use crate::rules::policies::{EpochObjection, check_epoch};
 pub use crate::rules::protocols::{Disclosure, broken_relations};
 pub use tamga_proof::genesis::{GenesisError, NodeRegistration, RULES_VERSION, check_genesis};
 
-/// A pending checkpoint: a point in the log at which all nodes create the same checkpoint.
+/// A pending checkpoint that has no signatures yet. All nodes create it at the same position in the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CandidateHead {
     /// The tree size and roots of the pending checkpoint.
@@ -43,7 +43,7 @@ pub enum IntegrationOutcome {
         /// The index of the existing leaf.
         leaf: LeafIndex,
     },
-    /// The log is full (2³² − 1 leaves); nothing was added.
+    /// The ledger is full (2³² − 1 leaves), so nothing was added.
     Full,
 }
 
@@ -65,8 +65,8 @@ pub struct NewLeaf {
 }
 
 impl State {
-    /// Returns a pending checkpoint if a multiple of the checkpoint interval lies between the last leaf's time and
-    /// `time_ms`. Call this with the batch's time before the first record of each batch.
+    /// Returns a pending checkpoint if a new checkpoint interval has begun between the last leaf's time and `time_ms`.
+    /// Call this with each batch's time before judging the batch's first record.
     pub fn advance_time(&mut self, time_ms: u64) -> Option<CandidateHead> {
         if self.crosses_interval(time_ms) { self.checkpoint_candidate() } else { None }
     }
@@ -76,8 +76,8 @@ impl State {
         self.sequenced_ms(time_ms) / interval_ms > self.time_ms / interval_ms
     }
 
-    /// Remembers the tree head before a leaf whose time crosses a checkpoint interval. A stage seal may refer to these
-    /// heads.
+    /// Saves the current tree size and roots if the next leaf, dated `time_ms`, starts a new checkpoint interval. A
+    /// stage seal may later refer to them.
     ///
     /// This depends only on leaf times. A replay from entries must judge seals identically, and it cannot see
     /// checkpoints made while idle or batches that produced no leaf.
@@ -123,7 +123,7 @@ impl State {
     ///
     /// # Errors
     /// Returns a [`Rejection`] if these bytes could never become a leaf. Records with a confidential body are also
-    /// rejected, because they are drafted where they are signed.
+    /// rejected, because they are always drafted by their signer.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
         Ok(self.review(time_ms, &parse_unsigned(record, &self.election_id(), self)?))
     }
@@ -242,8 +242,8 @@ impl State {
         }
     }
 
-    /// Returns whether the refusal stated in an entry depends on which voters were admitted, which an auditor without
-    /// the confidential bodies cannot know. Computing "accepted" in that case would accuse an honest ledger.
+    /// Returns whether the rejection stated in an entry depends on which voters were admitted. An auditor without the
+    /// confidential bodies cannot know that, and would wrongly accuse an honest ledger by computing "accepted".
     fn is_about_unseen(&self, content: &Content, stated: &Verdict, decision: &Decision) -> bool {
         let possible = match (content, stated) {
             (Content::Seal(seal), Verdict::Refused(Refusal::SealRootMismatch)) => {

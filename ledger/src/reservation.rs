@@ -34,8 +34,8 @@ struct Message {
     numbers: u32,
 }
 
-/// Signs a request to reserve `numbers` sequence numbers, the first of which is for `record`. `now_ms` is the caller's
-/// clock.
+/// Signs a request to reserve `numbers` sequence numbers, the first of which is for `record`. `now_ms` is the current
+/// time by the caller's clock.
 ///
 /// # Errors
 /// Returns [`SignerError`] if the signing device fails. An in-memory key never fails.

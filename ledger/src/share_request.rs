@@ -75,12 +75,13 @@ pub enum ShareRequestError {
     /// The timestamp is too far from the node's clock.
     #[error("the time of the request differs from the node's clock by more than a minute; check this computer's clock")]
     Stale,
-    /// The key is not a current holder's, or the signature is invalid.
+    /// The signing key does not belong to a current holder, or the signature is invalid.
     #[error("the request for shares is not signed with the key of a current holder")]
     NotAHolder,
 }
 
-/// A request that a current holder has signed for this node. Only [`verify`](Self::verify) creates one.
+/// A request for encrypted shares that is addressed to this node and signed by a current holder. Only
+/// [`verify`](Self::verify) creates one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct VerifiedShareRequest {
     /// The holder's number, from 1.

@@ -22,7 +22,7 @@ impl SignedSample {
     }
 
     /// Crafts a signature using the secret scalar. `of_key` and `of_nonce` add torsion components to the key and the
-    /// nonce, and S is wrong by `off`.
+    /// nonce, and `off` is added to the signature's scalar S to make it wrong.
     fn made_up(seed: u8, of_key: EdwardsPoint, of_nonce: EdwardsPoint, off: Scalar) -> Self {
         let scalar = |use_for: u8| Scalar::from_bytes_mod_order([seed ^ use_for; 32]);
         let secret = scalar(1);
@@ -195,7 +195,8 @@ fn a_point_of_another_order_escapes_each_choice_half_of_the_time() {
     }
 }
 
-/// R = identity satisfies the verification equation with S = k·a, but must be rejected.
+/// A signature whose nonce point R is the identity satisfies the verification equation with S = k·a, but must be
+/// rejected.
 #[test]
 fn a_nonce_of_zero_is_refused() {
     let honest = honest();

@@ -76,7 +76,7 @@ impl Blinding {
         self.0.to_bytes()
     }
 
-    /// Adds two blinding factors, giving the one for the sum of their commitments.
+    /// Adds two blinding factors. The result is the blinding factor of the sum of their commitments.
     #[must_use]
     pub fn add(&self, other: &Self) -> Self {
         Self(self.0 + other.0)

@@ -19,7 +19,7 @@ pub enum CommitmentError {
     NotCanonical,
 }
 
-/// The reason why counts and a blinding factor do not open a commitment.
+/// The reason why the revealed counts and blinding factor fail to open a commitment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("opening")]
 pub enum OpeningError {

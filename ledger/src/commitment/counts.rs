@@ -20,12 +20,12 @@ pub enum CountsError {
         /// The count that exceeds the limit.
         count: u64,
     },
-    /// The two vectors have different lengths, so they belong to different constituencies.
+    /// The two lists of counts have different lengths, so they belong to different constituencies.
     #[error("counts of {left} and of {right} positions cannot be added")]
     DifferentPositions {
-        /// The length of the left operand.
+        /// The number of ballot positions in the left operand of the addition.
         left: usize,
-        /// The length of the right operand.
+        /// The number of ballot positions in the right operand of the addition.
         right: usize,
     },
 }
@@ -36,7 +36,7 @@ pub enum CountsError {
 pub struct Counts(Vec<u64>);
 
 impl Counts {
-    /// Creates counts, checking the limits.
+    /// Creates a list of vote counts, after checking the number of ballot positions and the size of each count.
     ///
     /// # Errors
     /// [`CountsError::TooManyPositions`] or [`CountsError::TooLarge`] if a limit is exceeded.

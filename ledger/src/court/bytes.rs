@@ -239,7 +239,7 @@ impl CourtBundle {
         })
     }
 
-    /// Returns whether the bytes start like a court bundle of any version.
+    /// Returns whether the bytes look like the start of a court bundle, of any format version.
     #[must_use]
     pub fn is_one(bytes: &[u8]) -> bool {
         // Match the CBOR heads of a 9-element array and a 14-byte string, then the start of the format name.

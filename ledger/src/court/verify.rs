@@ -46,7 +46,7 @@ pub struct VerifiedItem {
     pub body: bool,
     /// The result of checking the registry's attestation in the confidential body, if there is one.
     pub attestation: Option<AttestationCheck>,
-    /// The size of the first checkpoint in the bundle that covers the entry.
+    /// The tree size of the first checkpoint in the bundle that includes this entry.
     pub covered_by: TreeSize,
 }
 
@@ -109,8 +109,8 @@ pub enum CourtError {
     /// An entry is wrongly marked as concerning, or not concerning, the bundle's subject.
     #[error("entry {0} is said to be about the bundle's subject and is not, or the other way round")]
     OtherSubject(u64),
-    /// An entry that does not concern the bundle's subject is of a kind not allowed as context, or includes its
-    /// confidential body.
+    /// The bundle contains an entry that is unrelated to its subject, and either the entry's kind is not allowed as
+    /// supporting context or its confidential body is included.
     #[error(
         "entry {0} is not about the bundle's subject and has no place in it: beside the subject a bundle has keys, definition, equipment, decisions and seals, and no bodies"
     )]
@@ -255,7 +255,8 @@ fn is_context(record: &Record) -> bool {
     Kind::from_number(record.kind).is_some_and(is_background)
 }
 
-/// Collects the organisations' record keys and the nodes' promise keys, from the genesis record and the history.
+/// Collects the keys with which organisations sign records and nodes sign promises, from the genesis record and later
+/// governance decisions.
 fn known_keys(trust: &Trust) -> KeyRing {
     let mut keys = KeyRing::of_rules(trust.election().rules_version);
     let registry = trust.registry();
@@ -284,8 +285,8 @@ fn authenticate_item(
         .map_err(|error| CourtError::Record { leaf, error })
 }
 
-/// Returns whether a record concerns a court bundle's subject. Legal acts and cases about a constituency also concern
-/// its stations.
+/// Returns whether a record concerns a court bundle's subject. A legal act or a case (such as a complaint) about a
+/// constituency also concerns that constituency's stations.
 #[must_use]
 pub fn concerns(subject: &Subject, record: &Record, id: &RecordId, definition: &Definition) -> bool {
     let station = |number: u32| match subject {

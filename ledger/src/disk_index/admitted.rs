@@ -40,8 +40,8 @@ impl AdmittedList {
         self.0.label().rows
     }
 
-    /// Reads the admitted voters at the given positions in the list. Returns `None` unless all of them exist and are
-    /// readable.
+    /// Reads the admitted voters at the given positions in the list. Returns `None` if any position is out of range or
+    /// cannot be read.
     #[must_use]
     pub fn rows(&self, places: Range<u64>) -> Option<Vec<(RollLeaf, u64)>> {
         let due = places.end.checked_sub(places.start)?;

@@ -15,8 +15,8 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// Scales the flush threshold: for each entry that a state may hold in memory, it may also hold this many voters on
-/// rolls, and the Bloom filter gets this many 64-bit words.
+/// The number of voters on rolls that may stay in memory for each entry that the flush threshold allows. It is also the
+/// number of 64-bit words in the Bloom filter for each such entry.
 const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.
@@ -28,15 +28,16 @@ pub struct PendingFlush {
     filter_words: usize,
     ids: Vec<[u8; 20]>,
     units: Vec<[u8; 12]>,
-    /// The rows that mark voters as admitted, for the rolls that are still in memory.
+    /// The index rows that record which voters were admitted, for the rolls that are still in memory.
     marks: Vec<[u8; 24]>,
-    /// The marks of admitted voters for rolls that are already on disk. Only the voters' positions are known, so the
-    /// voters themselves must be read from the roll.
+    /// The newly admitted voters of rolls that are already on disk. Only their positions are known, so their roll
+    /// leaves must be read from disk.
     marks_by_place: Vec<MarksByPlace>,
     rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,
 }
 
-/// A station, its on-disk roll, and the position and admission mark of each newly admitted voter on that roll.
+/// A station's number, its on-disk roll, and its newly admitted voters as (position on the roll, leaf index of the
+/// admission plus 1).
 type MarksByPlace = (u32, DiskRoll, Vec<(u32, u32)>);
 
 #[derive(Debug)]
@@ -50,7 +51,7 @@ struct FlushedRoll<Leaves> {
 /// A new generation of the on-disk index whose files are durable, ready to attach to the state that it came from.
 #[derive(Debug)]
 pub struct CompletedFlush {
-    /// The number of the index generation that this one follows.
+    /// The generation number of the on-disk index on which this flush was based.
     after: u32,
     disk_index: Arc<DiskIndex>,
     rolls: Vec<FlushedRoll<DiskRoll>>,
@@ -63,9 +64,9 @@ fn complete_roll_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
 }
 
 impl State {
-    /// Copies the data to flush to the on-disk index, once memory holds `entries` entries or four times as many voters
-    /// on rolls. Returns `None` until then. This reads no files. Rolls beyond that number of voters are left for the
-    /// next flush.
+    /// Copies the data that should be flushed to the on-disk index. Returns `None` until memory holds `entries`
+    /// entries, or rolls with four times that many voters. Any rolls beyond that limit are left for the next flush.
+    /// This reads no files.
     #[must_use]
     pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
         let first = self.ids.first();
@@ -142,7 +143,8 @@ impl State {
         self.disk_index.as_ref().map_or(0, |disk_index| disk_index.number)
     }
 
-    /// Returns the name of the journal that [`save`](Self::save) appends to. Each flush starts a new journal.
+    /// Returns the file name of the journal to which [`save`](Self::save) appends state changes. Each flush of the
+    /// on-disk index starts a new journal.
     #[must_use]
     pub fn journal_name(&self) -> String {
         super::journal_name(self.index_generation())

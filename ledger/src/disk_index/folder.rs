@@ -58,7 +58,8 @@ impl StateFolder {
         }
     }
 
-    /// Returns a generation number that is greater than `last` and than any number used in a file name.
+    /// Returns an unused index generation number: one that exceeds both `last` and every number in the folder's file
+    /// names.
     pub(super) fn number_after(&self, last: u32) -> io::Result<u32> {
         let names = self.disk.list(&self.path)?;
         let highest = names.iter().filter_map(|name| number_in(name)).fold(last, u32::max);

@@ -67,13 +67,13 @@ use table::IndexTable;
 pub(crate) struct DiskIndex {
     /// The generation number. It increases with each flush, and appears in the names of the files that the flush wrote.
     pub(crate) number: u32,
-    /// The ledger size that the index covers. It holds the record ids and admissions of exactly the leaves below this
-    /// size.
+    /// The number of ledger entries that the index covers. It holds the record ids and voter admissions of exactly
+    /// those entries.
     pub(crate) size: u32,
     ids: SortedRuns<20>,
     marks: SortedRuns<24>,
     units: SortedRuns<12>,
-    /// The tables that held at least one station's roll when this generation was written.
+    /// The on-disk tables of voter rolls that were still in use when this generation of the index was written.
     rolls: Vec<Arc<IndexTable<16>>>,
     /// A Bloom filter over the record ids and admitted voters in the index.
     filter: BloomFilter,
@@ -102,7 +102,8 @@ impl DiskIndex {
         self.ids.with_prefix(id).map(|row| number(&row, 16)).max()
     }
 
-    /// Returns the admission mark of a voter on a station's roll: the leaf index of their admission, plus 1.
+    /// Returns the leaf index, plus 1, of the entry that admitted a voter on this station's roll, or `None` if the
+    /// index has no such admission.
     pub(crate) fn mark_of(&self, station: u32, voter: &RollLeaf) -> Option<u32> {
         if !self.filter.may_have(&voter.0) {
             return None;

@@ -57,7 +57,7 @@ impl<const WIDTH: usize> SortedRuns<WIDTH> {
         IndexTable::<WIDTH>::bytes_of(self.plan(new).1)
     }
 
-    /// Writes a new run, and returns the set with `rows` added.
+    /// Writes `rows` to disk in a new sorted run, and returns the updated list of runs.
     pub(super) fn with_rows(
         &self,
         context: WriteContext<'_>,

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tamga_platform::disk::{DiskFile, Open};
 
 const PAGE: usize = 4_096;
-/// The usable bytes in a page, before its checksum.
+/// The number of data bytes in a page of a table, excluding the page's checksum.
 const PAGE_PAYLOAD: usize = PAGE - 4;
 /// The number of bytes written to a table's file at a time.
 const WRITE_BYTES: usize = 64 * PAGE;
@@ -32,7 +32,7 @@ pub(super) struct TableLabel {
     salt: u32,
 }
 
-/// The context for writing the tables of one index generation.
+/// The parameters shared by all tables that are written for one generation of the on-disk index.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct WriteContext<'a> {
     pub(super) folder: &'a Arc<StateFolder>,
@@ -133,7 +133,8 @@ impl<const WIDTH: usize> IndexTable<WIDTH> {
         Rows { table: self, places, page: None, bytes: Vec::new() }
     }
 
-    /// Iterates over the rows in `places`, which must be sorted, starting at the first that is not less than `key`.
+    /// Iterates over the rows in the range `places`, starting at the first row that is not less than `key`. The rows in
+    /// that range must be sorted.
     pub(super) fn seek(&self, places: Range<u64>, key: &[u8]) -> Rows<'_, WIDTH> {
         let mut rows = self.read(places);
         rows.places.start = rows.search(key).unwrap_or(rows.places.end);
@@ -176,8 +177,8 @@ impl<const WIDTH: usize> Rows<'_, WIDTH> {
         self.rows_on_page(place, place..place + 1)?.1.first().copied()
     }
 
-    /// Loads the page that contains `place`. Returns its rows that are in `within`, and the position of the first of
-    /// them.
+    /// Loads the page that contains row `place`. Returns the page's rows that are within the range `within`, along with
+    /// the position of the first such row.
     fn rows_on_page(&mut self, place: u64, within: Range<u64>) -> Option<(u64, &[[u8; WIDTH]])> {
         let page = place / IndexTable::<WIDTH>::PAGE_ROWS;
         if self.page != Some(page) {

@@ -98,8 +98,9 @@ pub(super) fn verify_item(
     Ok(VerifiedEvidence::new(EvidenceKind::UnauthenticItem, statements, consequence, true))
 }
 
-/// Explains why a batch item's rejection proves no misbehaviour, if the rejection depends on the registered keys, the
-/// position in the ledger or the software version. Returns `None` if it depends only on the item's bytes.
+/// Explains why rejecting a submission in a batch does not prove that the leader misbehaved. This applies if the
+/// rejection depends on the registered keys, the position in the ledger or the software version. Returns `None` if it
+/// depends only on the submission's bytes.
 fn why_undecidable(rejection: &Rejection) -> Option<String> {
     match rejection {
         Rejection::Record(RecordError::UnknownKey(key)) => {

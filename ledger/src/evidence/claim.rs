@@ -10,17 +10,18 @@ use crate::record::SIGNED_RECORD_BYTES_MAX;
 use crate::tree::{Hash, PROOF_HASHES_MAX};
 use minicbor::{Decode, Encode};
 
-/// Maximum size of an evidence file.
+/// Maximum size of an evidence file, in bytes.
 pub const EVIDENCE_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of receipts in an evidence file. It allows a full governance history, because the verifier starts
-/// from the genesis record. Version 0.1.0 of the software reads at most 64.
+/// Maximum number of receipts in an evidence file. It is enough for every governance decision since the genesis record,
+/// which is where the verifier starts. Version 0.1.0 of the software reads at most 64.
 pub const RECEIPTS_MAX: usize = HISTORY_STEPS_MAX;
-/// Maximum total size of the entries embedded in an evidence file. For a larger ledger, the file refers to a separate
-/// copy.
+/// Maximum total size of the entries embedded in an evidence file, in bytes. If the ledger is larger, the verifier must
+/// supply their own copy of it.
 pub const INLINE_BYTES_MAX: usize = 8 << 20;
-/// Maximum number of keys in a claim about a batch item, since a record has at most 32 signers.
+/// Maximum number of public keys in a claim that a batch contains an inauthentic record. A record has at most 32
+/// signers.
 const KEYS_MAX: usize = crate::record::SIGNERS_MAX;
-/// Maximum message size in a claim of key misuse.
+/// Maximum size, in bytes, of the signed message in a claim that a key was misused.
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
 
 const VERSION: &str = "tamga/evidence/v1";
@@ -52,8 +53,8 @@ pub enum Claim {
         batch: Vec<u8>,
         /// The zero-based index of the offending submission in the batch.
         item: u64,
-        /// The public keys of the item's required signers. No proof of registration is needed, because a key id is the
-        /// hash of the key.
+        /// The public keys that should have signed the offending submission. No proof of registration is needed,
+        /// because a key id is the hash of the key.
         keys: Vec<PublicKey>,
     },
     /// Kind 4: a promise, and a checkpoint from after its deadline that does not include the record.
@@ -93,8 +94,8 @@ pub enum Claim {
     },
 }
 
-/// Selects the Merkle tree that a proof uses. One tree is enough, because an honest signer never signs a fork in
-/// either.
+/// Selects which of the ledger's two Merkle trees a proof uses. One is enough, because an honest signer never signs
+/// conflicting roots for either tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WhichTree {
     /// The SHA-256 tree (RFC 6962).
@@ -103,7 +104,8 @@ pub enum WhichTree {
     Blake3,
 }
 
-/// A *valid* consistency proof showing that the larger tree's prefix has a different root from the smaller checkpoint.
+/// A *valid* consistency proof showing that two checkpoints conflict: the larger tree, truncated to the smaller
+/// checkpoint's size, has a different root.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Link {
     /// Which of the two Merkle trees, SHA-256 or BLAKE3, the proof uses.
@@ -114,7 +116,7 @@ pub struct Link {
     pub path: Vec<Hash>,
 }
 
-/// The source of the entries for a broken-promise claim.
+/// Where the verifier gets the ledger's entries from, to check a claim that a node broke its promise.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Entries {
     /// The entries are embedded in the file, and total at most [`INLINE_BYTES_MAX`].
@@ -123,7 +125,7 @@ pub enum Entries {
     Copy,
 }
 
-/// A byte string in a list.
+/// A wrapper that encodes a list element as a CBOR byte string.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 struct Raw(
@@ -218,7 +220,7 @@ impl Evidence {
 }
 
 impl Claim {
-    /// Returns the claim's kind number.
+    /// Returns the number that identifies this kind of claim in an evidence file.
     #[must_use]
     pub const fn number(&self) -> u16 {
         match self {

@@ -22,7 +22,7 @@ pub enum KeyUse {
     Cosigner,
     /// The key cosigns checkpoints if a node's own cosigner key is lost.
     Standby,
-    /// The key signs checkpoints on behalf of the log itself.
+    /// The key signs checkpoints in the ledger's own name, rather than for an organisation.
     Log,
     /// The key signs a node's promises, refusals and answers to inquiries.
     Promise,
@@ -63,7 +63,7 @@ pub struct KeyHolder {
     pub place: String,
 }
 
-/// All known key holders, by public key.
+/// The known owners of keys, indexed by public key.
 pub(super) struct KeyHolders(BTreeMap<PublicKey, KeyHolder>);
 
 impl KeyHolders {
@@ -98,8 +98,8 @@ impl KeyHolders {
         Ok(known)
     }
 
-    /// Records the owner of a key, replacing any earlier one. Later sources are more specific: for example, they name a
-    /// node rather than a witness in the trust policy.
+    /// Records the owner of a key, replacing any owner recorded earlier. Owners added later are more specific: for
+    /// example, a node replaces the witness name that the trust policy gives for the same key.
     fn add(&mut self, key: PublicKey, key_use: KeyUse, organisation: Option<String>, node: Option<u32>, place: String) {
         self.0.insert(key, KeyHolder { key: key.id(), key_use, organisation, node, place });
     }
@@ -136,8 +136,8 @@ impl KeyHolders {
         Ok(())
     }
 
-    /// Reports whether a node or organisation has replaced this key. The reason is read from the receipt for the
-    /// governance decision in the evidence file.
+    /// Returns the details of this key's replacement, if its node or organisation has replaced it. The reason comes
+    /// from the evidence file's receipt for the governance decision.
     pub(super) fn replaced(&self, id: &KeyId, trust: &Trust, receipts: &[Vec<u8>]) -> Option<ReplacedKey> {
         let (key, _) = self.0.iter().find(|(_, holder)| holder.key == *id)?;
         let leaf = trust.registry().replaced_at(key)?;

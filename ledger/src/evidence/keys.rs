@@ -76,7 +76,7 @@ enum Purpose {
     Note(KeyRole),
 }
 
-/// The signature purposes (domains) for which a signature by the wrong kind of key can count as misuse.
+/// The signing domains (purposes) in which a signature made with the wrong kind of key can count as key misuse.
 const DOMAINS: [Domain; 8] = [
     Domain::Record,
     Domain::Possession,

@@ -56,7 +56,7 @@ use self::holder::KeyHolders;
 /// An unverified claim of misbehaviour, with the data needed to verify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Evidence {
-    /// The election's id, as claimed.
+    /// The id of the election that the evidence claims to be about.
     pub election: ElectionId,
     /// Canonical bytes of the signed genesis record.
     pub genesis: Vec<u8>,
@@ -183,7 +183,7 @@ pub enum EvidenceError {
     /// A receipt in the file is invalid.
     #[error("a receipt in the file does not hold: {0}")]
     Receipt(#[from] ReceiptError),
-    /// A signed note in the evidence is not a checkpoint of this ledger, or fails a required verification.
+    /// A signed note in the evidence is not a checkpoint of this ledger, or could not be verified.
     #[error("a checkpoint in the file: {0}")]
     Checkpoint(#[from] CheckpointVerifyError),
     /// A checkpoint is not signed by any of the election's keys.
@@ -192,8 +192,8 @@ pub enum EvidenceError {
     /// The checkpoints have different sizes, and there is no proof that links them.
     #[error("two checkpoints of different sizes without a consistency proof between them prove nothing")]
     NoLink,
-    /// The proof that should show the contradiction is invalid. That proves nothing, since any accuser could produce
-    /// it.
+    /// The consistency proof that should show the contradiction is invalid. An invalid proof is not evidence, because
+    /// anyone can make one up.
     #[error("the consistency proof fails, and a failing proof proves nothing: {0}")]
     Proof(ProofError),
     /// The two signed statements in the evidence do not contradict each other.
@@ -228,7 +228,7 @@ pub enum EvidenceError {
     /// The promise was kept: the record is in the ledger.
     #[error("the promise was kept: the record is leaf {0}")]
     Kept(LeafIndex),
-    /// The promise states no leaf or verdict, so there is nothing to compare.
+    /// The promise does not state a leaf index or a verdict, so there is nothing to compare with the ledger.
     #[error("the promise names no leaf and no verdict")]
     NothingPromised,
     /// The receipt shows that the ledger contains exactly what the node promised.
@@ -242,7 +242,7 @@ pub enum EvidenceError {
         /// The leaf in the promise.
         promised: LeafIndex,
     },
-    /// The entries are not those that the checkpoint covers.
+    /// The supplied entries do not match the checkpoint.
     #[error("the entries are not the {0} that the checkpoint covers: their roots differ")]
     WrongEntries(u64),
     /// The supplied copy of the ledger has too few entries, or cannot be read.

@@ -9,8 +9,8 @@ use crate::tree::{Blake3Tree, ConsistencyProof, Hash, Roots, Sha256Tree, TreeHas
 use crate::trust::Trust;
 use std::collections::BTreeSet;
 
-/// Returns the keys of the trust policy and of nodes that have validly signed a checkpoint note, each with the time
-/// stated in its signature. Signatures that are invalid or by unknown keys are ignored, since they prove nothing about
+/// Returns the known keys (from the trust policy or the nodes) that have validly signed a checkpoint, each with the
+/// time stated in its signature. Invalid signatures and unknown keys are ignored, since they prove nothing about
 /// anyone.
 #[must_use]
 pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierKey, Option<u64>)> {
@@ -99,8 +99,9 @@ pub(super) fn verify(
     Ok(VerifiedEvidence::new(kind, statements, consequence(&first, &second), false))
 }
 
-/// Returns whether the larger tree's prefix has a different root from the smaller checkpoint. The proof must be valid,
-/// because it is what ties the prefix root to the signed root.
+/// Returns whether the larger tree, truncated to the smaller checkpoint's size, has a different root from that
+/// checkpoint. Fails if the consistency proof is invalid, because only the proof ties the truncated root to the signed
+/// one.
 fn differs<H: TreeHash>(
     link: &Link,
     first: &SignedSide,

@@ -17,9 +17,9 @@ pub enum EvidenceKind {
     TwoBatches,
     /// A batch contains an inauthentic item.
     UnauthenticItem,
-    /// A record is missing after the deadline by which it was promised.
+    /// A node promised to include a record, but the record was still missing from the ledger after the deadline.
     BrokenPromise,
-    /// The promised leaf contains something other than what was promised.
+    /// The entry at the leaf index that a node promised differs from what the node promised.
     FalsePromise,
     /// An author used one sequence number for two records. This incriminates nobody, because honest authors do it too.
     NumberTwice,
@@ -55,13 +55,13 @@ pub enum StatementContent {
     Checkpoint { size: u64, sha256: String, blake3: String, published: bool },
     /// A proposed batch. `blake3` is the hash of its signed bytes.
     Batch { epoch: u32, term: u64, number: u64, time_ms: u64, items: u64, blake3: String },
-    /// An item in the batch is not authentic.
+    /// The fact that a submission in a proposed batch is not authentic.
     Item { number: u64, code: String, why: String },
     /// A promise that the record is, or will be, in the ledger.
     Promise { record: RecordId, deadline_ms: u64, leaf: Option<u64>, verdict: Option<String> },
     /// The record is not among the first `size` entries.
     Absent { record: RecordId, size: u64 },
-    /// The published ledger's entry at a leaf.
+    /// The entry that the published ledger holds at leaf index `leaf`.
     Entry { leaf: u64, record: RecordId, verdict: String, time_ms: u64 },
     /// A record and its author's sequence number.
     Record { record: RecordId, kind: u16, sequence: u64 },
@@ -78,7 +78,7 @@ pub enum Consequence {
         /// The keys that are proven to have misbehaved. The list is empty if an honest signer could have signed the
         /// same thing.
         keys: Vec<KeyHolder>,
-        /// The organisations that own the convicted keys, or that signed both conflicting statements with different
+        /// The organisations that own the misbehaving keys, or that signed both conflicting statements with different
         /// keys.
         organisations: Vec<String>,
     },

@@ -33,7 +33,7 @@ impl<'a> Operand<'a> {
         }
     }
 
-    /// Returns whether the operand counts how ballots were marked, rather than referring to a line of the form.
+    /// Returns whether the operand is a vote count, such as `@valid`, rather than a line of the form.
     #[must_use]
     pub const fn is_votes(self) -> bool {
         !matches!(self, Self::Line(_))
@@ -46,8 +46,8 @@ pub(super) fn is_code(code: &str) -> bool {
     !code.is_empty() && code.len() <= CODE_BYTES_MAX && code.chars().all(in_code)
 }
 
-/// Returns whether a character is allowed in the code of a form line. This uses fixed ranges because Unicode tables
-/// change.
+/// Returns whether a character is allowed in the code of a form line. The allowed ranges are hard-coded, because
+/// Unicode's definition of a letter changes between versions.
 pub(super) fn in_code(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '.' || ('\u{400}'..='\u{4ff}').contains(&letter)
 }

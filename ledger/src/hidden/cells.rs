@@ -22,7 +22,7 @@ pub const CELLS_MAX: usize = 48;
 pub const RECORD_POSITIONS_MAX: usize = 768;
 /// Maximum number of ballots in a hidden cell.
 pub const CELL_BALLOTS_MAX: u32 = 65_535;
-/// An upper bound on the encoded size of any [`ProvenCells`] with a valid shape. It leaves room in a record for the
+/// An upper bound, in bytes, on the encoded size of any well-formed [`ProvenCells`]. It leaves room in a record for the
 /// header and 32 signers.
 pub const PROOF_BYTES_MAX: usize = 55_400;
 
@@ -36,7 +36,7 @@ pub struct ProvenCell {
     /// The number of ballots, which is public.
     #[n(1)]
     pub ballots: u32,
-    /// The commitment to the counts, as in the protocol.
+    /// The commitment to the cell's counts. It is the same commitment as in the unit's protocol.
     #[n(2)]
     pub commitment: Commitment,
     /// The concatenated commitments to the cell's individual counts, except the last count. The verifier derives the
@@ -72,7 +72,8 @@ pub struct ProvenCells {
 }
 
 impl ProvenCell {
-    /// Returns the number of ballot positions. The caller must compare it with the constituency's ballot.
+    /// Returns the cell's number of ballot positions. The caller must check that the constituency's ballot has the same
+    /// number.
     #[must_use]
     pub fn positions(&self) -> usize {
         self.value_commitments.len() / ELEMENT_BYTES + 1
@@ -103,7 +104,7 @@ impl ProvenCell {
 
 impl ProvenCells {
     /// Checks the proof's limits, cell order and field lengths, given the number of holders and their threshold. It
-    /// does no group arithmetic, so it is cheap enough to run while records are judged.
+    /// does no elliptic-curve arithmetic, so it is cheap enough to run while records are judged.
     ///
     /// # Errors
     /// [`HiddenError::Malformed`], with the first field that is wrong.

@@ -47,7 +47,7 @@ fn complaint_transcript(holders: &HolderSet, unit: UnitId, record: RecordId, hol
     transcript
 }
 
-/// Succeeds only if decryption failed because a share is invalid.
+/// Takes the result of decrypting a holder's shares, and returns `Ok` only if it is the error for an invalid share.
 fn require_bad_share<T>(decrypted: Result<T, HiddenError>) -> Result<(), HiddenError> {
     match decrypted {
         Ok(_) => Err(HiddenError::FalseComplaint),
@@ -57,7 +57,8 @@ fn require_bad_share<T>(decrypted: Result<T, HiddenError>) -> Result<(), HiddenE
 }
 
 impl Complaint {
-    /// Creates a complaint without checking that there are grounds for it, or that it is safe to publish.
+    /// Creates a share complaint without checking that the share is really invalid, or that the complaint is safe to
+    /// publish.
     pub(super) fn new_unchecked(
         secret: &HolderSecret,
         holders: &HolderSet,

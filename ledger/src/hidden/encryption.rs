@@ -31,7 +31,8 @@ pub fn digest_ciphertext(ciphertext: &[u8]) -> Digest {
     Digest(blake3::derive_key(DIGEST_CONTEXT, ciphertext))
 }
 
-/// The cipher for one holder's shares of one record. Its key encrypts a single message, so the nonce is zero.
+/// The cipher that encrypts one holder's shares in one cell proof record. Its key is used for a single message, so the
+/// nonce is zero.
 pub(super) struct ShareCipher<'a> {
     holders: &'a HolderSet,
     unit: UnitId,
@@ -83,7 +84,8 @@ impl<'a> ShareCipher<'a> {
     }
 }
 
-/// Returns the length of one holder's ciphertext for this many cells, with this many ballot positions in total.
+/// Returns the length in bytes of one holder's encrypted shares for `cells` cells with a total of `positions` ballot
+/// positions.
 pub(super) const fn ciphertext_len(cells: usize, positions: usize) -> usize {
     (positions + cells) * ELEMENT_BYTES + TAG_BYTES
 }

@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 use crate::commitment::{g, h, hash_to_group};
 
-/// The size of an encoded point or scalar.
+/// The size of an encoded point or scalar, in bytes.
 pub(super) const ELEMENT_BYTES: usize = 32;
 
 /// Scalars that are zeroed on drop.
@@ -80,7 +80,7 @@ pub(super) fn encode_scalars(scalars: &[Scalar]) -> Vec<u8> {
     bytes
 }
 
-/// Converts a count to a scalar without branching on it. Only forgeries have negative counts.
+/// Converts a vote count to a scalar without branching on its value. A count is only negative in a forged proof.
 pub(super) fn count_to_scalar(count: i64) -> Scalar {
     const OFFSET: u64 = 1 << 63;
     Scalar::from(count.cast_unsigned() ^ OFFSET) - Scalar::from(OFFSET)

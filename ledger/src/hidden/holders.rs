@@ -14,7 +14,8 @@ pub const HOLDERS_MAX: usize = 7;
 /// The highest allowed threshold, which is the number of holders needed to open a total.
 pub const THRESHOLD_MAX: u8 = 5;
 
-/// The holders that one Holders record names, numbered from 1. A proof made for one set is invalid for any other.
+/// The holders named in one Holders record, numbered from 1. A proof made for one set of holders is invalid for any
+/// other.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HolderSet {
     pub(super) election: ElectionId,
@@ -23,8 +24,8 @@ pub struct HolderSet {
     keys: Vec<(EncryptionKey, RistrettoPoint)>,
 }
 
-/// Checks that the threshold is valid: opening a total must need at least two holders, and must be possible with one
-/// absent.
+/// Checks that the threshold is valid. Opening a total must require at least two holders, and must still be possible if
+/// one holder is absent.
 pub(super) fn check_threshold(threshold: u8, holders: usize) -> Result<(), HiddenError> {
     let is_valid = (2..=THRESHOLD_MAX).contains(&threshold) && usize::from(threshold) < holders;
     ensure(is_valid && holders <= HOLDERS_MAX, HiddenError::Malformed("threshold"))

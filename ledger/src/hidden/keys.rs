@@ -16,8 +16,8 @@ use crate::ids::{ElectionId, PublicKey};
 
 const SECRET_CONTEXT: &str = "tamga 2025 holder secret v1";
 
-/// An encoded Diffie-Hellman value: a holder's key, a record's ephemeral key, or the key that the two share. It may not
-/// be a valid point; every use checks that.
+/// An encoded Diffie-Hellman value: a holder's public key, a cell proof's ephemeral key, or the shared secret derived
+/// from the two. It is not necessarily a valid curve point, so it is validated on every use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(transparent)]
 pub struct EncryptionKey(#[cbor(n(0), with = "minicbor::bytes")] pub [u8; 32]);
@@ -39,7 +39,7 @@ impl EncryptionKey {
         Self(point.compress().to_bytes())
     }
 
-    /// Decodes the key. The identity is rejected, because everybody knows its secret.
+    /// Decodes the key into a curve point. Rejects the identity point, because its secret key is known to everyone.
     pub(super) fn decode(&self) -> Option<RistrettoPoint> {
         decode_point(&self.0).filter(|point| !point.is_identity())
     }

@@ -33,7 +33,8 @@ pub(super) fn proof_len(cells: &[ProvenCell]) -> usize {
     (2 * width(cells) + 3) * ELEMENT_BYTES
 }
 
-/// Derives the link proof's transcript from the statement, and returns it with the challenge ρ that combines the cells.
+/// Starts the transcript of the link proof, which ties each cell's commitment to its per-count commitments. Returns the
+/// transcript and the challenge ρ that combines the cells.
 fn fork_transcript(statement: &Transcript) -> (Transcript, Scalar) {
     let mut transcript = statement.clone();
     transcript.append_message(b"proof", b"link");

@@ -51,14 +51,15 @@ pub enum HiddenError {
     /// The named field has a wrong length, exceeds a limit or is not canonically encoded.
     #[error("the field {0} is malformed or exceeds a limit")]
     Malformed(&'static str),
-    /// A range proof fails, so a count may be negative.
+    /// A range proof is invalid, so a count may be negative.
     #[error("the range proof of the hidden counts is invalid")]
     RangeProof,
     /// The proof that links each cell's commitment to its per-count commitments is invalid. This is also the error for
     /// a proof made for another election, unit or set of holders.
     #[error("the proof does not match these cells, this unit or these holders")]
     LinkProof,
-    /// A proof of possession, a key test or the proof in a complaint fails.
+    /// A holder's proof that it knows its secret key is invalid. This covers proofs of possession, key tests and share
+    /// complaints.
     #[error("the proof of the holder's encryption key is invalid")]
     KeyProof,
     /// The given key or holder number does not belong to any holder.
@@ -67,13 +68,13 @@ pub enum HiddenError {
     /// A ciphertext has the wrong length or digest. This is not the station's fault: another node may have a good copy.
     #[error("the encrypted shares do not match their record")]
     CiphertextMismatch,
-    /// A share does not decrypt, or a share or sum does not match its commitments.
+    /// A share cannot be decrypted, or a share or a sum of shares does not match its commitments.
     #[error("the share does not match its commitments")]
     BadShare,
     /// The share that a complaint names is valid.
     #[error("the share is valid, so there are no grounds for a complaint")]
     FalseComplaint,
-    /// The holders' summed shares do not combine into counts that open the summed commitment.
+    /// The counts recovered from the holders' summed shares do not match the sum of the cells' commitments.
     #[error("the holders' sums do not open the total")]
     DoesNotOpen,
 }

@@ -47,7 +47,7 @@ impl fmt::Debug for CellOpening {
     }
 }
 
-/// The public and the confidential body of one CellProof record.
+/// The contents of one cell proof record: its public body and its confidential body.
 #[derive(Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProvenRecord {
@@ -114,8 +114,8 @@ pub(super) fn split_into_records(cells: &[CellOpening]) -> Result<Vec<Vec<&CellO
 /// Everything that the prover knows about one cell.
 pub(super) struct CellWitness<'a> {
     pub(super) opening: &'a CellOpening,
-    /// The values in the per-count commitments. They equal the cell's counts, provided that the counts add up to its
-    /// number of ballots.
+    /// The values that the per-count commitments commit to. They equal the cell's counts, provided that those add up to
+    /// the cell's number of ballots.
     pub(super) values: Zeroizing<Vec<i64>>,
     /// The blinding factors of the per-count commitments. They add up to zero, because the last commitment is derived
     /// from the others.
@@ -157,7 +157,7 @@ pub(super) struct Prover<'a> {
     pub(super) ephemeral_key: EncryptionKey,
     /// The secret from which the proofs' nonces are derived.
     nonce_seed: Zeroizing<Scalar>,
-    /// The holder that gets a bad share. Only tests set it.
+    /// The number of a holder who is deliberately given an invalid share. Only tests set it.
     victim: Option<u8>,
 }
 

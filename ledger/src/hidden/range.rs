@@ -25,12 +25,11 @@ use super::group::{ELEMENT_BYTES, b, commit_value};
 use super::prover::CellWitness;
 use crate::commitment::h;
 
-/// The bit lengths to which counts are proven to be limited, in the order in which their range proofs appear in a
-/// record.
+/// The bit lengths that range proofs use for counts, in the order in which the proofs appear in a record.
 const BIT_LENGTHS: [usize; 2] = [4, 16];
 /// The total number of bits that one full-size range proof covers.
 const PROOF_BITS: usize = 512;
-/// Records with proofs of at most this many bits use smaller generator tables, which are quicker to build.
+/// Range proofs that cover at most this many bits use smaller generator tables, which are quicker to build.
 const SHORT_PROOF_BITS: usize = 128;
 
 const fn bit_length(ballots: u32) -> usize {
@@ -133,8 +132,8 @@ fn prove_chunk(
 /// Verifies a record's range proofs against each cell's per-count commitments in `values`. The caller must already have
 /// checked the record's field lengths.
 ///
-/// A batch is always one record's proofs of one bit length, and the library derives its weights from the transcripts.
-/// Every verifier therefore evaluates the same equation.
+/// Each verification batch holds one record's proofs of one bit length, and the library derives the batch's weights
+/// from the transcripts. Every verifier therefore evaluates the same equation.
 pub(super) fn verify(
     statement: &Transcript,
     cells: &[ProvenCell],

@@ -44,7 +44,7 @@ pub struct ShareCommitments(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>)
 pub struct SummedShare(#[cbor(n(0), with = "minicbor::bytes")] pub Vec<u8>);
 
 impl Share {
-    /// Returns an all-zero share, from which to start a sum, for a ballot with this many positions.
+    /// Returns an all-zero share for a ballot with this many positions. Use it as the initial value of a sum.
     #[must_use]
     pub fn zero(positions: usize) -> Self {
         Self { counts: Zeroizing::new(vec![Scalar::ZERO; positions]), blinding: Zeroizing::new(Scalar::ZERO) }
@@ -151,7 +151,7 @@ impl Polynomials {
     }
 }
 
-/// Checks a holder's share of every cell of a record with one equation.
+/// Checks a holder's shares of all cells in a cell proof record at once, by verifying a weighted sum of them.
 ///
 /// The weights come from the record's statement. It contains the digest of the ciphertext, so the station fixed the
 /// shares before it could know the weights, and cannot make errors in two cells cancel out.
@@ -215,9 +215,9 @@ impl SummedShare {
     }
 }
 
-/// Combines the summed shares of exactly a threshold number of different holders into the total's counts and blinding
-/// factor, and checks that they open the summed commitment. Use [`SummedShare::verify`] first to find out whose sum is
-/// wrong.
+/// Recovers a total's counts and blinding factor from the holders' summed shares, and checks them against the summed
+/// commitment. `sums` must come from exactly as many different holders as the threshold requires. Use
+/// [`SummedShare::verify`] first to find out whose sum is wrong.
 ///
 /// # Errors
 /// [`HiddenError::DoesNotOpen`] if a sum is wrong. Other errors mean that an argument is malformed.

@@ -20,8 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Maximum length of a legal act's reference number, in bytes.
 pub const ACT_NUMBER_BYTES_MAX: usize = 64;
 
-/// Maximum number of legal acts per election. The same limit applies to cases, such as complaints. Both are kept in
-/// every node's state.
+/// Maximum number of legal acts per election. The same limit applies to cases, such as complaints. There is a limit
+/// because every node keeps all of them in its state.
 pub const ACTS_MAX: usize = 16_384;
 
 /// A legal act.
@@ -51,7 +51,8 @@ pub struct LegalAct {
     /// The ledger time at which the act takes effect, in milliseconds (UTC). 0 means as soon as it is recorded.
     #[n(5)]
     pub effective_ms: u64,
-    /// 1 if the act can no longer be appealed. An appealable act is still in force.
+    /// 1 if the act is final, meaning that it can no longer be appealed. An act that can still be appealed is
+    /// nevertheless in force.
     #[n(6)]
     pub final_act: u8,
     /// BLAKE3 digest of the act's document.
@@ -148,7 +149,8 @@ pub enum ActEffect {
         /// The constituency for which the unit's capacity is raised.
         #[n(0)]
         constituency: u32,
-        /// The new capacity: the unit may count at least this many ballots for the constituency.
+        /// The unit's new capacity for the constituency, in ballots. It has no effect if the capacity is already
+        /// higher.
         #[n(1)]
         ballots: u32,
     },
@@ -218,7 +220,7 @@ pub struct RecordedAct {
     /// The id of the record.
     #[n(2)]
     pub id: RecordId,
-    /// The part of the election that the act applies to.
+    /// The part of the election that the act applies to, such as a constituency or a station.
     #[n(3)]
     pub scope: Scope,
     /// The act's body.
@@ -226,7 +228,7 @@ pub struct RecordedAct {
     pub act: LegalAct,
 }
 
-/// The combined effect of the acts in force at a given time.
+/// The combined effect of the legal acts that are in force at a given time.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Legal {
     /// The leaf indices of the legal acts in force, in ascending order.
@@ -251,7 +253,7 @@ pub struct Legal {
     /// The vacant seats that passed to another candidate, by constituency, as (previous holder, successor) in the order
     /// they were recorded.
     pub successions: BTreeMap<u32, Vec<(u32, u32)>>,
-    /// Whether any act in force can still be appealed.
+    /// Whether any legal act in force can still be appealed.
     pub appealable: bool,
 }
 
@@ -381,8 +383,8 @@ impl State {
 /// The longest extension of voting hours that a legal act can grant: one week (since rules version 2).
 const EXTENSION_MAX_MS: u64 = 604_800_000;
 
-/// Parses a legal act. An effect that was introduced after rules version `rules` counts as malformed, as it would for
-/// an older program.
+/// Parses a legal act. If its effect was introduced after rules version `rules`, the act is treated as malformed, just
+/// as older software would treat it.
 pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
     let act = LegalAct::from_bytes(&record.body)?;
     if matches!(act.effect, ActEffect::RaiseCapacity { .. }) && rules < 4 {
@@ -425,8 +427,8 @@ pub(super) fn decide(state: &State, act: &LegalAct, &Context { record, id, time_
     })
 }
 
-/// Returns the unit whose capacity a new act changes, either directly or by cancelling, suspending or restoring an act
-/// that raised it.
+/// Returns the unit whose capacity is changed by a new legal act. The act may raise the capacity itself, or may cancel,
+/// suspend or restore an earlier act that raised it.
 fn unit_whose_capacity_changes(state: &State, effect: &ActEffect, scope: Scope) -> Option<UnitId> {
     // An act can only refer to earlier acts, so one pass from newest to oldest follows the whole chain.
     let origin = state.acts.iter().rev().fold((effect, scope), |current, earlier| {
@@ -438,7 +440,8 @@ fn unit_whose_capacity_changes(state: &State, effect: &ActEffect, scope: Scope) 
     }
 }
 
-/// Checks that the effect's target exists and that the scope is valid for this effect.
+/// Checks that whatever a legal act refers to (such as a candidate or an earlier act) exists, and that the act's scope
+/// is valid for its effect.
 fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), Denial> {
     let constituency = match scope {
         Scope::Constituency(number) => state.definition.constituency(number),
@@ -482,7 +485,7 @@ fn check_effect(state: &State, effect: &ActEffect, scope: Scope) -> Result<(), D
     }
 }
 
-/// Refuses a new closing time that does not extend voting, or that is so far ahead that it must be a typo.
+/// Rejects a new closing time that does not extend voting, or that is so far ahead that it must be a typo.
 fn check_extension(state: &State, scope: Scope, until_ms: u64) -> Result<(), Denial> {
     let station = scope.station().and_then(|number| state.definition.station(number));
     let closes_ms = station.ok_or(Refusal::ScopeInvalid)?.closes_ms;

@@ -16,8 +16,8 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// The size in bytes at which a drafted admission table record takes no more rows. One more row for 512 constituencies
-/// still fits in a record.
+/// The size, in bytes, at which a draft admission table record is considered full. It leaves room for one more row with
+/// 512 constituencies.
 const ROWS_BYTES_TARGET: usize = 48_000;
 
 /// A part of the admission table. Scope: the election; signed by one node or one organisation.
@@ -40,7 +40,8 @@ pub struct AdmissionRow {
     /// The unit that admitted the visitors.
     #[n(0)]
     pub unit: UnitId,
-    /// The number of visitors that the unit admitted from each constituency, in the order of the definition.
+    /// The number of visitors that the unit admitted from each constituency, in the order in which the definition lists
+    /// the constituencies.
     #[n(1)]
     pub visitors: Vec<u32>,
 }

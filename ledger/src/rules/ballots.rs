@@ -20,15 +20,16 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// The ballots that a scanner has accepted since its last batch, as one committed cell per constituency. Scope: the
-/// unit.
+/// The ballots that a scanner has accepted since its last batch, given as a ballot count and a commitment for each
+/// constituency. Scope: the unit.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct BallotBatch {
     /// The batch number. Batches are numbered consecutively from 1.
     #[n(0)]
     pub number: u32,
-    /// One cell per constituency, including empty ones, in the order of the definition.
+    /// One cell for each constituency, including those with no ballots, in the order in which the definition lists
+    /// them.
     #[n(1)]
     pub cells: Vec<Cell>,
     /// 1 if this is the unit's last ballot batch, otherwise 0.
@@ -84,8 +85,8 @@ tamga_proof::numbered! {
     }
 }
 
-/// Reveals the counts behind a sum of committed cells. Scope: a unit (for the ballots of its own constituency) or a
-/// constituency (for the nationwide total of its remote ballots).
+/// A record that reveals the vote counts behind a sum of commitments. Scope: a unit (for the ballots of its own
+/// constituency) or a constituency (for the nationwide total of its remote ballots).
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TotalOpening {
@@ -126,7 +127,7 @@ impl CellSum {
     }
 }
 
-/// The opened nationwide total of a constituency's ballots that are not shown per unit.
+/// The opened nationwide total of a constituency's hidden cells, whose counts are not published for each unit.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RemoteOpening {
@@ -139,8 +140,8 @@ pub struct RemoteOpening {
     /// The units that were annulled when the total was opened, in ascending order. Their cells are excluded.
     #[n(2)]
     pub without: Vec<UnitId>,
-    /// For the hand count: how many ballots each of the constituency's own units contributed to the total because its
-    /// protocol hid their counts (since rules version 3).
+    /// The number of ballots that each of the constituency's own units contributed to the total because its hand
+    /// protocol hid their counts. This only applies to the hand count, since rules version 3.
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
@@ -150,7 +151,8 @@ impl State {
     /// may open the cell now.
     ///
     /// # Errors
-    /// Returns the refusal that an opening would get. The signers and the opening's contents are not checked.
+    /// Returns the code with which an opening would be rejected. The signers and the opening's contents are not
+    /// checked.
     pub fn own_cell_to_open(&self, unit_id: UnitId) -> Result<(u64, Commitment), Refusal> {
         self.check_working_scanner(unit_id)?;
         let home = self.definition.shown_constituency(unit_id.station);
@@ -172,7 +174,7 @@ impl State {
     /// Returns the cells of a constituency's nationwide total, if the commission may open it under the acts in `legal`.
     ///
     /// # Errors
-    /// Returns the refusal that an opening would get. The signer and the opening's contents are not checked.
+    /// Returns the code with which an opening would be rejected. The signer and the opening's contents are not checked.
     pub fn remote_cells_to_open(&self, basis: Basis, constituency: u32, legal: &Legal) -> Result<RemoteCells, Refusal> {
         if self.has_rules_4() {
             return Err(Refusal::ScopeInvalid);
@@ -185,8 +187,8 @@ impl State {
         Ok(covered)
     }
 
-    /// Counts the non-empty cells, and their ballots, of the units that have been annulled or reinstated since a total
-    /// was opened.
+    /// Counts the non-empty cells that belong to units annulled or reinstated since a total was opened, and the ballots
+    /// in those cells.
     #[must_use]
     pub fn remote_changes(
         &self,
@@ -209,14 +211,15 @@ impl State {
         changes
     }
 
-    /// Returns whether a group of this many ballots is large enough for its counts to be shown.
+    /// Returns whether this many ballots are enough for their vote counts to be published without endangering ballot
+    /// secrecy.
     #[must_use]
     pub fn may_show(&self, papers: u64) -> bool {
         papers >= self.election.as_ref().map_or(u64::MAX, |election| u64::from(election.cell_papers_min))
     }
 
-    /// Returns a constituency's cells that are not shown individually, excluding annulled units. Returns `None` until
-    /// every unit's cell has been recorded.
+    /// Returns a constituency's hidden cells, excluding those of annulled units. Returns `None` until every unit's cell
+    /// has been recorded.
     #[must_use]
     pub fn remote_cells(&self, basis: Basis, constituency: u32) -> Option<RemoteCells> {
         self.covered_cells(basis, constituency, &self.legal())
@@ -246,7 +249,7 @@ impl State {
         self.definition.units().filter(move |id| !legal.is_annulled(*id) && self.is_due(*id, basis))
     }
 
-    /// Returns the ballot count and commitment of a unit's cell that is not shown individually.
+    /// Returns the ballot count and commitment of a unit's hidden cell for a constituency.
     ///
     /// `None` means that the cell is not complete yet. `Some(None)` means that there is no hidden cell, for example
     /// because its counts are shown.
@@ -345,8 +348,8 @@ pub(super) fn decide_opening(
     }
 }
 
-/// Judges a unit's opening of the machine count for its own constituency. The hand count needs no opening, because the
-/// protocol has it in the clear.
+/// Judges a record that opens a unit's machine count for its own constituency. The hand count needs no opening, because
+/// the protocol states it openly.
 fn decide_own_opening(state: &State, body: &TotalOpening, record: &Record, basis: Basis, unit_id: UnitId) -> Decision {
     state.check_member_quorum(record)?;
     let home = state.definition.shown_constituency(unit_id.station);
@@ -414,7 +417,7 @@ pub const CELLS_CHANGED_MIN: u64 = 3;
 /// Maximum number of times that one total of hidden cells can be opened.
 pub const REMOTE_OPENINGS_MAX: usize = 8;
 
-/// The cells by which an opened total has changed because units were later annulled or reinstated.
+/// How much an opened total has changed because units were later annulled or reinstated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RemoteChanges {
     /// The number of non-empty cells that were added to or removed from the total since it was opened.
@@ -423,7 +426,7 @@ pub struct RemoteChanges {
     pub papers: u64,
 }
 
-/// Cells that may only be opened as a sum.
+/// A group of hidden cells whose counts may only be revealed as a total.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RemoteCells {
     /// The total number of ballots in the cells.

@@ -13,7 +13,7 @@ use crate::state::{State, UnitState};
 use crate::verdict::{Flag, FlagCode};
 use std::collections::BTreeMap;
 
-/// Why a hand protocol is excluded from every sum.
+/// The reason why a hand protocol is blocked, and therefore left out of all totals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "reason")]
 #[non_exhaustive]
@@ -41,7 +41,7 @@ pub struct Reconciliation {
     pub protocol: Option<u64>,
     /// The number of the constituency's ballots that the unit's scanner recorded, if the unit has a scanner.
     pub scanner: Option<u64>,
-    /// The constituency's voters whom the unit admitted ([`State::admitted_voters`]).
+    /// The number of the constituency's voters whom the unit admitted ([`State::admitted_voters`]).
     pub admitted: Option<u64>,
     /// The most ballots that the unit's hand protocol may have ([`State::capacity`]).
     pub capacity: Option<u64>,
@@ -67,8 +67,8 @@ impl State {
         self.has_final_admissions().then(|| self.final_capacity(unit, constituency))
     }
 
-    /// Returns the ballots for `constituency` in the unit's hand protocol, whether they are shown or hidden and whether
-    /// or not it is blocked. Returns `None` if there is no such protocol.
+    /// Returns the number of ballots for `constituency` in the unit's hand protocol, or `None` if the unit has no hand
+    /// protocol. Hidden cells and blocked protocols are included.
     #[must_use]
     pub fn hand_ballots(&self, unit: UnitId, constituency: u32) -> Option<u64> {
         self.hand_protocol(unit).map(|protocol| self.ballots_in(protocol, unit, constituency))
@@ -135,8 +135,8 @@ impl State {
         flags
     }
 
-    /// Returns the flags that the Voting seal gets for earlier hand protocols, which were accepted before the admitted
-    /// voters and capacities were known.
+    /// Returns the flags for hand protocols that were accepted before the admitted voters and capacities were known.
+    /// These flags are attached to the Voting seal.
     pub(super) fn early_protocol_flags(&self) -> Vec<Flag> {
         let mut above_admitted = 0;
         let mut above_capacity = 0;
@@ -167,7 +167,8 @@ impl State {
         units.into_iter().for_each(|unit| self.update_blocked(unit));
     }
 
-    /// Recomputes the capacities that legal acts grant to a unit. Call this after an act that affects any of them.
+    /// Recomputes the capacities that legal acts grant to a unit. Call this after recording an act that changes one of
+    /// those capacities.
     pub(super) fn apply_capacity_acts(&mut self, unit: UnitId) {
         let mut raised = BTreeMap::new();
         // These acts take effect as soon as they are recorded, so the time does not matter.
@@ -188,7 +189,8 @@ impl State {
         computed.max(u64::from(raised.unwrap_or(0)))
     }
 
-    /// Returns how many ballots the unit may have beyond the voters of `constituency` whom it admitted.
+    /// Returns by how much the unit's ballots for `constituency` may exceed the number of voters whom it admitted from
+    /// that constituency.
     fn allowance(&self, unit: UnitId, constituency: u32) -> u64 {
         if self.is_unused(unit) {
             return 0;

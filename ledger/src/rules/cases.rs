@@ -31,7 +31,7 @@ pub struct Case {
     /// The case's status after this step: a [`CaseState`], as a number.
     #[n(1)]
     pub state: u8,
-    /// The record that opened the case. Empty in the opening record itself.
+    /// The id of the record that opened the case. Empty if this record is the one that opens it.
     #[n(2)]
     pub opened_by: Maybe<RecordId>,
     /// The deadline for a decision, in milliseconds (UTC), or 0 if there is none.
@@ -40,7 +40,7 @@ pub struct Case {
     /// The record that the case concerns, if any, such as a protocol, a phase report or an act.
     #[n(4)]
     pub target: Maybe<RecordId>,
-    /// The act that decides the case, if any.
+    /// The record id of the legal act that decides the case, if any.
     #[n(5)]
     pub act: Maybe<RecordId>,
     /// The BLAKE3 digest of the document or photograph for this step of the case.
@@ -59,11 +59,11 @@ tamga_proof::numbered! {
         Filed = 1,
         /// The case is under examination.
         Examined = 2,
-        /// Decided in the filer's favour.
+        /// The case was decided in favour of the party that filed it.
         Granted = 3,
-        /// Decided against the filer.
+        /// The case was decided against the party that filed it.
         Dismissed = 4,
-        /// Withdrawn by the filer.
+        /// The case was withdrawn by the party that filed it.
         Withdrawn = 5,
         /// The decision was appealed, which reopens the case.
         Appealed = 6,
@@ -88,7 +88,7 @@ pub struct RecordedCase {
     /// The key of the author who opened the case.
     #[n(1)]
     pub opened_by: KeyId,
-    /// The part of the election that the case concerns.
+    /// The part of the election that the case concerns, such as a constituency or a station.
     #[n(2)]
     pub scope: Scope,
     /// The category: 1 for a complaint, 2 for an incident and 3 for a disputed identification.

@@ -8,9 +8,9 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 
 impl State {
-    /// Returns the time by which voting hours are judged for an entry dated `time_ms`. This is later than `time_ms` if
-    /// the ledger's time has jumped backwards and no quorum has confirmed the correction. Before version 4 of the
-    /// rules, it is always `time_ms`.
+    /// Returns the time to compare with the voting hours when judging an entry dated `time_ms`. This is later than
+    /// `time_ms` if the ledger's time has jumped backwards and no quorum has confirmed the correction. Before version 4
+    /// of the rules, it is always `time_ms`.
     #[must_use]
     pub fn highest_time_ms(&self, time_ms: u64) -> u64 {
         if !self.has_rules_4() {
@@ -25,7 +25,8 @@ impl State {
         (self.has_rules_4() && time_ms < self.time_ms).then(|| Flag::with(FlagCode::TimeSteppedBack, self.time_ms))
     }
 
-    /// Moves the ledger's time to that of the next leaf, whatever its verdict, and remembers the highest time seen.
+    /// Sets the ledger's time to the next leaf's time, whatever that leaf's verdict, and remembers the latest time seen
+    /// so far.
     pub(crate) fn move_clock(&mut self, time_ms: u64) {
         if self.step_back_flag(time_ms).is_some() {
             let highest_ms = self.highest_time_ms(time_ms);
@@ -35,8 +36,8 @@ impl State {
     }
 }
 
-/// Judges a quorum's confirmation that the latest backward jump in the ledger's time, at `leaf`, corrected a wrong
-/// clock.
+/// Judges a record in which a quorum confirms that the ledger's time was set back at `leaf` to correct a wrong clock.
+/// `leaf` must be the most recent such jump.
 pub(super) fn decide_correction(state: &State, leaf: u64) -> Decision {
     let is_latest = move |state: &State| state.steps_back().last().is_some_and(|step| step.leaf == leaf);
     if !is_latest(state) {

@@ -24,8 +24,8 @@ impl State {
         }
     }
 
-    /// Checks the signers of a record that ends `stage`: its seal or, for [`Stage::Voting`], a unit's closure. Returns
-    /// a flag if a quorum acts in place of the commission.
+    /// Checks the signers of a record that ends `stage`. The record is either the stage seal or, for [`Stage::Voting`],
+    /// a unit's closure. Returns a flag if a quorum signed instead of the commission.
     pub(super) fn check_stage_signers(
         &self,
         record: &Record,

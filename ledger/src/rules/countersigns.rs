@@ -143,7 +143,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, &Context { record, time_
     })
 }
 
-/// Checks that a reported paper copy of a protocol reveals no more counts than the protocol itself may.
+/// Checks that a report of a protocol's paper copy does not reveal counts that the protocol itself would have to hide.
 fn check_copy(state: &State, copy: &Countersign, station: u32, time_ms: u64) -> Result<(), Denial> {
     let home = state.definition.shown_constituency(station);
     let shows = |form: &&Form| discloses(form, &copy.lines, &copy.counts);

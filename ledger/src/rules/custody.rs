@@ -47,8 +47,8 @@ pub struct Custody {
     /// For a handover, the key of the person who receives the equipment.
     #[n(4)]
     pub to: Maybe<KeyId>,
-    /// The numbers of the physical seals that were applied in a `Seal` event, or found on the equipment in any other
-    /// event.
+    /// The numbers of the physical seals on the equipment. For a `Seal` event these are the seals that were applied,
+    /// and for any other event the seals that were found.
     #[n(5)]
     pub seals: Vec<String>,
     /// For a `Check` event, the checklist items that passed, one bit each ([`CHECKS`]).
@@ -57,7 +57,8 @@ pub struct Custody {
     /// The name of the site where the equipment is stored. May be empty.
     #[n(7)]
     pub place: String,
-    /// For an `Enter` event, the id of the signing key that the identification device or scanner holds.
+    /// The id of the signing key held by the identification device or scanner. It is given in the `Enter` event, which
+    /// adds the equipment to the inventory.
     #[n(8)]
     pub key: Maybe<KeyId>,
 }
@@ -180,7 +181,8 @@ pub enum CustodyStatus {
 }
 
 impl CustodyStatus {
-    /// Returns whether `event` is valid in this status. Invalid events are still recorded, but flagged.
+    /// Returns whether `event` is allowed for equipment that has this custody status. Other events are still recorded,
+    /// but flagged.
     #[must_use]
     pub const fn allows(self, event: CustodyEvent) -> bool {
         match (self, event) {
@@ -302,7 +304,8 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
     })
 }
 
-/// Checks that there are at least two signers and that all of them may hold equipment.
+/// Checks that a custody record has at least two signers, and that each of them is allowed to have custody of
+/// equipment.
 fn check_custodians(state: &State, record: &Record) -> Result<(), Refusal> {
     let may = |class| matches!(class, HolderClass::Organisation | HolderClass::Member | HolderClass::Custodian);
     if !record.signers.iter().all(|id| state.keys.get(id).is_some_and(|key| may(key.class))) {

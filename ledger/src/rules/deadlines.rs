@@ -4,12 +4,12 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode};
 
 impl State {
-    /// Returns the flag for a Results seal at `time_ms`, if that is after the deadline.
+    /// Returns a flag if a Results seal recorded at `time_ms` misses the legal deadline for results.
     pub(super) fn late_result_flag(&self, time_ms: u64) -> Option<Flag> {
         flag_if_late(FlagCode::ResultLate, self.definition.result_deadline_ms(), time_ms)
     }
 
-    /// Returns the flag for a complaint filed at `time_ms`, if that is after the deadline.
+    /// Returns a flag if a complaint filed at `time_ms` misses the legal deadline for filing.
     pub(super) fn late_complaint_flag(&self, time_ms: u64) -> Option<Flag> {
         flag_if_late(FlagCode::ComplaintLate, self.definition.filing_deadline_ms(), time_ms)
     }

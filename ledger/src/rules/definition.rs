@@ -32,7 +32,7 @@ use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// One part of the definition. The genesis record lists its digest.
+/// One of the records that make up the election's definition. The genesis record lists the digest of each.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct DefinitionPart {
@@ -153,8 +153,8 @@ pub struct FormLine {
     /// The line's label on the form.
     #[n(1)]
     pub title: Title,
-    /// 1 if the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero
-    /// when that cell is hidden.
+    /// 1 if the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero if
+    /// the protocol hides those votes.
     #[n(2)]
     pub discloses: u8,
 }
@@ -204,8 +204,8 @@ pub struct SeatRule {
     pub ballot_design: Digest,
 }
 
-/// Requires a majority to win. Every constituency then has one seat, and if nobody wins a majority, two candidates
-/// advance to a second round.
+/// A rule that requires a majority to win. Under it, every constituency has one seat, and if nobody wins a majority,
+/// two candidates advance to a second round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct MajorityRule {

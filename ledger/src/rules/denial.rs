@@ -2,11 +2,13 @@
 
 use crate::verdict::Refusal;
 
-/// Why the rules reject a record. Only the code is part of the verdict; the field helps the author find the mistake.
+/// The reason why the rules reject a record. Only the rejection code is part of the verdict; the name of the invalid
+/// field just helps the author to find the mistake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Denial {
     pub(crate) refusal: Refusal,
-    /// For [`Refusal::ContentInvalid`], the field of the body, named as in docs/tamga.cddl.
+    /// For [`Refusal::ContentInvalid`], the name of the invalid field in the record's body, as it appears in
+    /// docs/tamga.cddl.
     pub(crate) field: Option<&'static str>,
 }
 
@@ -24,7 +26,7 @@ impl From<Refusal> for Denial {
     }
 }
 
-/// Rejects a record because of `field` unless `condition` holds.
+/// Rejects a record, naming `field` as the invalid field, if `condition` is false.
 pub(crate) const fn require(condition: bool, field: &'static str) -> Result<(), Denial> {
     if condition { Ok(()) } else { Err(Denial::field(field)) }
 }

@@ -106,8 +106,8 @@ fn check_new_node(state: &State, organisation: &str, keys: &NodeKeys) -> Result<
     if state.nodes.holds_spki(&keys.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
 }
 
-/// Checks a key rotation. Replacement keys must not have been used before. The batch key cannot change, because batches
-/// are verified before their position in the log is known.
+/// Checks a rotation of a node's keys. The new keys must not have been used before. The key that signs batches cannot
+/// change, because batches are verified before their position in the log is known.
 fn check_rotation(state: &State, organisation: &str, old: &NodeKeys, new: &NodeKeys, reason: u8) -> Result<(), Denial> {
     RotationReason::from_number(reason).ok_or(Denial::field("reason"))?;
     if new == old || new.batch_key != old.batch_key {
@@ -216,7 +216,7 @@ fn check_remaining_members(state: &State, voters: &[u32], learners: &[u32]) -> R
     if voters.iter().chain(learners).all(known) { Ok(()) } else { Err(Refusal::NodeUnknown.into()) }
 }
 
-/// Checks that at least one voting node remains after node `id` takes `role`.
+/// Checks that the cluster would still have a voting node if node `id` changed its role to `role`.
 fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Refusal> {
     if role == NodeRole::Voter || state.nodes.voters().any(|(other, _)| other != id) {
         Ok(())
@@ -231,12 +231,12 @@ fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Re
 /// whether a cluster epoch names the current tree head.
 ///
 /// # Errors
-/// Returns the refusal that the decision would get. Records of other kinds always pass.
+/// Returns the code with which the decision would be rejected. Records of other kinds always pass.
 pub fn preview_decision(trust: &Trust, record: &Record) -> Result<(), Refusal> {
     preview(trust, record).map_err(|denial| denial.refusal)
 }
 
-/// Returns the field at fault if [`preview_decision`] gives [`Refusal::ContentInvalid`].
+/// Returns the name of the invalid field if [`preview_decision`] rejects the record with [`Refusal::ContentInvalid`].
 #[must_use]
 pub fn invalid_decision_field(trust: &Trust, record: &Record) -> Option<&'static str> {
     preview(trust, record).err()?.field
@@ -263,7 +263,8 @@ pub(super) fn read(record: &Record, rules: u32) -> Result<Content, CodecError> {
     Governance::from_bytes(&record.body).and_then(|change| change.known_to(rules)).map(Content::Governance)
 }
 
-/// Accepts a decision about nodes, organisations or policies, with the effect of applying it to the node registry.
+/// Accepts a decision about nodes, organisations or trust policies. The returned effect applies the decision to the
+/// node registry.
 pub(super) fn change_nodes(change: &Governance) -> Decision {
     let change = change.clone();
     accept(Vec::new(), move |state, leaf| {

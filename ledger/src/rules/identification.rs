@@ -27,7 +27,8 @@ pub struct Identification {
     /// 0 for a local voter (at their own station), 1 for a remote voter (from another station).
     #[n(0)]
     pub mode: u8,
-    /// 1 if online (the device asks for permission), 0 if offline (it reports after the fact).
+    /// 1 if the device was online and is asking for permission to admit the voter, or 0 if it was offline and is
+    /// reporting the admission afterwards.
     #[n(1)]
     pub online: u8,
     /// The device's running count of identifications, which should have no gaps.
@@ -66,11 +67,12 @@ tamga_proof::numbered! {
     }
 }
 
-/// The confidential body of an identification. It is of class V, which becomes public at the Voting seal.
+/// The confidential body of an identification. It belongs to confidentiality class V (voter data), which becomes public
+/// at the Voting seal.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct IdentificationSecret {
-    /// A salt that makes the digest unguessable.
+    /// A random salt, so that the body's contents cannot be guessed from its digest.
     #[n(0)]
     pub salt: Digest,
     /// The voter's tag.
@@ -97,7 +99,7 @@ pub struct Attestation {
     /// When the attestation was issued, in Unix milliseconds.
     #[n(1)]
     pub at_ms: u64,
-    /// A nonce that prevents reuse.
+    /// A nonce that prevents the attestation from being used twice.
     #[n(2)]
     pub nonce: Nonce,
     /// The signature over [`Attestation::message`].
@@ -193,9 +195,10 @@ impl<'b, C> Decode<'b, C> for UsedAttestations {
 /// The confidential part of an identification.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Secret {
-    /// The body is available, along with the result of verifying its attestation.
+    /// The confidential body is available, along with the result of verifying the attestation in it.
     Known(Box<IdentificationSecret>, AttestationCheck),
-    /// The body is unavailable, as it is to an auditor before the Voting seal or after erasure.
+    /// The confidential body is unavailable. This is the case for an auditor before the Voting seal, or after the body
+    /// has been erased.
     Withheld,
 }
 
@@ -278,8 +281,8 @@ pub(super) fn decide(
     }
 }
 
-/// Checks the identification rules that need no confidential body, and returns the flags, in ascending order, that the
-/// record gets if it is accepted. These rules come first, so a rejection here is the verdict.
+/// Runs the identification checks that do not need the confidential body. Returns the flags, in ascending order, that
+/// the record gets if it is accepted. These checks run first, so a rejection by them is final.
 pub(crate) fn public_flags(
     state: &State,
     public: &Identification,
@@ -434,8 +437,8 @@ fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Optio
     Some((position, voters.admission(position, &leaf)))
 }
 
-/// Returns whether a voter from station `home` is a remote voter at `unit`. A voter whom the definition does not let
-/// this station serve is refused and must go to their own station.
+/// Returns whether a voter from station `home` is a remote voter at `unit`. If the definition does not allow the voter
+/// to vote there, the identification is rejected and they must go to their own station.
 fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
     if home == unit.station {
         return Ok(false);
@@ -443,8 +446,8 @@ fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
     if state.definition.admits(unit.station, home) { Ok(true) } else { Err(Refusal::WrongStation) }
 }
 
-/// Derives the effect of an accepted identification from its public part and stated flags alone, for an auditor who
-/// lacks the confidential body.
+/// Derives the state change of an accepted identification from its public body and the flags in its entry. This is for
+/// auditors who do not have the confidential body.
 pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]) -> Option<Effect> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let unit = unit_of(authentic.record()).ok()?;
@@ -462,8 +465,8 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     Some(Box::new(move |state, leaf| identify.apply(state, leaf, time_ms)))
 }
 
-/// Applies the changes that an identification makes even if it is refused. It advances the device's counter, or the
-/// next record would show a gap, and counts refused attempts.
+/// Applies the state changes that an identification makes even if it is rejected. It counts rejected attempts, and
+/// advances the device's counter so that the device's next record does not show a gap.
 pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: &Record, verdict: &Verdict) {
     if let Some(device) = record.author_key().and_then(|id| state.keys.get_mut(&id)) {
         device.device_counter = device.device_counter.max(public.device_counter);

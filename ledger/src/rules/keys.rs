@@ -63,7 +63,7 @@ tamga_proof::numbered! {
     pub enum HolderClass: u8 {
         /// The key with which an organisation signs records. Only the genesis record can register one.
         Organisation = 1,
-        /// The population register.
+        /// The registry, which submits the roll and attests voters to the stations.
         Registry = 2,
         /// An identification device.
         Device = 3,
@@ -86,9 +86,8 @@ tamga_proof::numbered! {
 
 /// Returns the scope of a territorial commission's key.
 ///
-/// A [`Scope`] has no level for territories, so this class puts the territory's number where other classes put a
-/// constituency's. The proof of possession thereby covers the territory. Such a key has no rights in the constituency
-/// of that number.
+/// A [`Scope`] has no level for territories, so the territory's number is stored in place of a constituency's number.
+/// This way the proof of possession covers the territory. Such a key has no rights in the constituency of that number.
 #[must_use]
 pub const fn territory_scope(territory: u32) -> Scope {
     Scope::Constituency(territory)
@@ -142,7 +141,7 @@ impl KeyGrant {
         territory_in(self.class, self.scope)
     }
 
-    /// Returns whether rules version 4 require a second organisation to sign this grant.
+    /// Returns whether registering this key needs a second organisation's signature under rules version 4.
     #[must_use]
     pub const fn needs_second_signature(&self) -> bool {
         !matches!(HolderClass::from_number(self.class), Some(HolderClass::Observer | HolderClass::Custodian))
@@ -209,7 +208,7 @@ impl KeyEntry {
 
 /// A sliding window that tracks which of an author's latest 256 sequence numbers have been used.
 ///
-/// A device may have up to 256 records in flight. Older numbers are refused rather than remembered.
+/// A device may have up to 256 records in flight. Older numbers are rejected rather than remembered.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct SequenceWindow {
@@ -275,7 +274,7 @@ impl State {
         self.keys.extend(keys.into_iter().map(|(id, entry)| (id, KeyEntry { leaf, ..entry })));
     }
 
-    /// Revokes a key from `leaf` onwards. A key that is already revoked keeps its earlier leaf.
+    /// Revokes a key from `leaf` onwards. If the key is already revoked, the earlier revocation stands.
     pub(super) fn revoke(&mut self, id: &KeyId, leaf: u64) {
         if let Some(key) = self.keys.get_mut(id) {
             key.revoked.get_or_insert(leaf);
@@ -300,7 +299,8 @@ impl State {
         if self.exists(record.scope, row.about) { Ok(()) } else { Err(Refusal::ScopeInvalid) }
     }
 
-    /// Runs those checks of [`check_authority`](Self::check_authority) that need only the fields of a stub.
+    /// Like [`check_authority`](Self::check_authority), but for a stub. Runs only the checks that are possible without
+    /// the record's content.
     pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: Kind) -> Result<(), Refusal> {
         self.check_keys(time_ms, &stub.signers, None, kind)?;
         self.check_sequence(stub.signers.get(stub.author as usize).copied(), stub.sequence)?;
@@ -354,7 +354,8 @@ impl State {
         }
     }
 
-    /// Returns whether `scope` exists in the election and is at one of `levels`.
+    /// Returns whether `scope` exists in this election and is of one of the types in `levels`, such as a station or a
+    /// unit.
     fn exists(&self, scope: Scope, levels: &[Level]) -> bool {
         let (level, there) = match scope {
             Scope::Election => (Level::Election, true),
@@ -365,7 +366,8 @@ impl State {
         there && levels.contains(&level)
     }
 
-    /// Checks that all of a record's signers have keys of the same class, and returns that class.
+    /// Checks that all of a record's signers have the same role (key class), such as member or observer, and returns
+    /// that role.
     pub(super) fn signer_class(&self, record: &Record) -> Result<HolderClass, Refusal> {
         let mut classes = record.signers.iter().filter_map(|id| self.keys.get(id)).map(|key| key.class);
         let first = classes.next().ok_or(Refusal::KeyNotAuthorised)?;
@@ -413,7 +415,7 @@ impl State {
         if record.signers == [commission] { Ok(()) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
-    /// Checks that the record has exactly one signer, of this class, and returns its key.
+    /// Checks that the record has exactly one signer, whose key has the role `class`, and returns that key.
     pub(super) fn check_single(&self, record: &Record, class: HolderClass) -> Result<&KeyEntry, Refusal> {
         let [id] = record.signers.as_slice() else { return Err(Refusal::KeyNotAuthorised) };
         self.keys.get(id).filter(|key| key.class == class).ok_or(Refusal::KeyNotAuthorised)

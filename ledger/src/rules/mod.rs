@@ -93,16 +93,16 @@ pub(crate) struct Context<'a> {
 /// The result of judging a record: its flags and state change if it is accepted, or else the reason for rejecting it.
 pub(crate) type Decision = Result<(Vec<Flag>, Effect), Denial>;
 
-/// The change that an accepted record makes to the state, given its leaf index. It is separate from the decision so
-/// that a verdict can be previewed without changing anything.
+/// A closure that applies an accepted record to the state, given the record's leaf index. It is separate from judging
+/// so that a verdict can be previewed without changing anything.
 pub(crate) type Effect = Box<dyn FnOnce(&mut State, u64)>;
 
-/// Accepts a record with `flags`, and with `change` as its effect.
+/// Returns a decision that accepts a record with `flags`. The closure `change` applies the record to the state.
 pub(crate) fn accept(flags: Vec<Flag>, change: impl FnOnce(&mut State, u64) + 'static) -> Decision {
     Ok((flags, Box::new(change)))
 }
 
-/// The levels of scope that a record can have.
+/// The type of a record's scope: the whole election, a constituency, a station or a unit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Level {
     Election,
@@ -114,7 +114,7 @@ enum Level {
 /// A party that may sign a given kind of record. The rules for that kind decide whether one signature is enough.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum SignerRole {
-    /// The first organisation of the genesis record.
+    /// The election commission, which is the first organisation listed in the genesis record.
     Commission,
     /// Any organisation.
     Organisation,
@@ -126,7 +126,7 @@ enum SignerRole {
 /// An optional property of a record kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Special {
-    /// The record may be submitted before the definition is complete.
+    /// The record may be submitted before all parts of the election's definition have been recorded.
     Early,
     /// The record may correct an earlier one of its kind.
     Corrects,
@@ -142,7 +142,8 @@ use Special::{Background, Corrects, Early, ReachesStations};
 struct KindProperties {
     about: &'static [Level],
     by: &'static [SignerRole],
-    /// The stage seal after which records of this kind are refused: first for rules version 1, then for later versions.
+    /// The stage seal after which records of this kind are rejected. The first element applies to rules version 1, and
+    /// the second to later versions.
     until: [Option<Stage>; 2],
     special: &'static [Special],
 }
@@ -171,13 +172,14 @@ const ANY_HOLDER: [SignerRole; 10] =
     [ORGANISATION, REGISTRY, DEVICE, SCANNER, NODE, MEMBER, OBSERVER, CUSTODIAN, SHARE_HOLDER, TERRITORIAL];
 
 const ROLL: [Option<Stage>; 2] = [Some(Stage::Roll); 2];
-/// The seal that ends roll amendments: the Roll seal under rules version 1, and the Voting seal under later versions,
-/// which allow adding omitted voters to the sealed roll.
+/// The stage seal after which roll amendments are rejected. It is the Roll seal under rules version 1. Later versions
+/// allow adding omitted voters to a sealed roll, so for them it is the Voting seal.
 const ROLL_LATE: [Option<Stage>; 2] = [Some(Stage::Roll), Some(Stage::Voting)];
 const VOTING: [Option<Stage>; 2] = [Some(Stage::Voting); 2];
 const RESULTS: [Option<Stage>; 2] = [Some(Stage::Results); 2];
 const ARCHIVE: [Option<Stage>; 2] = [Some(Stage::Archive); 2];
-/// No seal ends changes to nodes and keys, except under rules version 1, where the Archive seal does.
+/// The cut-off for records about nodes and keys. They are accepted after every stage seal, except that rules version 1
+/// rejects them after the Archive seal.
 const NEVER: [Option<Stage>; 2] = [Some(Stage::Archive), None];
 
 /// Generates [`Content`], [`read`], [`decide`] and [`row`] from the table of kinds.
@@ -316,8 +318,8 @@ impl KindProperties {
     }
 }
 
-/// Returns whether a court bundle may include records of this kind in addition to its subject. Other parties'
-/// identifications, ballots and protocols are excluded, because the court order only covers the subject.
+/// Returns whether a court bundle may include records of this kind as context, even if they are not about its subject.
+/// Identifications, ballots and protocols may not be included, because the court order only covers the subject.
 pub(crate) fn is_background(kind: Kind) -> bool {
     row(kind).has(Background)
 }

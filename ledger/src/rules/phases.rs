@@ -14,7 +14,7 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
 tamga_proof::numbered! {
-    /// Phases that a unit reports.
+    /// An event of the voting day that a unit reports, such as opening or closing.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Phase: u8 {
@@ -78,16 +78,16 @@ body!(StationPhase, StationPhase);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Counters {
-    /// Voters identified for the station's own constituency.
+    /// The number of identified voters who belong to the station's own constituency.
     #[n(0)]
     pub identified_local: u32,
-    /// Voters identified for another constituency.
+    /// The number of identified voters who belong to another constituency.
     #[n(1)]
     pub identified_remote: u32,
     /// The number of identification slips that the station kept.
     #[n(2)]
     pub slips: u32,
-    /// Signatures on the paper voter list.
+    /// The number of voters' signatures on the paper voter list.
     #[n(3)]
     pub signatures: u32,
     /// Ballots printed for the station's own constituency.
@@ -96,7 +96,7 @@ pub struct Counters {
     /// Ballots printed for other constituencies.
     #[n(5)]
     pub printed_other: u32,
-    /// Printed ballots spoiled and replaced.
+    /// The number of printed ballots that were spoiled and replaced.
     #[n(6)]
     pub spoiled: u32,
     /// Ballots accepted by the scanner.
@@ -119,8 +119,8 @@ pub struct MemberRole {
     pub role: u8,
 }
 
-/// Closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission or, since
-/// rules version 4, by a quorum of organisations once the commission is late.
+/// A record that closes a unit whose members have not sent a final report. Scope: the unit; signed by the commission
+/// or, since rules version 4, by a quorum of organisations if the commission has missed its deadline.
 ///
 /// Without this, a single unit that lost its connection would block the Voting seal for the whole country.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -146,14 +146,14 @@ tamga_proof::numbered! {
         Members = 3,
         /// People at the station were in danger.
         Danger = 4,
-        /// A commission or a court ordered voting there to end.
+        /// A commission or a court ordered the unit to end voting.
         Decision = 5,
         /// Another reason.
         Other = 6,
     }
 }
 
-/// The commission's closure of a unit that has not resumed voting since.
+/// The commission's closure of a unit. It is kept until the unit resumes voting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClosedByCommission {
@@ -234,8 +234,8 @@ fn is_list_total(state: &State, station: u32, reported: u32) -> bool {
     reported == total || reported == total - additional
 }
 
-/// Returns whether a unit that was closed by mistake may reopen (since rules version 2). It may do so before its
-/// closing time, unless counts have been published, which later voters could then see.
+/// Returns whether a unit that was closed by mistake may reopen (since rules version 2). It may reopen until its
+/// closing time, but not once counts have been published, because later voters could see them.
 fn may_reopen(state: &State, id: UnitId, unit: &UnitState, time_ms: u64) -> bool {
     let counts_known = unit.own_opening.is_some()
         || unit.protocols.iter().flatten().any(|protocol| !protocol.counts.is_empty())
@@ -355,7 +355,7 @@ fn can_be_closed(state: &State, id: UnitId, unit: &UnitState) -> bool {
     }
 }
 
-/// Maximum number of pieces of equipment stored per unit.
+/// Maximum number of pieces of equipment that the ledger state tracks for one unit.
 const EQUIPMENT_MAX: usize = 64;
 
 /// The state change that an accepted phase report makes.

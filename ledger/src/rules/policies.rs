@@ -15,7 +15,7 @@ use crate::verdict::Refusal;
 use tamga_proof::genesis::Election;
 use tamga_proof::governance::Governance;
 
-/// A human-readable reason for refusing a new trust policy.
+/// A human-readable reason for rejecting a new trust policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("epoch_objection")]
 #[non_exhaustive]
@@ -31,18 +31,19 @@ pub enum EpochObjection {
     /// The policy text is invalid.
     #[error(transparent)]
     Text(#[from] PolicyError),
-    /// The policy has `log` lines. These are derived from the node registry and must be omitted.
+    /// The policy text contains `log` lines, which declare log keys. They must be omitted, because they are derived
+    /// from the node registry.
     #[error("log lines follow from the registry of nodes and do not stand in a policy epoch")]
     LogLines,
     /// The policy names an organisation that is not in the genesis record.
     #[error("the quorum counts {0}, which is not an organisation of this election")]
     Organisation(String),
-    /// A witness key does not belong to the organisation whose group lists it.
+    /// The trust policy lists a witness key under an organisation that does not own that key.
     #[error(
         "witness {witness} in group {organisation} is no cosigner key of a node of that organisation, nor its standby key"
     )]
     Witness {
-        /// The organisation whose group lists the witness.
+        /// The organisation under which the trust policy lists the witness key.
         organisation: String,
         /// The witness's name in the policy.
         witness: String,
@@ -56,7 +57,7 @@ pub enum EpochObjection {
 }
 
 impl EpochObjection {
-    /// Returns the refusal code for the verdict.
+    /// Returns the rejection code that this objection produces in the verdict.
     #[must_use]
     pub const fn refusal(&self) -> Refusal {
         match self {
@@ -68,11 +69,12 @@ impl EpochObjection {
     }
 }
 
-/// Checks that `text` is acceptable as the next trust policy, with epoch `number`, ignoring signatures. The rules use
-/// this, and so can people who are asked to sign the policy.
+/// Checks that `text` is acceptable as the next trust policy, numbered `number`, without checking signatures. The rules
+/// call this, and people who are asked to sign the policy can run the same check.
 ///
 /// # Errors
-/// Returns an [`EpochObjection`] if the policy would be refused. If two quorums overlap too little, it includes both.
+/// Returns an [`EpochObjection`] if the policy would be rejected. If two quorums overlap too little, the error lists
+/// them both.
 pub fn check_epoch(nodes: &Nodes, election: &Election, number: u32, text: &str) -> Result<Policy, EpochObjection> {
     let due = nodes.epochs().len() as u32 + 1;
     if number != due {

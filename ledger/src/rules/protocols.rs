@@ -41,8 +41,8 @@ pub struct Protocol {
     /// cell is too small to publish.
     #[n(4)]
     pub counts: Vec<u64>,
-    /// In a hand protocol, the hidden cell of each constituency that `counts` does not cover. Empty in a machine
-    /// protocol.
+    /// The hidden cells of a hand protocol: one for each constituency whose counts are not published in `counts`. Empty
+    /// in a machine protocol.
     #[n(5)]
     pub cells: Vec<Cell>,
     /// The numbers of the physical seals on the packed ballots.
@@ -61,7 +61,7 @@ pub struct Protocol {
     /// The BLAKE3 digest of the scanned paper protocol, if there is one.
     #[n(10)]
     pub scan: Maybe<Digest>,
-    /// In a machine protocol, the salt of the digest in the unit's closing record.
+    /// In a machine protocol, the salt for the digest with which the unit's final report committed to this protocol.
     #[n(11)]
     pub closing_salt: Maybe<Nonce>,
 }
@@ -69,7 +69,7 @@ pub struct Protocol {
 body!(Protocol, Protocol);
 
 impl Protocol {
-    /// Returns the digest with which the closing record commits to this protocol during the embargo.
+    /// Returns the digest with which the unit's final report commits to this protocol during the embargo.
     ///
     /// It is the BLAKE3 hash of the body (context `tamga 2025 closing digest v1`). The salt in the body makes it
     /// unguessable.
@@ -84,7 +84,7 @@ impl Protocol {
     }
 }
 
-/// The highest valid explanation code.
+/// The highest valid code in a protocol's `explanation` field, which gives the reason for a correction or irregularity.
 pub const EXPLANATION_MAX: u32 = 7;
 
 tamga_proof::numbered! {
@@ -98,7 +98,8 @@ tamga_proof::numbered! {
         Hand = 1,
         /// A recount of the ballots.
         Recount = 2,
-        /// A paper protocol typed in by a commission that was not present. It must include the digest of its scan.
+        /// A paper protocol that a higher commission typed in, instead of the unit's members. It must include the
+        /// digest of the scanned paper.
         Transcribed = 3,
     }
 }
@@ -137,15 +138,16 @@ pub struct ProtocolInForce {
     /// The protocol's record id.
     #[n(1)]
     pub id: RecordId,
-    /// Whether the protocol breaks a hard control relation of its form or, since rules version 4, the ballots exceed
-    /// the unit's capacity. The protocol is then shown, but excluded from every sum. See [`State::block_reason`].
+    /// Whether the protocol is blocked, which means that it is shown but left out of all totals. This happens if it
+    /// breaks a hard control relation or, since rules version 4, exceeds the unit's capacity. See
+    /// [`State::block_reason`].
     #[n(2)]
     pub blocked: bool,
     /// The source of the protocol's figures.
     #[n(3)]
     pub basis: ProtocolBasis,
-    /// The protocol's rank, which a replacement must at least equal: 1 for an ordinary protocol, 2 for an ordered
-    /// recount, 3 for a court-ordered recount.
+    /// The protocol's rank: 1 for an ordinary protocol, 2 for an ordered recount and 3 for a court-ordered recount. It
+    /// can only be replaced by a protocol of the same or a higher rank.
     #[n(4)]
     pub rank: u8,
     /// The code of the reason given for a correction or irregularity, or 0 if none was given.
@@ -178,7 +180,8 @@ pub struct ProtocolInForce {
     pub cells: BTreeMap<u32, (u32, Commitment)>,
 }
 
-/// The maximum length of each of a protocol's lists of seals, present members and dissenting members.
+/// The maximum number of physical seals that a protocol may list. The same limit applies to its lists of present and
+/// dissenting members.
 const SEALS_MAX: usize = 64;
 
 /// The maximum number of ballots in a hidden cell (since rules version 4). A cell proof cannot cover larger counts.
@@ -188,7 +191,8 @@ pub const CELL_BALLOTS_MAX: u32 = 65_535;
 /// allows one more.
 pub const HAND_PROTOCOLS_MAX: usize = 8;
 
-/// The lowest protocol rank. A protocol cannot replace one of a higher rank.
+/// The rank of an ordinary protocol, which is lower than that of an ordered recount. A protocol cannot replace one of a
+/// higher rank.
 const RANK_PLAIN: u8 = 1;
 
 const RANK_RECOUNT: u8 = 2;
@@ -273,8 +277,9 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
 }
 
-/// Checks who signed a protocol. A paper protocol may arrive without its precinct commission, in which case the higher
-/// commission types it in. From version 4 of the rules, it cannot do that alone.
+/// Checks who signed a protocol. Normally a quorum of the unit's members must sign. If only a paper protocol is
+/// available, the higher commission may type it in and sign it instead. From version 4 of the rules, that takes two
+/// organisations.
 fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<(), Refusal> {
     match stated {
         ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record),
@@ -329,7 +334,8 @@ fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: Uni
     if filed < HAND_PROTOCOLS_MAX + orders { Ok(()) } else { Err(Refusal::TooManyProtocols.into()) }
 }
 
-/// Returns those of a protocol's flags that do not depend on the unit's ballots.
+/// Returns the flags of a protocol that do not depend on the unit's ballots, such as those for broken control
+/// relations.
 fn general_flags(protocol: &ProtocolInForce, broken: &[(u64, bool)], replaced: Option<u64>) -> Vec<Flag> {
     let mut flags = Vec::new();
     for (number, hard) in broken {
@@ -414,7 +420,8 @@ fn orders_recount(state: &State, act: &RecordedAct, unit: UnitId) -> bool {
     act.act.effect == ActEffect::Recount && state.units_of(act.scope).contains(&unit)
 }
 
-/// Returns the rank that the acts in force give to a recount of this unit.
+/// Returns the rank that a recount protocol of this unit would have, based on the recount orders in force. A court's
+/// order gives the highest rank.
 fn ordered_rank(state: &State, unit: UnitId, time_ms: u64) -> u8 {
     let orders = in_force(&state.acts, time_ms).into_iter().filter(|act| orders_recount(state, act, unit));
     let own = orders.map(|act| act.act.issuer);
@@ -434,8 +441,8 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
-/// Checks that a unit's second hand protocol, or second machine protocol, names the one that it corrects and has at
-/// least that one's rank, capped at `rank_max`. Returns the leaf of the corrected protocol.
+/// Checks that a protocol which replaces `in_force` refers to it by id and does not have a lower rank. The required
+/// rank is capped at `rank_max`. Returns the leaf index of the replaced protocol, if any.
 fn check_supersedes(
     record: &Record,
     in_force: Option<&ProtocolInForce>,

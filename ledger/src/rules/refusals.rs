@@ -10,8 +10,8 @@ use minicbor::{Decode, Encode};
 /// A record that counts the submissions that one node turned away during a period, without giving their contents.
 /// Scope: the election; signed by the node's current promise key.
 ///
-/// Anyone who holds an uncounted refusal, signed by the same key during that period, can prove that the summary is
-/// false.
+/// If the summary omits a refusal that the same key signed during that period, anyone who holds that refusal can prove
+/// the summary false.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalSummary {
@@ -31,12 +31,12 @@ pub struct RefusalSummary {
 
 body!(RefusalSummary, RefusalSummary);
 
-/// How often one author was refused for one reason.
+/// The number of submissions from one author that a node refused for one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct RefusalCount {
-    /// The author, if the refused submission proved its authorship. Empty otherwise, and for authors who did not fit
-    /// within the row limit.
+    /// The key id of the refused submissions' author. Empty if authorship was not proven, or if the summary had no room
+    /// for a separate row for this author.
     #[n(0)]
     pub author: Maybe<KeyId>,
     /// The refusal's code: lower-case letters, digits, hyphens.

@@ -26,7 +26,8 @@ pub struct RollChunk {
     /// Voters on the station's whole roll.
     #[n(3)]
     pub total: u32,
-    /// The chunk's roll leaves (one 16-byte hash per voter), concatenated. They ascend across all chunks.
+    /// The chunk's roll leaves (one 16-byte hash per voter), concatenated. They are in ascending order across all of
+    /// the roll's chunks.
     #[n(4)]
     #[cbor(with = "minicbor::bytes")]
     pub leaves: Vec<u8>,
@@ -60,13 +61,13 @@ tamga_proof::numbered! {
     pub enum AmendmentBasis: u8 {
         /// Voters moved from one station to another.
         Moved = 1,
-        /// Voters were left out, or have come of age.
+        /// Voters were omitted from the roll, or have reached voting age.
         LeftOut = 2,
         /// Voters have died, or have lost the right to vote.
         Struck = 3,
         /// A court ordered the change.
         Court = 4,
-        /// The register was wrong in another way.
+        /// The population register contained some other error.
         Corrected = 5,
     }
 }
@@ -220,7 +221,7 @@ impl State {
         found
     }
 
-    /// Returns whether the voter at this position is on several rolls and this station is not the first of them.
+    /// Returns whether the voter at this position on the station's roll is also on an earlier station's roll.
     pub(crate) fn is_repeated(&self, station: u32, roll: &StationRoll, position: usize) -> bool {
         if self.on_several.is_empty() {
             return false;
@@ -229,8 +230,8 @@ impl State {
         stations.is_some_and(|stations| stations.first() != Some(&station))
     }
 
-    /// For each voter who is on several rolls, copies the admission mark from their first roll to the others. A saved
-    /// state has only the first roll's mark.
+    /// For each admitted voter who is on several rolls, marks them as admitted on all of those rolls. A saved state
+    /// only records the admission on the first roll.
     pub(crate) fn mark_repeated(&mut self) {
         let first = |(leaf, stations): (&RollLeaf, &Vec<u32>)| {
             let station = *stations.first()?;
@@ -242,7 +243,7 @@ impl State {
         }
     }
 
-    /// Copies the admission mark of the voter at this position to every other roll that lists them.
+    /// Copies the admission of the voter at this position on the station's roll to every other roll that lists them.
     pub(crate) fn mark_other_rolls(&mut self, station: u32, position: usize) {
         let Some(roll) = self.rolls.get(&station).filter(|_| !self.on_several.is_empty()) else { return };
         let Some(mark) = roll.voters.mark(position) else { return };

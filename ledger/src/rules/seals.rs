@@ -12,13 +12,13 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
 tamga_proof::numbered! {
-    /// Stages that a seal ends.
+    /// A stage of the election, which is closed by a stage seal.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Stage: u8 {
         /// The roll is frozen.
         Roll = 1,
-        /// Voting is over everywhere, and confidential bodies of class V become public.
+        /// Voting is over everywhere, and the confidential bodies with voter data (class V) become public.
         Voting = 2,
         /// Results are final.
         Results = 3,
@@ -40,7 +40,7 @@ impl Stage {
     }
 }
 
-/// Ends a stage. Scope: the election; signed by the commission.
+/// A stage seal: the record that closes a stage of the election. Scope: the election; signed by the commission.
 ///
 /// Since rules version 4, the Results and Archive seals need a second organisation, and a quorum can sign in place of a
 /// commission that is late ([`State::commission_deadline_ms`]).
@@ -50,7 +50,8 @@ pub struct Seal {
     /// A [`Stage`], as a number.
     #[n(0)]
     pub stage: u8,
-    /// The ledger size of a checkpoint that was created before this seal.
+    /// The ledger size at the checkpoint that this seal refers to. That checkpoint must have been created before the
+    /// seal.
     #[n(1)]
     pub size: u64,
     /// The ledger's SHA-256 root at the checkpoint that this seal refers to.
@@ -110,8 +111,8 @@ impl VotingSeal {
     }
 }
 
-/// The Roll seal is refused if more voters than this are on several rolls. That many duplicates indicate a wrong file
-/// rather than errors in the register.
+/// The maximum number of voters who may be on several rolls. If there are more, the Roll seal is rejected, because that
+/// suggests a wrong input file rather than errors in the population register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 
 /// Judges a version 2 Voting seal, which lists the units that never opened.
@@ -184,9 +185,9 @@ fn decide_stage(
     })
 }
 
-/// Checks that the size and roots in the seal are those of a checkpoint. The ledger's head directly before the seal
-/// also counts if it is about to become a checkpoint, because the seal's author is given that head before the seal's
-/// leaf exists.
+/// Checks that the size and roots in a stage seal match a checkpoint. The ledger's current size and roots are also
+/// accepted if they are about to become a checkpoint, because the seal's author is given them before the seal is
+/// appended.
 fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
     let next = state.crosses_interval(time_ms).then(|| state.head());
     let named = |head: &&crate::tree::TreeHead| {
@@ -199,7 +200,7 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
 
 /// Checks that every roll is complete, and returns the voters who are on several rolls. That set cannot grow later.
 ///
-/// Rules version 1 refuses the seal if there is even one such voter. Version 2 admits each of them once, on any of
+/// Rules version 1 rejects the seal if there is even one such voter. Version 2 admits each of them once, on any of
 /// their rolls.
 fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
     if !state.rolls.values().all(StationRoll::is_complete) {
@@ -211,7 +212,7 @@ fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
 }
 
 impl State {
-    /// Returns whether voting has ended in every unit and no ballot batch is missing without explanation.
+    /// Returns whether voting has ended in every unit and all ballot batches are accounted for.
     pub(super) fn has_voting_ended(&self, time_ms: u64) -> bool {
         let legal = self.legal_at(time_ms);
         let hours_are_over = self.definition.units().all(|id| time_ms >= self.closing_hour_ms(id, &legal));
@@ -224,7 +225,7 @@ impl State {
     }
 }
 
-/// Checks the conditions of the Voting seal from rules version 2 on.
+/// Checks that the Voting seal may be recorded, under rules version 2 or later.
 fn check_voting_sealable(state: &State, seal: &Seal, never_opened: &[UnitId], time_ms: u64) -> Result<(), Refusal> {
     if !state.has_voting_ended(time_ms) || state.units_without_admissions().next().is_some() {
         return Err(Refusal::SealPremature);

@@ -40,8 +40,8 @@ const fn can_be_stub(kind: Kind) -> bool {
 }
 
 impl State {
-    /// The reason for which the rules would reject this record now, if it also contains counts that may not be
-    /// published. Returns `None` for a record that would be accepted, is a duplicate, or reveals nothing.
+    /// Returns the rejection code if the rules would reject this record now and the record contains counts that must
+    /// not be published. Returns `None` for a record that would be accepted, is a duplicate, or reveals nothing.
     #[must_use]
     pub fn exposes_counts(&self, time_ms: u64, authentic: &Authentic) -> Option<Refusal> {
         if !authentic.content().can_show_counts() {
@@ -62,8 +62,8 @@ impl State {
         }
     }
 
-    /// Checks whether rules version 4 could have produced this stub, with the `stated` refusal, as the next entry.
-    /// Returns the reason if they could not. A stub has no scope, so only its kind, signers, sequence number and time
+    /// Checks whether a stub with the rejection code `stated` could be the next entry under rules version 4, and
+    /// returns an explanation if it could not. A stub has no scope, so only its kind, signers, sequence number and time
     /// can be checked.
     pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
         let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
@@ -117,8 +117,8 @@ impl State {
         self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 
-    /// Returns whether the form line with this code may reveal how ballots were marked. An unknown code is assumed to,
-    /// because it may be a mistyped one.
+    /// Returns whether the form line with this code may reveal how ballots were marked. Returns `true` for an unknown
+    /// code, because it could be a typo for a line that does.
     fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
         lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)

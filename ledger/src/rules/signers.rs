@@ -33,7 +33,7 @@ impl State {
     }
 
     /// Checks that the record's only signer is the commission or a territorial commission. Use this only for records
-    /// about a station or a unit, because only for those do the general authority checks confine a territorial
+    /// about a station or a unit. For other scopes, the general authority checks do not restrict a territorial
     /// commission to its own stations.
     pub(super) fn check_commission_or_territory(&self, record: &Record) -> Result<(), Refusal> {
         self.check_commission(record).or_else(|_| self.check_single(record, HolderClass::Territorial).map(drop))

@@ -18,8 +18,8 @@ pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 /// The highest topic number. Numbers that [`Topic`] does not define are free for other uses.
 pub const TOPICS_MAX: u8 = 8;
 
-/// A statement, which is recorded but has no other effect. Scope: the place it concerns; signed by one key of any
-/// class.
+/// A general-purpose record that is stored but has no other effect. Scope: the part of the election that it concerns;
+/// signed by any one registered key.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Statement {

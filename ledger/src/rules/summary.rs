@@ -108,8 +108,8 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     })
 }
 
-/// Checks a summary table's form, the embargo and the lengths of its lists, and returns the form. `constituency` is the
-/// one whose counts the table may hold, or 0.
+/// Checks a summary table's results form and list lengths, and that it does not break the embargo. Returns the form.
+/// `constituency` is the constituency whose counts the table may hold, or 0 if there is none.
 fn check_shape<'a>(
     state: &'a State,
     table: &SummaryTable,
@@ -173,8 +173,8 @@ pub struct TableCheck {
     pub counts: Vec<(usize, u64, u64)>,
     /// Units that the table should cover and does not.
     pub uncovered: Vec<UnitId>,
-    /// Whether a source record, or a unit that the table omits, shows no counts. If so, figures that disclose votes
-    /// must equal the computed sums, because any difference could reveal the withheld votes.
+    /// Whether the vote counts are hidden in one of the table's source records, or in a unit that the table omits. If
+    /// so, the table's vote figures must equal the computed sums, because any difference could reveal the hidden votes.
     #[serde(skip)]
     pub hides: bool,
 }
@@ -193,7 +193,7 @@ impl TableCheck {
     }
 }
 
-/// Compares a table of this scope with the protocols and tables in force now.
+/// Compares a summary table for `scope` with the protocols and tables that are currently in force.
 #[must_use]
 pub fn check_table(state: &State, scope: Scope, table: &SummaryTable, legal: &Legal) -> TableCheck {
     compare(state, Area::from_scope(scope), table, legal)

@@ -8,7 +8,8 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
-/// States how a unit counts its ballots, or that it has none. Scope: the unit. The signers depend on the [`Setup`].
+/// A record that states how a unit counts its ballots, or that it has no ballots. Scope: the unit. The signers depend
+/// on the [`Setup`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct UnitSetup {
@@ -20,13 +21,13 @@ pub struct UnitSetup {
 body!(UnitSetup, UnitSetup);
 
 tamga_proof::numbered! {
-    /// The fact that a [`UnitSetup`] record states.
+    /// The fact that a [`UnitSetup`] record reports about a unit, such as whether it has a scanner.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum Setup: u8 {
-        /// The unit has a scanner. The commission or a territorial key signs this before the unit opens.
+        /// The unit has a scanner. The central or a territorial commission signs this before the unit opens.
         Scanner = 1,
-        /// The unit only counts by hand. The commission or a territorial key signs this before the unit opens.
+        /// The unit only counts by hand. The central or a territorial commission signs this before the unit opens.
         NoScanner = 2,
         /// The scanner failed and sends no more batches. The member quorum signs this.
         ScannerFailed = 3,

@@ -76,8 +76,8 @@ pub struct State {
     pub(crate) nodes: Arc<Nodes>,
     #[cbor(skip)]
     pub(crate) ids: RecordIndex,
-    /// The on-disk index. For the oldest leaves, it holds the record ids, the voters' admission marks and the units'
-    /// admissions in place of `ids`, `rolls` and `units`.
+    /// The on-disk index. It holds the record ids and voter admissions of the oldest entries, which are then no longer
+    /// kept in `ids`, `rolls` and `units`.
     #[cbor(skip)]
     pub(crate) disk_index: Option<Arc<DiskIndex>>,
     #[n(6)]
@@ -117,11 +117,12 @@ pub struct State {
     pub(crate) checkpoint_candidates: VecDeque<TreeHead>,
     #[n(20)]
     pub(crate) last_cut_size: u64,
-    /// The number of admissions whose roll entry is unknown because an auditor lacked the confidential body. Always 0
-    /// on a node.
+    /// The number of admitted voters whose identity is unknown because an auditor lacked the confidential body. Always
+    /// 0 on a node.
     #[n(21)]
     pub(crate) admitted_unseen: u64,
-    /// The voters who were on several rolls at the Roll seal, with those stations. Admitting one marks every such roll.
+    /// The voters who were on several rolls at the Roll seal, each with the stations that list them. Admitting such a
+    /// voter marks them as admitted on all of those rolls.
     #[n(22)]
     pub(crate) on_several: BTreeMap<RollLeaf, Vec<u32>>,
     /// Units that the commission closed and that have not resumed.
@@ -136,8 +137,8 @@ pub struct State {
     /// Identifications of voters who had already been admitted, in the order of recording.
     #[n(26)]
     pub(crate) collisions: Vec<Collision>,
-    /// The entries that are dated before their predecessors, in leaf order. No verdict depends on them. The field is
-    /// optional so that states saved without it still load.
+    /// The entries whose time is earlier than the previous entry's, in leaf order. No verdict depends on them. The
+    /// field is optional so that states saved without it still load.
     #[n(27)]
     pub(crate) steps_back: Option<Vec<StepBack>>,
     /// The holders, cell proofs and releases that open the totals of hidden cells. `None` before the first Holders
@@ -153,22 +154,22 @@ pub struct State {
     pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,
 }
 
-/// How far the time of a batch of records may lag behind the last leaf's time and still count as clock skew between
-/// honest nodes. Within this limit, the ledger's time stands still. A larger lag means that the earlier clock was
-/// wrong, and the ledger's time is set back (since rules version 2).
+/// The maximum clock skew between honest nodes. If a batch's time is behind the last leaf's time by no more than this,
+/// the ledger's time stands still. A larger lag means that the earlier clock was wrong, and the ledger's time is set
+/// back (since rules version 2).
 const CLOCKS_DIFFER_MAX_MS: u64 = 600_000;
 
-/// How many recent pending checkpoints a seal may refer to.
+/// The number of recent pending checkpoints that are remembered, so that a stage seal can refer to one of them.
 pub(crate) const PENDING_HEADS_MAX: usize = 4_096;
 
 /// The number of identifications in one interval between official reporting hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct HourCount {
-    /// Voters from the station's own constituency.
+    /// The number of identified voters from the station's own constituency.
     #[n(0)]
     pub local: u32,
-    /// Voters from other constituencies.
+    /// The number of identified voters from other constituencies.
     #[n(1)]
     pub remote: u32,
 }
@@ -177,19 +178,19 @@ pub struct HourCount {
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Counts {
-    /// Entries by kind and verdict (`accepted`, `flagged`, `refused`).
+    /// The number of entries of each record kind, as `[accepted, flagged, rejected]`.
     #[n(0)]
     pub by_kind: BTreeMap<Kind, [u64; 3]>,
-    /// Identifications refused because the voter was admitted before.
+    /// The number of identifications that were rejected because the voter had already been admitted.
     #[n(1)]
     pub second_attempts: u64,
-    /// Identifications refused because the voter was at the wrong station.
+    /// The number of identifications that were rejected because the voter was at the wrong station.
     #[n(2)]
     pub wrong_station: u64,
-    /// Offline identifications of voters who were already admitted.
+    /// The number of offline identifications of voters who had already been admitted.
     #[n(3)]
     pub conflicts: u64,
-    /// Voters on the roll.
+    /// The number of voters on the roll.
     #[n(4)]
     pub roll: u64,
     /// The number of ballots that scanners have reported in their batches.
@@ -198,7 +199,7 @@ pub struct Counts {
 }
 
 impl State {
-    /// Returns the state before leaf 0.
+    /// Returns the state of an empty ledger, before the genesis record.
     #[must_use]
     pub fn empty() -> Self {
         Self::default()
@@ -240,7 +241,8 @@ impl State {
         self.frontier.head()
     }
 
-    /// Returns the right edge of both trees, from which later entries can be verified before they are judged.
+    /// Returns the right edge (frontier) of both Merkle trees. With it, later entries can be verified before they are
+    /// judged.
     #[must_use]
     pub const fn frontier(&self) -> &TwinFrontier {
         &self.frontier
@@ -258,7 +260,7 @@ impl State {
         self.time_ms
     }
 
-    /// The entries that are dated before their predecessors, in leaf order.
+    /// Returns the entries whose time is earlier than the previous entry's, in leaf order.
     #[must_use]
     pub fn steps_back(&self) -> &[StepBack] {
         self.steps_back.as_deref().unwrap_or_default()
@@ -273,7 +275,8 @@ impl State {
         self.time_ms = time_ms;
     }
 
-    /// The leaf whose record id begins with the same 16 bytes as `id`. The rules treat such a record as a duplicate.
+    /// Returns the leaf index of the record whose id has the same first 16 bytes as `id`. The rules treat two such
+    /// records as duplicates.
     ///
     /// One author can find two records that share these bytes with about 2⁶⁴ hashes. Compare the entry's whole id
     /// before you tell anyone that the record is in the ledger.
@@ -310,8 +313,8 @@ impl State {
         self.ids.spill_to(file);
     }
 
-    /// Returns the error if reading the file of ids has failed. Nothing judged since
-    /// [`keep_ids_aside`](Self::keep_ids_aside) can then be relied on.
+    /// Returns the error, if reading the temporary file of record ids has failed. In that case, no verdict computed
+    /// since [`keep_ids_aside`](Self::keep_ids_aside) was called can be trusted.
     #[must_use]
     pub fn ids_failure(&self) -> Option<&str> {
         self.ids.failure()

@@ -16,7 +16,7 @@
 use std::sync::{Arc, OnceLock};
 use tamga_platform::disk::DiskFile;
 
-/// The first half of a record id.
+/// The first 16 bytes of a record id.
 pub(crate) type ShortId = [u8; 16];
 
 /// Placeholder for a leaf without a known id, such as an entry that an auditor cannot read. No record has this id.
@@ -86,8 +86,8 @@ impl RecordIndex {
         }
     }
 
-    /// Reserves capacity for `leaves` leaves in total. Incremental growth moves each leaf about nine times, which would
-    /// slow down startup.
+    /// Reserves capacity for `leaves` leaves in total. Growing the hash tables gradually would move each item about
+    /// nine times, which would slow down startup.
     pub(crate) fn reserve(&mut self, leaves: u32) {
         // Aim for the average load between two growth steps.
         let slots = leaves.saturating_sub(self.first) as usize / TABLES * 16 / 13;
@@ -282,8 +282,8 @@ impl SpillFile {
         Self { file, failure: OnceLock::new() }
     }
 
-    /// Writes a block and returns whether that succeeded. On failure the caller keeps the block, which only costs
-    /// memory.
+    /// Writes a block of record ids to the file, and returns whether that succeeded. On failure the caller keeps the
+    /// block in memory, so nothing is lost.
     fn write(&self, block: usize, ids: &[ShortId]) -> bool {
         self.file.write_all_at(ids.as_flattened(), offset(block * BLOCK)).is_ok()
     }

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 pub(crate) struct UnitRegister {
     #[n(0)]
     pub(crate) units: BTreeMap<UnitId, UnitRegisterEntry>,
-    /// The latest time from which the ledger's clock was set back, counting only since the last confirmed clock
-    /// correction. It is 0 if there is no such time.
+    /// The latest time that the ledger had reached before its clock was set back. Jumps that a quorum has confirmed as
+    /// corrections are ignored. It is 0 if there is no unconfirmed jump.
     #[n(1)]
     pub(crate) unconfirmed_time_ms: u64,
 }

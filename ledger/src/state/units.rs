@@ -47,19 +47,19 @@ pub struct UnitState {
     /// Whether the unit has declared itself offline.
     #[n(1)]
     pub offline: bool,
-    /// Voters admitted here with a ballot for the station's own constituency.
+    /// The number of voters whom the unit admitted with a ballot for the station's own constituency.
     #[n(2)]
     pub identified_local: u32,
-    /// Voters admitted here with another constituency's ballot.
+    /// The number of voters whom the unit admitted with another constituency's ballot.
     #[n(3)]
     pub identified_remote: u32,
-    /// Identifications refused here.
+    /// The number of the unit's identifications that were rejected.
     #[n(4)]
     pub refused: u32,
-    /// Offline identifications of voters who had already been admitted.
+    /// The number of offline identifications of voters who had already been admitted.
     #[n(5)]
     pub conflicts: u32,
-    /// Identifications recorded as offline.
+    /// The number of identifications that the unit recorded as made offline.
     #[n(6)]
     pub identified_offline: u32,
     /// Number of the latest ballot batch, or 0 if there is none.
@@ -115,19 +115,19 @@ impl UnitState {
         self.cells.iter().map(|cell| u64::from(cell.papers)).sum()
     }
 
-    /// Voters admitted here.
+    /// Returns the number of voters whom the unit admitted.
     #[must_use]
     pub fn identified(&self) -> u64 {
         u64::from(self.identified_local) + u64::from(self.identified_remote)
     }
 
-    /// Voters admitted here who got a ballot.
+    /// Returns the number of voters whom the unit admitted and who received a ballot.
     #[must_use]
     pub fn with_ballot(&self) -> u64 {
         self.identified().saturating_sub(self.voided.len() as u64)
     }
 
-    /// Whether this leaf is one of the [`admissions`](Self::admissions).
+    /// Returns whether the entry at `leaf` is one of the unit's [`admissions`](Self::admissions).
     #[must_use]
     pub fn has_admitted(&self, leaf: u32) -> bool {
         self.admissions.binary_search(&leaf).is_ok()
@@ -162,7 +162,7 @@ impl State {
         self.closures.get(&unit)
     }
 
-    /// Returns whether a unit has ever opened. A countersignature or a paper protocol does not count as opening it.
+    /// Returns whether a unit has ever opened for voting. Having a countersignature or a paper protocol is not enough.
     #[must_use]
     pub fn has_opened(&self, unit: UnitId) -> bool {
         self.units.get(&unit).is_some_and(|unit| unit.status != UnitStatus::NotOpened)
@@ -227,8 +227,8 @@ impl State {
         time_ms < closes_ms || time_ms < self.closing_hour_ms(unit, &self.legal_at(time_ms))
     }
 
-    /// Returns the state of a unit that has opened and so may have identified voters. Under rules version 1, a
-    /// countersignature about the unit also counts as opening it.
+    /// Returns a unit's state, or an error if the unit has not opened and so cannot have identified voters. Under rules
+    /// version 1, a unit also counts as opened once a countersignature about it has been recorded.
     pub(crate) fn unit_with_voters(&self, id: UnitId) -> Result<&UnitState, Refusal> {
         let there = |_: &&UnitState| !self.has_rules_2() || self.has_opened(id);
         self.units.get(&id).filter(there).ok_or(Refusal::UnitNotOpen)

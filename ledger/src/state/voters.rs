@@ -11,8 +11,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// How far the interpolation search in [`find_in`] usually is from the right position after two guesses, on a roll of a
-/// few thousand voters.
+/// The typical error, in positions, of the interpolation search in [`find_in`] after two guesses, on a roll of a few
+/// thousand voters.
 const GUESS_OFF_BY: usize = 12;
 /// One lookup in an on-disk roll costs as much as reading this many of its leaves sequentially.
 const LEAVES_PER_LOOKUP: usize = 256;
@@ -21,13 +21,14 @@ const LEAVES_PER_LOOKUP: usize = 256;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Voters {
     storage: RollStorage,
-    /// The on-disk index that holds the older admission marks, and this roll's station number.
+    /// The on-disk index that holds this roll's older admissions, and the station number under which they are stored.
     earlier: Option<(Arc<DiskIndex>, u32)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum RollStorage {
-    /// The sorted roll leaves, each with its admission mark. A mark of 0 means that no admission is held in memory.
+    /// The roll is in memory: its sorted roll leaves, each with a mark that records the voter's admission. A mark of 0
+    /// means that no admission is held in memory.
     InMemory {
         leaves: Vec<RollLeaf>,
         marks: Vec<u32>,
@@ -116,7 +117,8 @@ impl Voters {
         u64::from(self.mark(place).or_else(earlier)?).checked_sub(1)
     }
 
-    /// Returns the admission mark of the voter at this position on the roll, if the mark is in memory.
+    /// Returns the admission mark (the leaf index of the admission, plus 1) of the voter at this position on the roll,
+    /// if it is in memory.
     pub(crate) fn mark(&self, place: usize) -> Option<u32> {
         match &self.storage {
             RollStorage::InMemory { marks, .. } => marks.get(place).copied().filter(|mark| *mark != 0),
@@ -135,7 +137,7 @@ impl Voters {
         }
     }
 
-    /// Returns the in-memory admission marks as (position, mark), sorted by position.
+    /// Returns the admissions that are in memory, sorted by position, as (position on the roll, leaf index plus 1).
     pub(crate) fn marks(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { marks, .. } => {
@@ -145,7 +147,7 @@ impl Voters {
         }
     }
 
-    /// Returns the in-memory admission marks as (roll leaf, mark).
+    /// Returns the admissions that are in memory, as (voter's roll leaf, leaf index plus 1).
     pub(crate) fn marked(&self) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         match &self.storage {
             RollStorage::InMemory { leaves, marks } => Either::Left(marked(leaves, marks)),
@@ -153,8 +155,8 @@ impl Voters {
         }
     }
 
-    /// Returns the admission marks of the roll leaves in one [`part`](Self::part) of the roll, as (roll leaf, mark).
-    /// Returns nothing if the roll is on disk.
+    /// Returns the admissions in one sixteenth ([`part`](Self::part)) of the roll, as (voter's roll leaf, leaf index
+    /// plus 1). Returns nothing if the roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
         let places = places_of(leaves, part);
@@ -195,7 +197,7 @@ impl Voters {
         self.storage = RollStorage::OnDisk { leaves, marks: self.marks().collect() };
     }
 
-    /// Drops the admission marks that `disk_index` covers, and looks them up there from now on.
+    /// Drops from memory the admissions that have been flushed to `disk_index`. Later lookups read them from the index.
     pub(crate) fn evict_flushed(&mut self, disk_index: &Arc<DiskIndex>, station: u32) {
         match &mut self.storage {
             RollStorage::InMemory { marks, .. } => {

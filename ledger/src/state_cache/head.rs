@@ -21,7 +21,8 @@ const MAGIC: &[u8; 8] = b"TAMGA/ST";
 const FRAME: usize = 8 + 4 + 8;
 const SUM: usize = 32;
 
-/// Identifies the election, ledger position, journal and on-disk index that a saved state belongs to.
+/// The metadata in a saved state's head file. It identifies the election, ledger position, journal and on-disk index
+/// that the state belongs to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Stamp {
     pub(super) rules: u32,
@@ -58,7 +59,7 @@ struct HeadBytes {
     disk_index: Option<Catalogue>,
 }
 
-/// Encodes the state and the stamp that identifies it as the contents of a head file.
+/// Encodes the contents of a saved state's head file: the identifying metadata in `stamp`, and the state itself.
 pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     let Stamp { rules, election, head, position, journal_bytes, chain, disk_index } = stamp;
     let position = position.map(|position| (position.term, position.leader, position.index));

@@ -23,8 +23,8 @@ const BLOCK_ROLL: usize = 1 << 16;
 /// threads wait for the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// Loading reserves capacity for at most this multiple of the leaves read so far, because the ledger size in the head
-/// file is unverified.
+/// Limits preallocation during loading to this multiple of the leaves read so far, because the ledger size stated in
+/// the head file has not been verified yet.
 const RESERVE_FACTOR_MAX: u32 = 8;
 
 /// Returns whether the save progress in `mark` could come from an earlier save of this state.
@@ -116,7 +116,7 @@ fn append_leaves(state: &State, out: &mut JournalWriter) {
     out.mark.leaves = to;
 }
 
-/// A station, with (roll position, leaf) for each admitted voter.
+/// A station's number and its admitted voters, as (position on the roll, leaf index of the admission).
 type StationAdmissions = (u32, Vec<(u32, u32)>);
 
 /// Collects the voters admitted by the leaves `from..to`, grouped by block and then by ascending station. A voter who
@@ -174,8 +174,8 @@ fn chain_hash(before: &Digest, block: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key(CHAIN).update(&before.0).update(block).finalize().as_bytes())
 }
 
-/// Loads the journal that the head file's stamp refers to into `state`, which must have no ids or roll leaves apart
-/// from its on-disk index.
+/// Loads the journal file described by `stamp` into `state`. The state must not yet have any record ids or roll leaves
+/// outside its on-disk index.
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
     let mut mark = empty_mark(state);
@@ -263,7 +263,7 @@ fn number(bytes: &[u8]) -> Option<(u32, &[u8])> {
     Some((u32::from_le_bytes(*number), rest))
 }
 
-/// Blocks of a journal, read one at a time into one buffer.
+/// A reader that reads a saved state's journal one block at a time, reusing a single buffer.
 struct Blocks<'a> {
     journal: &'a mut dyn Read,
     at: u64,
@@ -272,8 +272,8 @@ struct Blocks<'a> {
 }
 
 impl Blocks<'_> {
-    /// Reads the next block and verifies that it chains from `before`. Returns its offset and tag, or `None` at the
-    /// end.
+    /// Reads the journal's next block and verifies that it continues the hash chain from `before`. Returns the block's
+    /// offset and type tag, or `None` at the end of the journal.
     fn next(&mut self, before: Digest, chain: &mut Option<Digest>) -> Result<Option<(u64, u32)>, SavedError> {
         if self.at == self.end {
             return Ok(None);

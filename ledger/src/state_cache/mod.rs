@@ -73,7 +73,8 @@ const VERSION: u32 = 13;
 /// The read-ahead size for the journal.
 const READ_BYTES: usize = 1 << 20;
 
-/// Records how much earlier saves have written, so that the next save can continue from there.
+/// The progress of saving a state: how much has been written to its journal file, so that the next save can continue
+/// from there.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Mark {
     journal_bytes: u64,
@@ -86,7 +87,7 @@ pub struct Mark {
     /// The number of roll amendments so far. An amendment shifts roll positions, so the journal must be restarted. That
     /// is affordable: the journal is short before voting, and few voters are added after the Roll seal.
     amendments: u64,
-    /// The generation of the on-disk index that the journal follows, or 0 if there is none.
+    /// The generation of the on-disk index that the journal's changes apply on top of, or 0 if there is no index.
     disk_index: u32,
 }
 
@@ -104,7 +105,7 @@ impl Mark {
         self.journal_bytes
     }
 
-    /// Returns the tree size that the journal covers.
+    /// Returns the number of ledger entries that have been saved so far.
     #[must_use]
     pub fn size(&self) -> TreeSize {
         // Any `u32` is far below the maximum tree size.
@@ -112,7 +113,8 @@ impl Mark {
     }
 }
 
-/// One step of a save. Write `append` first, then `head`.
+/// The data to write in one step of saving the state. Write `append` to the journal first, and then `head` to the head
+/// file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SaveStep {
     /// The journal offset at which to write `append`. It is always the end of the valid part.
@@ -247,7 +249,7 @@ fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Loade
     Ok(LoadedState { state, mark, position: stamp.position })
 }
 
-/// Checks that a loaded state agrees with its journal and with the stamp in its head file.
+/// Checks that a loaded state is consistent with its journal and with the metadata in its head file.
 fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
     let shape = |what: &str| Err(SavedError::Shape(what.to_owned()));
     if state.head() != stamp.head {
@@ -291,7 +293,7 @@ pub enum SavedError {
     /// The journal ends early.
     #[error("the journal of the saved state ends at byte {at} of {bytes}")]
     JournalShort {
-        /// The offset of the incomplete block.
+        /// The byte offset of the incomplete block in the journal.
         at: u64,
         /// The journal length given in the head file.
         bytes: u64,
@@ -299,7 +301,7 @@ pub enum SavedError {
     /// The journal is damaged or does not match the head file.
     #[error("the journal of the saved state is damaged in the block at byte {at}: {what}")]
     Journal {
-        /// The offset of the bad block.
+        /// The byte offset of the damaged block in the journal.
         at: u64,
         /// A description of the problem.
         what: &'static str,

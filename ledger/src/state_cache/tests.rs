@@ -174,7 +174,7 @@ fn a_large_state_is_saved_in_steps_that_are_small() {
     assert_eq!((more.steps, more.journal.len()), (1, 8 + 8 + 16 + 32));
 }
 
-/// Measures a national election at the end of the day:
+/// Benchmarks saving and loading the state of a national election at the end of voting day. Run it with:
 /// `cargo test --release -p tamga-ledger --lib -- --ignored --nocapture national`.
 #[test]
 #[ignore = "a measurement; takes a release build"]

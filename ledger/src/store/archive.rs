@@ -27,7 +27,8 @@ pub(super) struct ArchiveRecord {
     pub(super) size: u64,
     pub(super) time_ms: u64,
     pub(super) offset: u64,
-    /// The durable length of the archive when this record was written. See `FrameHeader::synced`.
+    /// The number of bytes of the archive that had been synced to disk when this record was written. See
+    /// `FrameHeader::synced`.
     pub(super) synced: u64,
     pub(super) length: u32,
 }
@@ -79,7 +80,7 @@ pub(super) struct ArchiveScan {
     pub(super) records: Vec<ArchiveRecord>,
     /// The offset at which the archive's last intact record ends.
     pub(super) end: u64,
-    /// The number of trailing bytes that were never durable.
+    /// The number of bytes at the end of the archive that belong to a torn (incomplete, never synced) write.
     pub(super) torn: u64,
 }
 
@@ -151,7 +152,8 @@ fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(
     }
 }
 
-/// Returns whether an intact archive record after offset `bad` shows that the bytes at `bad` were durable.
+/// Returns whether the damaged bytes at offset `bad` had been synced to disk, as shown by an intact record later in the
+/// archive.
 fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Result<bool, StoreError> {
     const STEP: u64 = 1 << 20;
     let mut at = bad + 1;
@@ -244,8 +246,8 @@ impl Archive {
         self.index().put(size.get(), time_ms, NotePlace::Pending(note.into()));
     }
 
-    /// Writes and syncs the queued checkpoints with tree sizes up to `durable`. The caller must already have synced
-    /// that many entries, and must not run two syncs at once.
+    /// Writes and syncs the queued checkpoints whose tree size is at most `durable`. The caller must already have
+    /// synced that many ledger entries, and must not run two syncs at once.
     pub(super) fn sync(&self, durable: TreeSize) -> Result<(), StoreError> {
         let mut records = Vec::new();
         let mut bytes = Vec::new();

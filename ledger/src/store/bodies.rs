@@ -17,7 +17,8 @@ use super::types::Confidential;
 #[derive(Debug)]
 pub struct Bodies<'a> {
     store: &'a Store,
-    /// The ledger's size when this reader was created. Later bodies may be only half written in the read buffer.
+    /// The ledger's size when this reader was created. The bodies of later entries are not read, because the read
+    /// buffer may hold only part of them.
     size: TreeSize,
     /// For each confidentiality class, the most recently read file of bodies and its segment number.
     files: BTreeMap<u8, (u32, BodyWalk)>,

@@ -8,8 +8,8 @@ use crate::submission::record_of;
 /// Returns the class and digest of the confidential body that nodes store with this entry, or `None` if they store
 /// none.
 ///
-/// Apply, catch-up and repair must agree on this, because a frame records which of its entries have a body. The shares
-/// of a rejected record are never stored.
+/// The code that applies batches, catches up with other nodes and repairs the store must agree on this, because a frame
+/// records which of its entries have a body. The shares of a rejected record are never stored.
 #[must_use]
 pub fn stored_body(entry: &Entry) -> Option<(ConfidentialClass, Digest)> {
     let record = record_of(entry)?;

@@ -194,7 +194,7 @@ pub(super) struct BodyWalk {
     file: Box<dyn DiskFile>,
     path: PathBuf,
     class: u8,
-    /// The last leaf read, and the offset of the body after it.
+    /// The leaf index of the body that was read last, and the file offset of the next body.
     last: Option<(u64, u64)>,
     /// The read buffer. Its file offset is `piece_at`, and `piece_next` is the size of the next read.
     piece: Vec<u8>,
@@ -207,7 +207,8 @@ impl BodyWalk {
         Self { file, path, class, last: None, piece: Vec::new(), piece_at: 0, piece_next: PIECE_FIRST }
     }
 
-    /// Reads a leaf's body. `mark` must be the offset of this leaf's body or of an earlier one.
+    /// Reads the confidential body of the entry at `leaf`. The search starts at the file offset `mark`, which must be
+    /// the start of this body or of an earlier one.
     pub(super) fn read(&mut self, mark: u32, leaf: u64) -> Result<Vec<u8>, StoreError> {
         let mut offset = match self.last {
             Some((last, behind)) if last < leaf => behind.max(u64::from(mark)),
@@ -277,12 +278,13 @@ pub(super) fn read_erased_class(disk: &Arc<dyn Disk>, folders: &Folders, class: 
     below.map(Some).ok_or_else(|| StoreError::damaged(&path, 0, None, "the mark of an erased class is unreadable"))
 }
 
-/// Encodes the file which records that a class's bodies have been erased in all segments before `below`.
+/// Encodes a confidentiality class's erasure marker file. It records that the class's bodies have been erased from
+/// every segment before `below`.
 pub(super) fn erased_mark(below: u32) -> Vec<u8> {
     seal(below.to_le_bytes().to_vec())
 }
 
-/// Durably marks a class as erased in all segments before `below`.
+/// Durably records that a confidentiality class's bodies have been erased from every segment before `below`.
 pub(super) fn write_erased(disk: &Arc<dyn Disk>, folders: &Folders, class: u8, below: u32) -> Result<(), StoreError> {
     let folder = folders.confidential();
     let path = folders.erased(class);
@@ -291,7 +293,7 @@ pub(super) fn write_erased(disk: &Arc<dyn Disk>, folders: &Folders, class: u8, b
     disk.replace(&path, &erased_mark(below)).map_err(StoreError::io("replace", &path))
 }
 
-/// Lists the numbers of the segments that have a file for this class.
+/// Lists the numbers of the segments that have a file of bodies for this confidentiality class.
 pub(super) fn class_segments(disk: &Arc<dyn Disk>, folders: &Folders, class: u8) -> Result<Vec<u32>, StoreError> {
     let folder = folders.class(class);
     match disk.list(&folder) {

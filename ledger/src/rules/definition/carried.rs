@@ -10,7 +10,7 @@ use crate::rules::keys::{HolderClass, may_have};
 use crate::sign;
 use minicbor::{Decode, Encode};
 
-/// The first rules version that has carried keys. It determines which record kinds a carried key may sign.
+/// The rules version that introduced carried keys. A carried key may sign the record kinds that this version allows.
 const CARRIED_KEYS_RULES: u32 = 4;
 
 /// A carried key: a key from the first round of the election, with the permissions that it had in that round.
@@ -40,8 +40,8 @@ impl CarriedKey {
     }
 }
 
-/// The keys of an election's first round, as of one of its checkpoints. A long list is split over several definition
-/// parts, each of which repeats the other fields.
+/// The keys that are carried over from an election's first round, as of one of that round's checkpoints. A long list is
+/// split over several definition parts, each of which repeats all fields other than the key lists.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -64,8 +64,8 @@ pub struct CarriedKeys {
     /// The keys that were valid at the first round's checkpoint, in ascending order of public key.
     #[n(5)]
     pub keys: Vec<CarriedKey>,
-    /// The keys that the first round had revoked by its checkpoint, in ascending order. They can never be registered in
-    /// this election.
+    /// The keys that had already been revoked in the first round when this list was made, in ascending order. They can
+    /// never be registered in this election.
     #[n(6)]
     pub revoked: Vec<KeyId>,
 }

@@ -28,7 +28,8 @@ macro_rules! choice {
 }
 
 choice! {
-    /// Which voters of other stations an ordinary station admits. Remote stations and stations abroad admit everybody.
+    /// Which voters from other stations may vote at an ordinary station. Remote-voting stations and stations abroad
+    /// admit everybody.
     Visitors {
         /// Only the voters on the station's own roll may vote there.
         Nobody = 1,
@@ -41,7 +42,8 @@ choice! {
 }
 
 choice! {
-    /// Whether stations without a constituency show their counts (article 39: each station's result is published).
+    /// Whether stations that belong to no constituency, such as those abroad, publish their counts (article 39: each
+    /// station's result is published).
     VisitorCounts {
         /// A station shows only the counts of its own constituency. All other ballots are in hidden cells.
         #[default]
@@ -65,7 +67,7 @@ choice! {
 }
 
 choice! {
-    /// The effect of votes against all candidates (article 37(3)).
+    /// Whether "against all" votes can make the election fail (article 37(3)).
     AgainstAllRule {
         /// Votes against all candidates cannot make the election fail.
         #[default]
@@ -101,8 +103,7 @@ choice! {
 choice! {
     /// The rule for a constituency whose candidates are all of the same sex, if the seat rule has a gender quota.
     OneSexRule {
-        /// The vote is held in the constituency, and the seats that the gender quota does not allow to be filled stay
-        /// vacant.
+        /// The constituency still votes, and any seats that cannot be filled under the gender quota stay vacant.
         #[default]
         Votes = 1,
         /// No vote is held in the constituency.
@@ -235,8 +236,8 @@ impl<'b, C> Decode<'b, C> for Base {
     }
 }
 
-/// The share of cancelled votes above which an election fails. According to press reports, the legal limit is one
-/// third.
+/// The maximum share of cancelled votes, such as those of annulled units. If it is exceeded, the election fails.
+/// According to press reports, the legal limit is one third.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -288,17 +289,17 @@ impl Default for SecondRoundRule {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct Deadlines {
-    /// The time allowed from the last scheduled closing hour to the Results seal.
+    /// The time allowed for recording the Results seal, counted from the scheduled closing time of the last station.
     #[n(0)]
     pub result_ms: u64,
     /// The time allowed from the result to its official publication. Publication happens outside the ledger, so this
     /// deadline is only displayed.
     #[n(1)]
     pub publication_ms: u64,
-    /// The time allowed from the last scheduled closing hour to the filing of a complaint.
+    /// The time allowed for filing a complaint, counted from the scheduled closing time of the last station.
     #[n(2)]
     pub complaint_filing_ms: u64,
-    /// The time allowed from the filing or appeal of a complaint to its decision.
+    /// The time allowed for deciding a complaint, counted from when it was filed or appealed.
     #[n(3)]
     pub complaint_decision_ms: u64,
 }
@@ -330,13 +331,14 @@ pub struct LegalChoices {
     /// Which voters of other stations an ordinary station admits.
     #[n(0)]
     pub visitors: Visitors,
-    /// Whether stations without a constituency show their counts.
+    /// Whether stations that belong to no constituency, such as those abroad, publish their counts.
     #[n(1)]
     pub visitor_counts: VisitorCounts,
     /// When a unit may show its counts.
     #[n(2)]
     pub embargo: EmbargoRule,
-    /// The figure of which a winner needs more than half, if a majority is required.
+    /// The vote total against which a majority is measured. If a majority is required, the winner needs more than half
+    /// of it.
     #[n(3)]
     pub majority_base: Base,
     /// The figure by which each candidate's votes are divided to give their share of the vote.
@@ -345,10 +347,11 @@ pub struct LegalChoices {
     /// The figure that is divided by the number of voters on the roll to give the turnout.
     #[n(5)]
     pub turnout_base: Base,
-    /// The effect of votes against all candidates.
+    /// Whether "against all" votes can make the election fail.
     #[n(6)]
     pub against_all: AgainstAllRule,
-    /// The limit on cancelled votes. Read it with [`LegalChoices::cancelled_limit`].
+    /// The maximum share of cancelled votes, above which the election fails. Read it with
+    /// [`LegalChoices::cancelled_limit`].
     #[n(7)]
     pub cancelled: CancelledLimit,
     /// How a tie is decided.
@@ -370,10 +373,12 @@ pub struct LegalChoices {
     /// Legal deadlines.
     #[n(13)]
     pub deadlines: Deadlines,
-    /// How many more ballots of another constituency a unit may count than it admitted voters from that constituency.
+    /// The allowance for wrongly issued ballots: by how much a unit's ballots for another constituency may exceed the
+    /// number of voters whom it admitted from that constituency.
     #[n(14)]
     pub wrong_ballots_max: u32,
-    /// How long after the last closing hour a quorum of organisations must wait before acting without the commission.
+    /// How long a quorum of organisations must wait after the last station's closing time before it may act without the
+    /// commission.
     #[n(15)]
     pub closing_grace_ms: u64,
     /// The legal basis of each choice, in ascending order of choice. A choice that is not listed is unconfirmed.
@@ -418,7 +423,7 @@ impl LegalChoices {
         self.sources.iter().find(|source| source.choice == choice)
     }
 
-    /// Checks the legal choices as far as possible without the other parts of the definition.
+    /// Runs the checks on the legal choices that do not need the rest of the definition.
     pub(super) fn check(&self) -> Result<(), String> {
         let CancelledLimit { numerator, denominator, .. } = self.cancelled;
         let Deadlines { result_ms, publication_ms, complaint_filing_ms, complaint_decision_ms } = self.deadlines;

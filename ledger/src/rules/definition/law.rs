@@ -49,8 +49,8 @@ impl Definition {
         self.choices().registration_order.get((constituency as usize).checked_sub(1)?).map(Vec::as_slice)
     }
 
-    /// Returns whether a constituency votes. A legal choice can cancel the vote if all its candidates are of the same
-    /// sex.
+    /// Returns whether a vote is held in this constituency. A legal choice can cancel the vote if all its candidates
+    /// are of the same sex.
     #[must_use]
     pub fn holds_vote(&self, constituency: u32) -> bool {
         let Some(constituency) = self.constituency(constituency) else { return false };

@@ -46,8 +46,8 @@ impl Territory {
         self.parent == 0
     }
 
-    /// Returns the territory's column and row, counted from the top left, on the grid map of the territories that have
-    /// the same parent.
+    /// Returns the territory's column and row on the site's grid map, counted from the top left. Territories with the
+    /// same parent share one map.
     #[must_use]
     pub fn tile_position(&self) -> Option<(u8, u8)> {
         match self.tile[..] {

@@ -38,8 +38,8 @@ impl State {
 
     /// Returns the keys that a second round with this definition takes over from this ledger at its current size.
     ///
-    /// These are the granted keys that are valid now and whose scope exists in the second round. A constituency or
-    /// territory only counts as the same if it has kept both its number and its name.
+    /// These are the keys that a Key record registered, that are valid now, and whose scope exists in the second round.
+    /// A constituency or territory only counts as the same if it has kept both its number and its name.
     #[must_use]
     pub fn keys_to_carry(&self, second_round: &Definition) -> CarriedKeys {
         let root = Digest(*self.head().roots.blake3.as_bytes());

@@ -94,8 +94,8 @@ fn check_grant(state: &State, grant: &KeyGrant) -> Result<KeyEntry, Denial> {
     })
 }
 
-/// Checks that a key of this class may be allowed to sign these record kinds in this scope. While the definition is
-/// incomplete, pass `None` for it: any station, unit or constituency is then assumed to exist.
+/// Checks that a key with this role may be given permission to sign these record kinds in this scope. Pass `None` as
+/// the definition while it is incomplete: every station, unit and constituency is then assumed to exist.
 pub(crate) fn may_have(
     class: HolderClass,
     scope: Scope,

@@ -27,11 +27,11 @@ pub struct CarriedRevocation {
     /// and give the same reason.
     #[n(0)]
     pub revocation: KeyRevocation,
-    /// The entry that holds the first round's genesis record.
+    /// The encoded ledger entry that holds the first round's genesis record.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub genesis: Vec<u8>,
-    /// The first round's governance history, as far as it is needed to verify the receipt.
+    /// The first round's governance decisions that are needed to verify the receipt for the revocation.
     #[n(2)]
     #[cbor(with = "minicbor::bytes")]
     pub history: Vec<u8>,

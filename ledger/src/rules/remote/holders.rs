@@ -17,7 +17,8 @@ use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
-/// Names the holders. Scope: the election; signed by a quorum that includes each holder's organisation.
+/// A record that appoints the holders. Scope: the election; signed by a quorum that includes each holder's
+/// organisation.
 ///
 /// Before the Roll seal, a later record replaces this one entirely. After it, only signing keys may change, because
 /// stations may already have encrypted shares to the holders.
@@ -48,7 +49,7 @@ pub struct Holder {
     /// The key to which stations encrypt this holder's shares.
     #[n(2)]
     pub encryption_key: EncryptionKey,
-    /// The signing key's signature over [`Holder::possession_message`].
+    /// The holder's proof that it possesses its signing key: a signature over [`Holder::possession_message`].
     #[n(3)]
     pub possession: Signature,
     /// The proof that the holder knows the secret of its encryption key.
@@ -105,7 +106,8 @@ impl RecordedHolders {
         self.holders.iter().map(|holder| holder.encryption_key).collect()
     }
 
-    /// Returns the statement with which a holder reports its key test. Its scope is the election.
+    /// Builds the statement record in which a holder reports the result of its key test. The record's scope is the
+    /// whole election.
     #[must_use]
     pub fn key_test_statement(&self, result: &KeyProof) -> Statement {
         Statement { topic: Topic::Probe as u8, subject: Maybe(Some(Digest(self.id.0))), text: hex::encode(result.0) }
@@ -129,7 +131,7 @@ impl State {
         self.holders()?.to_set(self.election_id()).ok()
     }
 
-    /// Returns the number of the holder whose current signing key this is.
+    /// Returns the number of the holder who currently uses this signing key.
     #[must_use]
     pub fn holder_number(&self, key: &KeyId) -> Option<u8> {
         let mut numbered = self.holders()?.holders.iter().zip(1..);
@@ -220,7 +222,7 @@ fn differs_only_in_signing_keys(fixed: &RecordedHolders, body: &Holders) -> bool
         && fixed.holders.iter().zip(&body.holders).all(is_same)
 }
 
-/// Revokes the signing keys that `holders` no longer has, and registers the new ones.
+/// Revokes the signing keys that are no longer listed in `holders`, and registers the new ones.
 fn replace_signing_keys(state: &mut State, holders: &[Holder], leaf: u64) {
     let earlier = state.holders().map_or(&[][..], |recorded| recorded.holders.as_slice());
     let earlier: Vec<PublicKey> = earlier.iter().map(|holder| holder.signing_key).collect();

@@ -48,8 +48,8 @@ pub(crate) struct RemoteTotals {
     totals: BTreeMap<u32, CopyOnWrite<releases::ReleaseHistory>>,
 }
 
-/// A value that clones of the state share until one of them changes it. This avoids copying a national election's
-/// 80,000 proven cells.
+/// A copy-on-write value that is shared between clones of the ledger state. It avoids copying the 80,000 proven cells
+/// of a national election.
 #[derive(Debug, Clone, Default)]
 struct CopyOnWrite<T>(Arc<T>);
 
@@ -76,7 +76,8 @@ impl<'b, C, T: Decode<'b, C>> Decode<'b, C> for CopyOnWrite<T> {
 }
 
 impl Content {
-    /// Returns whether this body contains a holder's share or sum, which only an accepted record may publish.
+    /// Returns whether this record body contains a holder's share or sum of shares. Such a body may only be published
+    /// if the record is accepted.
     #[must_use]
     pub fn discloses_shares(&self) -> bool {
         match self {
@@ -87,7 +88,7 @@ impl Content {
     }
 }
 
-/// Rejects a record because of the field that `error` names, or because of `otherwise` if it names none.
+/// Rejects a record, naming the field from `error` as the invalid one. If `error` names no field, `otherwise` is used.
 const fn deny_field(error: HiddenError, otherwise: &'static str) -> Denial {
     match error {
         HiddenError::Malformed(field) => Denial::field(field),

@@ -22,7 +22,8 @@ use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 use std::sync::{Arc, OnceLock};
 
-/// The maximum number of proofs of one cell. A station needs another when a holder received a bad share.
+/// The maximum number of cell proofs for one hidden cell. A station has to submit a new proof if a holder received an
+/// invalid share.
 pub const CELL_PROOFS_MAX: usize = 3;
 
 /// Proves hidden cells of a unit's hand protocol. Scope: the unit; signed by a quorum of its members, or by two
@@ -68,7 +69,7 @@ impl CellProof {
     }
 }
 
-/// The cached result of verifying a CellProof. Clones share it, and it plays no part in comparisons.
+/// The cached result of verifying a cell proof. Clones share the cache, and equality comparisons ignore it.
 #[derive(Debug, Clone, Default)]
 pub struct ProofCheck(Arc<OnceLock<bool>>);
 
@@ -214,8 +215,9 @@ impl State {
         hidden.filter(is_unproven).collect()
     }
 
-    /// Returns whether this record is a cell proof whose signers are allowed to file one. Nodes run this cheap check
-    /// before they verify a proof ahead of judging, so that a single key cannot force that expensive work on them.
+    /// Returns whether this record is a cell proof from signers who are allowed to submit one. Nodes run this cheap
+    /// check before verifying a proof in advance, so that a single key cannot make them waste time on expensive
+    /// verification.
     #[must_use]
     pub fn is_proof_worth_verifying(&self, time_ms: u64, authentic: &Authentic) -> bool {
         matches!(authentic.content(), Content::CellProof(..))

@@ -16,8 +16,8 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A record in which one holder proposes, approves or sums sets of hidden cells, in order to open their totals. Scope:
-/// the election; signed by that holder.
+/// A record in which a holder takes one step towards opening totals of hidden cells: it proposes a set of cells,
+/// approves one, or publishes its sum of shares. Scope: the election; signed by that holder.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Release {
@@ -94,7 +94,7 @@ pub struct TotalRelease {
     /// The digest of `set`.
     #[n(1)]
     pub digest: Digest,
-    /// The leaf of the approval that reached the threshold.
+    /// The leaf index of the approval with which this release reached the required number of holders.
     #[n(2)]
     pub leaf: u64,
     /// The numbers of the holders who have approved this release, including any who did so after it reached the
@@ -125,7 +125,7 @@ impl TotalRelease {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct OpenedTotal {
-    /// The leaf of the record with the last holder's sum that was needed to open the total.
+    /// The leaf index of the record that opened the total by supplying the last required sum of shares.
     #[n(0)]
     pub leaf: u64,
     /// The counts by ballot position.
@@ -223,7 +223,7 @@ impl State {
     }
 }
 
-/// The holder that signed a Release record, and the threshold that its step counts towards.
+/// The holder that signed a Release record, along with the number of holders needed to open a total.
 #[derive(Debug, Clone, Copy)]
 struct ReleaseSigner {
     holder: u8,
@@ -347,7 +347,7 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> D
     })
 }
 
-/// Returns the counts of the opened total, if `sum` is the last holder's sum that is needed to open it.
+/// Opens the total and returns its counts, if `sum` is the last sum of shares that was still needed.
 fn complete_total(
     release: &TotalRelease,
     sum: &SummedShare,

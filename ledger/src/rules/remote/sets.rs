@@ -17,8 +17,8 @@ use minicbor::{Decode, Encode};
 /// The maximum number of releases of one constituency's total.
 pub const RELEASES_MAX: usize = 2;
 
-/// The cells that a second release adds must come from at least this many stations, and so must the cells that it
-/// removes.
+/// The minimum number of stations whose cells a second release must add, if it adds any. The same minimum applies to
+/// the cells that it removes.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
 /// A hidden cell as it was when its release was proposed.
@@ -102,8 +102,8 @@ impl ReleaseSet {
 struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
-    /// Whether any unit's cell has different counts in the two sets. Its two versions may differ by a single ballot, so
-    /// such a cell hides nothing and counts as neither added nor removed.
+    /// Whether any unit's cell has different counts in the two sets. The old and new counts may differ by a single
+    /// ballot, so such a cell does not protect ballot secrecy and is treated as neither added nor removed.
     has_corrections: bool,
 }
 
@@ -126,7 +126,7 @@ impl SetDifference {
 }
 
 impl State {
-    /// Returns the set of hidden cells that a release proposed now would have, under the acts in `legal`. It does not
+    /// Returns the hidden cells that would be in a release proposed now, given the legal acts in `legal`. It does not
     /// check that voting is over; [`may_release`](Self::may_release) does.
     ///
     /// # Errors
@@ -179,7 +179,7 @@ impl State {
     }
 
     /// Returns whether somebody outside the station already knows, or may know, the counts of this cell. Such a cell
-    /// hides nothing in a sum, so it does not count towards the minimum size of a release.
+    /// does not help to conceal the other cells in a sum, so it does not count towards the minimum size of a release.
     #[must_use]
     pub fn is_cell_known(&self, unit: UnitId, constituency: u32) -> bool {
         let is_shown = self.has_shown_counts(unit) && self.definition.shown_constituency(unit.station) == constituency;
@@ -189,7 +189,7 @@ impl State {
     }
 
     /// Returns the proven cells of the units that are neither annulled nor blocked. A cell that is unchanged since the
-    /// `first` release stays countable after a complaint, because its counts are still valid.
+    /// `first` release is included even after a share complaint, because its counts are still valid.
     fn countable_cells(&self, constituency: u32, legal: &Legal, first: Option<&ReleaseSet>) -> ReleaseSet {
         let is_counted = |unit: &UnitId| {
             !legal.is_annulled(*unit) && self.hand_protocol(*unit).is_some_and(|protocol| !protocol.blocked)
@@ -202,8 +202,8 @@ impl State {
         ReleaseSet { constituency, cells }
     }
 
-    /// Returns the cells for a second release: the set `first`, brought as close to `countable` as is possible without
-    /// disclosing any cell's counts.
+    /// Returns the cells for a second release. It starts from the first release's cells, and applies only those
+    /// differences from `countable` that cannot disclose any cell's counts.
     fn apply_safe_changes(&self, first: &ReleaseSet, countable: &ReleaseSet) -> Result<ReleaseSet, Refusal> {
         let difference = SetDifference::new(first, countable);
         let may_add = self.is_large_group(first.constituency, &difference.added);

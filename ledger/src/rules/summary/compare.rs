@@ -10,7 +10,7 @@ use crate::rules::protocols::{LineValue, ProtocolInForce};
 use crate::state::State;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The part of the election that a summary table has to cover.
+/// The part of the election that a summary table has to cover, such as a constituency or a territory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Area {
     Election,
@@ -101,7 +101,8 @@ impl<'a> Sources<'a> {
         area.may_sum(self.state.definition(), *own_area).then_some(contribution)
     }
 
-    /// Returns what the record `id` adds to a table of this area, or `None` if that table cannot sum it.
+    /// Returns the figures that the record `id` contributes to a summary table for `area`, or `None` if it is not a
+    /// valid source for that table.
     fn contribution(&self, area: Area, id: &RecordId) -> Option<Contribution<'a>> {
         let definition = self.state.definition();
         if let Some(&(unit, protocol)) = self.protocols.get(id) {
@@ -123,7 +124,7 @@ impl<'a> Sources<'a> {
     }
 }
 
-/// Compares a table of this area with the protocols and tables in force now.
+/// Compares a summary table for `area` with the protocols and tables that are currently in force.
 pub(super) fn compare(state: &State, area: Area, table: &SummaryTable, legal: &Legal) -> TableCheck {
     let sources = Sources::new(state, legal);
     let mut check = TableCheck::default();

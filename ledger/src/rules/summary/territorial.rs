@@ -26,7 +26,8 @@ pub struct TerritorialTable {
     /// The territory's number.
     #[n(0)]
     pub territory: u32,
-    /// The constituency whose counts the summed units show, or 0 for the stations that show none.
+    /// The constituency whose counts are published by the units in this table, or 0 for a table of the stations that
+    /// publish no counts.
     #[n(1)]
     pub constituency: u32,
     /// The table's figures. Its sources are hand protocols and, for a region, the tables of its districts.
@@ -128,9 +129,11 @@ pub fn check_territorial_table(state: &State, body: &TerritorialTable, legal: &L
     compare(state, body.area(), &body.table, legal)
 }
 
-/// Computes the table that a territorial commission would sign now, from the hand protocols in force on this form.
+/// Computes the summary table that a territorial commission would sign now, by adding up the current hand protocols
+/// that use `form`.
 ///
-/// A region with more protocols than a table can name sums its districts' tables instead, where they exist.
+/// If a region has more protocols than one table can list, its districts' tables are added up instead, where they
+/// exist.
 #[must_use]
 pub fn compute_territorial_table(
     state: &State,
