@@ -8,16 +8,16 @@ use tamga_planted::Set;
 /// Writes a small honest ledger and copies of it with one error each, to test people who audit elections, and their
 /// programs.
 ///
-/// FOLDER/ledgers is handed over. FOLDER/answers.tsv is kept until everybody has answered.
+/// Give FOLDER/ledgers to the auditors, and keep FOLDER/answers.tsv until everybody has answered.
 #[derive(Parser)]
 #[command(name = "tamga-planted", version)]
 struct Arguments {
-    /// Where; must not exist yet
+    /// The output folder, which must not exist yet
     folder: PathBuf,
-    /// The same words give the same bytes: words that nobody guesses keep the answers secret
+    /// Any text. The same seed gives the same ledgers, so use one that nobody can guess to keep the answers secret
     #[arg(long, value_name = "WORDS")]
     seed: String,
-    /// The election's version of the rules: 3 for errors in the log, 4 for forgeries of hidden counts
+    /// The rules version: 3 for errors in the log, 4 for forgeries of hidden counts
     #[arg(long, value_name = "VERSION", default_value_t = 3, value_parser = clap::value_parser!(u32).range(3..=4))]
     rules: u32,
 }
