@@ -144,7 +144,7 @@ async fn a_cluster_that_lost_its_majority_goes_on_from_what_is_published() {
     assert_eq!(standing["published_size"], published.size.get(), "{standing:#}");
     assert!(standing["size"].as_u64().unwrap() >= published.size.get() + 10, "{standing:#}");
     let mut reader = Reader::new();
-    reader.substitute("anew.record", &decision);
+    reader.substitute("epoch.record", &decision);
     let steps = reader.steps("docs/guides/operations.md", "No majority is left, or the nodes contradict each other");
     for node in LEFT {
         let done = recover(&rehearsal, node, &decision).await.ended_with(0).json();

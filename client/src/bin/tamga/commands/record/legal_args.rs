@@ -87,7 +87,7 @@ pub(crate) struct ActCommonArgs {
     pub(crate) out: PathBuf,
 }
 
-/// An act's number that the ledger would reject without naming the field.
+/// The error for a malformed act number. It is caught here, where the message can say what is wrong.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("act_number")]
 #[error("an act's number has at most {ACT_NUMBER_BYTES_MAX} bytes of letters, digits, spaces and the signs - / . №")]
