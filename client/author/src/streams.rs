@@ -37,8 +37,8 @@ impl Read for FileReader {
     }
 }
 
-/// An unbuffered writer whose file only appears under its name once complete. Until [`StagedFile::finish`], it is
-/// called `….new`, which the next attempt overwrites.
+/// An unbuffered writer that creates a file atomically. It writes to a temporary file with the suffix `.new`, which
+/// [`StagedFile::finish`] renames. A leftover temporary file is overwritten by the next attempt.
 #[derive(Debug)]
 pub struct StagedFile {
     file: Box<dyn DiskFile>,

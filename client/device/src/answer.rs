@@ -75,7 +75,7 @@ pub(super) struct EncodedSubmission {
     pub(super) id: RecordId,
 }
 
-/// The classification of an answer, which decides the next step.
+/// The category of a node's answer. It tells the client whether to use the answer, retry or try another node.
 pub(super) enum AnswerClass {
     /// The answer is verified and can be used.
     Final(SubmitOutcome),
@@ -90,7 +90,7 @@ pub(super) enum AnswerClass {
     Elsewhere { what: String },
 }
 
-/// Refusal codes that may only mean that the node has not caught up.
+/// Refusal codes that a node may return just because it is lagging behind the others.
 const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 
 /// A node's id and the key with which it signs promises, as known when the client was created.
@@ -98,7 +98,7 @@ const LAGGING: [&str; 2] = ["unknown-key", "not-ready"];
 pub(super) struct Responder {
     pub(super) node: u32,
     pub(super) key: PublicKey,
-    /// The promise key, precomputed for verifying many promises.
+    /// The key that verifies the node's promises, in a precomputed form that speeds up repeated verification.
     prepared: VerificationKey,
 }
 

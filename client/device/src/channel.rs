@@ -121,7 +121,7 @@ async fn connect(stream: Box<dyn Connection>, tls: Option<TlsConnector>) -> io::
 )]
 struct WrongServerKey;
 
-/// Replaces a key mismatch error with one that says what to do.
+/// Replaces the TLS error for an unexpected server key with a message that tells the user how to fix it.
 fn explain_key_mismatch(error: io::Error) -> io::Error {
     let stranger = rustls::Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
     match error.get_ref().and_then(|error| error.downcast_ref()) == Some(&stranger) {

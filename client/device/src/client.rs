@@ -53,7 +53,7 @@ impl Default for DeviceOptions {
     }
 }
 
-/// Submits records to any of several nodes. Cheap to clone.
+/// A client that submits records to the nodes, failing over from one to the next. It is cheap to clone.
 #[derive(Debug, Clone)]
 pub struct DeviceClient {
     pub(super) inner: Arc<ClientState>,
@@ -149,8 +149,8 @@ impl DeviceClient {
         self
     }
 
-    /// Makes the client save each promise in `book`, an on-disk store, before returning it to the caller. Has no effect
-    /// if a store is already set.
+    /// Makes the client save each promise in the on-disk store `book` before it returns the promise to the caller. Has
+    /// no effect if a store is already set.
     #[must_use]
     pub fn keeping(self, book: Arc<PromiseBook>) -> Self {
         let _first = self.inner.book.set(book);
@@ -221,7 +221,7 @@ pub(super) fn outgoing(submission: &Submission) -> Result<EncodedSubmission, Dev
 }
 
 impl ClientState {
-    /// Saves a node's promise in the store of promises, if the client has one.
+    /// Saves a node's promise to disk, if the client has a promise store.
     pub(super) fn keep(&self, outcome: &SubmitOutcome) {
         if let Some(book) = self.book.get() {
             book.keep(outcome);
@@ -261,7 +261,7 @@ impl ClientState {
         verified.map_err(|error| error.to_string())
     }
 
-    /// Returns the latest trust policy known to this client, and the history that leads to it.
+    /// Returns the latest trust policy known to this client, and the history of policy changes since genesis.
     pub(super) fn latest_trust(&self) -> (Arc<Trust>, Arc<History>) {
         self.learned.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -303,7 +303,7 @@ pub(super) fn status_text(status: &tonic::Status) -> String {
     sanitise_text(&format!("{:?}: {}", status.code(), status.message()))
 }
 
-/// Waits for a node's reply, and describes a failure for [`Attempt::what`].
+/// Waits up to `limit` for a node's reply. On failure, returns a message to store in [`Attempt::what`].
 pub(super) async fn reply_within<T>(
     limit: Duration,
     request: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,

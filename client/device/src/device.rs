@@ -25,8 +25,8 @@ use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, LockGuard};
 
-/// Submits records and stores each on disk until its receipt verifies. Promises are stored until the ledger has the
-/// record.
+/// Submits records, and keeps each one on disk until its receipt has been verified. It also keeps the nodes' promises
+/// until the promised records are in the ledger.
 ///
 /// ```no_run
 /// # use std::{path::Path, sync::Arc, time::Duration};
@@ -114,9 +114,9 @@ pub struct PendingRecord {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DeliveryStage {
-    /// No node has accepted the record yet.
+    /// No node has taken the record yet.
     NotSent,
-    /// A node has promised to add the record to the ledger. After a restart, the verdict is requested again.
+    /// A node has promised to add the record to the ledger. If the device restarts, it asks for the verdict again.
     Promised,
     /// The record is in the ledger with this verdict, but its receipt has not been fetched yet.
     Judged(Judgement),
@@ -289,7 +289,7 @@ impl Device {
         waiting.into_iter().map(|record| PendingRecord { stage: stage(&record), record }).collect()
     }
 
-    /// Returns how many records no node has accepted yet, for a display such as "3 not sent yet".
+    /// Returns how many records are still waiting for a node to take them, for a status line such as "3 not sent yet".
     #[must_use]
     pub fn not_sent(&self) -> usize {
         self.stages()
@@ -332,8 +332,9 @@ impl Device {
         Ok(())
     }
 
-    /// Fetches receipts in bulk for records that nodes have accepted, and removes those records. Any others stay
-    /// spooled; [`deliver`](Self::deliver) then requests each individually and reports the error.
+    /// Fetches receipts in bulk for all promised or judged records, and removes those records from the spool. A record
+    /// whose receipt is not returned stays in the spool. [`deliver`](Self::deliver) later requests that receipt
+    /// individually and reports any error.
     async fn collect(
         &self,
         wait: Duration,

@@ -20,7 +20,8 @@ use std::task::Poll;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
-/// The time within which a device gets its answer if it can reach one node of a healthy majority.
+/// The target response time for a device's call. It applies when a majority of the nodes is healthy and the device can
+/// reach one of them.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// The allowance for a network round trip, which is added to the time that a node may spend waiting for a verdict.
 const ROUND_TRIP: Duration = Duration::from_millis(300);
@@ -49,7 +50,7 @@ pub(super) struct Schedule {
     step: Duration,
     /// The time at which the client stops trying nodes one by one and sends the request to all remaining nodes.
     ask_all_at: Instant,
-    /// No request starts after this time. If it is `None`, each node is asked once.
+    /// The deadline for starting new requests. `None` disables retries, so that each node is asked only once.
     retry_until: Option<Instant>,
 }
 
@@ -142,8 +143,8 @@ impl<'a, F: Future> Failover<'a, F> {
         next.filter(|(at, _)| retry_until.is_none_or(|until| *at < until))
     }
 
-    /// Records a node's failure. The next node is asked at once, and the failed one again after a pause of at least
-    /// `after`.
+    /// Records a node's failure and moves on to the next node immediately. The failed node is retried after a delay of
+    /// at least `after`.
     pub(super) fn retry(&mut self, index: usize, what: String, after: Duration) {
         self.give_up(index, what);
         self.back_off(index, after);

@@ -25,8 +25,8 @@ pub struct Question {
     pub standing: Option<VoterPresence>,
 }
 
-/// A node's verified answer to an inquiry about a voter, with the signed bytes, which serve as evidence if it proves to
-/// be wrong.
+/// A node's verified answer to an inquiry about a voter. It includes the signed bytes, as evidence in case the answer
+/// turns out to be wrong.
 #[derive(Debug, Clone)]
 pub struct VerifiedAnswer {
     /// The decoded answer.
@@ -73,7 +73,7 @@ impl DeviceClient {
 
 /// Why a node did not answer an inquiry.
 enum InquiryFailure {
-    /// The node may answer once the cluster has a leader.
+    /// A temporary failure. The node may be able to answer once the cluster has elected a leader.
     Temporary(String),
     /// The node refuses the inquiry or the connection, or its answer does not verify.
     Permanent(String),

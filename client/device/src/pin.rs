@@ -111,7 +111,8 @@ macro_rules! handshake_signatures {
     };
 }
 
-/// Accepts certificates by their keys, as [`PinnedKey`] does.
+/// A verifier that accepts a client certificate only if its key is in a known set. Keys are checked as in
+/// [`PinnedKey`].
 #[derive(Debug)]
 struct KnownClients {
     known: BTreeSet<Digest>,

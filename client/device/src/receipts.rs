@@ -83,7 +83,7 @@ impl DeviceClient {
 /// Identifies the receipt to fetch.
 #[derive(Clone, Copy)]
 enum ReceiptQuery<'a> {
-    /// By record id, with the promised leaf if it is known.
+    /// Looks up the receipt by record id. Also holds the leaf index that a node promised, if known.
     Record(&'a RecordId, Option<LeafIndex>),
     /// By leaf index.
     Leaf(LeafIndex),
@@ -102,7 +102,8 @@ impl From<String> for ReceiptFailure {
     }
 }
 
-/// Returns how long a node may wait for a checkpoint before `deadline`, both as a `Duration` and in milliseconds.
+/// Returns how long a node may wait for a checkpoint: the time left until `deadline`, capped at `WAIT_MAX`. The value
+/// is returned both as a `Duration` and in milliseconds.
 fn wait_before(deadline: Instant) -> (Duration, u32) {
     let wait = deadline.saturating_duration_since(Instant::now()).min(WAIT_MAX);
     (wait, u32::try_from(wait.as_millis()).unwrap_or(u32::MAX))

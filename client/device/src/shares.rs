@@ -29,7 +29,8 @@ pub struct WantedShare {
 }
 
 impl WantedShare {
-    /// Creates a request from a CellProof record's id and the digest that it states for this holder's ciphertext.
+    /// Creates a request for the shares in the CellProof `record`. `digest` is the digest of this holder's ciphertext,
+    /// as listed in that record.
     #[must_use]
     pub const fn new(record: RecordId, digest: Digest) -> Self {
         Self { record, digest }
@@ -40,7 +41,7 @@ impl WantedShare {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FetchedShares {
-    /// The ciphertexts that match their digests, by record. They are not decrypted.
+    /// The holder's shares, still encrypted, keyed by CellProof record id. Each ciphertext matches its expected digest.
     pub ciphertexts: BTreeMap<RecordId, Vec<u8>>,
     /// The records for which no node returned a matching ciphertext.
     pub missing: Vec<RecordId>,

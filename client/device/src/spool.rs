@@ -49,7 +49,7 @@ pub enum SpoolError {
         /// The underlying I/O error.
         error: io::Error,
     },
-    /// Data that had been synced is corrupt.
+    /// Data that was already synced to disk is corrupt.
     #[error("{path} is damaged at byte {offset}: {what}; copy the file away, and submit what can be read from it")]
     Damaged {
         /// The spool file.

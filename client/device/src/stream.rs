@@ -90,8 +90,8 @@ struct Driver {
     next: u64,
     index: usize,
     failures: BTreeMap<u32, String>,
-    /// Whether the node has answered with a pending promise and has given no verdict since. Such a node gets no new
-    /// records, and the stream moves to the next node once the outstanding ones are answered.
+    /// Whether the node has returned a pending promise and no verdict since then. While this is set, no new records are
+    /// sent to the node. The stream switches to the next node once all in-flight records are answered.
     is_draining: bool,
 }
 
@@ -103,7 +103,8 @@ enum StreamEnd {
     Failed(String),
     /// The node did not answer in time.
     Silent,
-    /// The node was returning only pending promises instead of verdicts, and no requests to it remain unanswered.
+    /// The stream left a node that returned pending promises instead of verdicts. All in-flight requests were answered
+    /// first.
     Drained,
 }
 
@@ -168,7 +169,7 @@ impl Driver {
         self.index = (self.index + 1) % self.inner.nodes.len().max(1);
     }
 
-    /// Runs one stream to the current node until it fails or ends.
+    /// Opens a stream to the current node and exchanges messages until the stream fails or ends.
     async fn serve(&mut self) -> StreamEnd {
         let Some(node) = self.inner.nodes.get(self.index).cloned() else { return StreamEnd::Done };
         let (send, receive) = mpsc::unbounded_channel();
@@ -299,8 +300,8 @@ impl Driver {
         due.into_iter().for_each(|correlation| self.send(correlation, send));
     }
 
-    /// Fails the submissions whose deadline has passed. If there are other nodes, those that have used half of their
-    /// time budget are taken off the stream and sent individually.
+    /// Fails the submissions whose deadline has passed. If other nodes are configured, it also takes slow submissions
+    /// off the stream and sends them individually. A submission is slow once it has used half of its time budget.
     fn expire(&mut self) {
         let now = Instant::now();
         let options = self.inner.options;

@@ -14,8 +14,8 @@ use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
 /// How long the other nodes may wait for the verdict once the device has a pending promise, as a multiple of
-/// `DeviceOptions::wait`. Their requests stay open, so the first healthy node answers as soon as the cluster has
-/// decided, without being polled.
+/// `DeviceOptions::wait`. The device keeps these requests open instead of polling. It therefore gets the verdict as
+/// soon as any healthy node has it.
 const LONG_WAITS: u32 = 4;
 /// How long to wait for a verdict before falling back to a pending promise, as a multiple of `DeviceOptions::wait`.
 /// This comes to 10 s by default.
@@ -26,7 +26,7 @@ const WAITS_FOR_VERDICT: u32 = 5;
 pub(super) enum Accept {
     /// The caller accepts only a verdict.
     Verdict,
-    /// A verdict, or a pending promise if no other node has a verdict soon.
+    /// The caller prefers a verdict, but accepts a pending promise if no node returns a verdict in time.
     Promise,
 }
 
@@ -36,9 +36,9 @@ pub(super) struct SubmitProgress {
     pub(super) outgoing: EncodedSubmission,
     pub(super) began: Instant,
     pub(super) deadline: Instant,
-    /// How many times the bytes have been sent.
+    /// How many times the submission has been sent.
     pub(super) sent: u32,
-    /// The first pending promise, and the id of its node.
+    /// The first pending promise received for this submission, with the id of the node that made it.
     pub(super) promised: Option<(u32, SubmitOutcome)>,
 }
 

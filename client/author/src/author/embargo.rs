@@ -5,10 +5,11 @@ use tamga_ledger::kinds::{ActEffect, Election};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{RecordedAct, in_force};
 
-/// Returns the time from which counts about `scope` may be sent to a node, under the `acts` in force at `now_ms`.
+/// Returns when the embargo ends for `scope`, taking into account the `acts` in force at `now_ms`. Counts must not be
+/// sent to a node before that time.
 ///
-/// This mirrors [`tamga_ledger::state::State::embargo_end_ms`]. Authors check it themselves, because a node that
-/// rejects early counts has still seen them.
+/// This mirrors [`tamga_ledger::state::State::embargo_end_ms`]. A record's author must check the embargo before
+/// sending, because a node sees early counts even if it rejects them.
 #[must_use]
 pub fn embargo_end_ms(
     election: &Election,

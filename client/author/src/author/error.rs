@@ -81,7 +81,7 @@ pub enum AuthorError {
     Line {
         /// The position of the mismatched form line, starting at 1.
         place: usize,
-        /// The line's code in the protocol. Empty if the line is missing.
+        /// The line code that the protocol has at the mismatched position, or an empty string if the line is missing.
         found: String,
         /// The line's code in the form. Empty if the form has no such line.
         due: String,

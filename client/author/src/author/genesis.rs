@@ -57,7 +57,8 @@ pub struct GenesisDraft {
 impl GenesisDraft {
     /// Assembles and validates a genesis draft under rules version 1. Use [`under`](Self::under) for other versions.
     ///
-    /// The version is fixed because existing callers produce version 1 records, some of which later versions reject.
+    /// This constructor stays on version 1 for compatibility: later versions reject some of the records that existing
+    /// callers produce.
     ///
     /// # Errors
     /// Returns [`AuthorError::Policy`] if no trust policy can be built, [`AuthorError::Genesis`] if the record breaks a

@@ -57,7 +57,8 @@ impl RecordBuilder {
         drafts.into_iter().map(|draft| draft.sign(members)).collect()
     }
 
-    /// Proves a unit's hidden cells and encrypts the holders' shares, without drafting the records yet.
+    /// Creates the cell proofs for a unit's hidden cells and encrypts the holders' shares. It does not draft any
+    /// records.
     #[doc(hidden)]
     pub fn prove_cells(
         &self,

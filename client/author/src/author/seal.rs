@@ -66,8 +66,8 @@ pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
     Digest(tree.root().to_bytes())
 }
 
-/// A prerequisite for sealing a stage that has not been met, such as a missing protocol. Either the ledger rejects the
-/// seal without it, or it cannot be supplied after the seal.
+/// An unmet prerequisite for sealing a stage, such as a missing protocol. Some prerequisites make the ledger reject the
+/// seal. The others do not, but can no longer be met once the stage is sealed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Lack {
@@ -96,7 +96,8 @@ pub enum Lack {
         /// The units whose last ballot batch is missing.
         units: Vec<UnitId>,
     },
-    /// Stations that belong to a constituency but have no roll, so that none of their voters could vote.
+    /// Some stations belong to a constituency but have no roll. Nobody registered at those stations would be able to
+    /// vote.
     NoRoll {
         /// The stations without a roll.
         stations: Vec<u32>,
@@ -129,8 +130,8 @@ pub enum Lack {
 }
 
 impl Lack {
-    /// Returns whether the ledger rejects the stage seal while this prerequisite is missing. If not, the seal is
-    /// accepted and the prerequisite can never be supplied.
+    /// Returns whether this unmet prerequisite makes the ledger reject the stage seal. Otherwise the ledger accepts the
+    /// seal, and it is then too late to meet the prerequisite.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(
@@ -144,7 +145,7 @@ impl Lack {
     }
 }
 
-/// Lists what is still missing in the audited `state` before `stage` is sealed.
+/// Lists the unmet prerequisites for sealing `stage`, according to the audited `state`.
 #[must_use]
 pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
     let before = match stage {

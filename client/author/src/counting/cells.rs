@@ -12,9 +12,10 @@ use tamga_ledger::record::UnitId;
 /// Builds the commitments for a hand protocol's cells, one per constituency. Returns the cells with their openings
 /// (counts and blinding factors).
 ///
-/// `shown` is skipped: it is the unit's own constituency, if the protocol lists its counts openly. `number` identifies
-/// the protocol. A correction must use a different number, so that no two commitments share a blinding factor.
-/// [`protocol_number`] also gives different units different numbers.
+/// `shown` is the unit's own constituency, if the protocol lists its counts openly. That constituency gets no cell.
+///
+/// `number` identifies the protocol. A correction must use a different number, so that no two commitments share a
+/// blinding factor. [`protocol_number`] derives a number that also differs from unit to unit.
 ///
 /// # Errors
 /// [`CountingError`] if the counts name an unknown constituency, have the wrong number of positions or are too large.

@@ -91,7 +91,7 @@ struct CountsReader {
     /// The number of title and heading rows since the last row of counts.
     heading_rows: usize,
     has_counts: bool,
-    /// The running sums for each constituency. The key `None` has the sum of all rows.
+    /// The running sums of the counts, keyed by constituency number. The `None` entry sums all rows.
     sums: BTreeMap<Option<u64>, Totals>,
     stated: Vec<StatedTotal>,
 }
@@ -147,8 +147,8 @@ impl CountsReader {
         if self.heading.constituency_first { 0 } else { 1 }
     }
 
-    /// Whether a row is a heading, which means that its batch and constituency cells are words or empty. The
-    /// candidates' columns may be labelled 1, 2, 3.
+    /// Returns whether a row is a heading. In a heading, the batch and constituency cells hold text or are empty. The
+    /// candidates' columns may still hold the numbers 1, 2, 3 as labels.
     fn is_heading(&self, row: &Row<'_>) -> bool {
         let is_text = |index: usize| row.figure(index) == Err(NotWhole::Other);
         let counts: Vec<usize> = (KEY_COLUMNS..row.width()).filter(|index| !row.text(*index).is_empty()).collect();

@@ -28,7 +28,8 @@ use zeroize::Zeroizing;
 
 /// The number of holders. Any two of them can decrypt the counts.
 pub const HOLDERS: usize = 3;
-/// The HPKE `info` string. It is the same for all types of file, because the associated data starts with the type.
+/// The HPKE `info` string. All file types can share it, because each file's type is already part of its associated
+/// data.
 const INFO: &[u8] = b"tamga/holders/v1";
 
 /// An error in a holder's card, a list of holders, a holder's answer to a drill (a test of its decryption key), or a
@@ -86,7 +87,7 @@ impl OpeningKey {
         &self.public
     }
 
-    /// Decrypts data that was encrypted to this key with the associated data `associated_data`.
+    /// Decrypts data that was encrypted to this key. `associated_data` must match the value used for encryption.
     ///
     /// # Errors
     /// [`HolderError::NotOpened`] if the key or `associated_data` is wrong, or the data was altered.
@@ -158,7 +159,8 @@ impl HolderCard {
     /// Checks the card's format, name and signature.
     ///
     /// # Errors
-    /// [`HolderError::Malformed`] if the format or name is invalid, and [`HolderError::Signature`] if the signature is.
+    /// [`HolderError::Malformed`] if the format or name is invalid, and [`HolderError::Signature`] if the signature
+    /// does not verify.
     pub fn check(&self) -> Result<(), HolderError> {
         if self.format != Self::FORMAT {
             return Err(HolderError::Malformed("this is no holder's card"));
@@ -185,7 +187,7 @@ pub struct HolderList {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Probe {
-    /// The random value encrypted to the holder, in hexadecimal.
+    /// The random test value, encrypted with the holder's public key and encoded in hexadecimal.
     sealed: String,
     /// The BLAKE3 digest of the random test value that the holder must decrypt to show that its key works.
     digest: Digest,

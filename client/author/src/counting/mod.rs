@@ -96,7 +96,7 @@ pub enum CountingError {
         constituency: u32,
         /// The number of counts given.
         found: usize,
-        /// The number of positions: the candidates, "against all" and "invalid".
+        /// The number of positions on the ballot: one for each candidate, plus "against all" and "invalid".
         due: usize,
     },
     /// The counts are too large.
@@ -120,7 +120,7 @@ pub enum CountingError {
         found: u32,
         /// Whether the counts being added come from the machine or the hand count.
         found_basis: Basis,
-        /// The constituency of the running total.
+        /// The constituency that the running total belongs to.
         due: u32,
         /// Whether the running total is of the machine or the hand count.
         due_basis: Basis,

@@ -24,7 +24,7 @@ const FORMAT: &str = "tamga part v1";
 
 /// A unit's secret contribution to the national totals: the counts and blinding factors that open its cells.
 ///
-/// Invariant: all openings have the part's basis; a hand count's part is complete.
+/// Invariants: every opening has the same `basis` as the part, and `complete` is always true for a hand count.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Part {
     /// The election that these counts belong to.
@@ -149,8 +149,8 @@ impl Part {
         self.openings.iter().find(|opening| opening.constituency == constituency)
     }
 
-    /// Returns whether no more ballot batches can follow: either the last one is included, or the commission closed the
-    /// unit and voting was sealed without that batch.
+    /// Returns whether no more ballot batches can follow. This is true once the unit's last batch is included. It is
+    /// also true if the commission closed the unit and voting was sealed without a last batch.
     #[must_use]
     pub fn is_whole(&self, state: &State) -> bool {
         let ended = |unit: &UnitState| !unit.batches_complete && state.last_batch_is_in(unit);

@@ -9,8 +9,8 @@ use tamga_ledger::state::State;
 
 /// The holders that a station encrypts its shares for.
 ///
-/// Whoever has the secrets of enough of the holders' keys can read the station's hidden counts, so only take the keys
-/// from an audited state or a verified entry.
+/// Only take their keys from an audited state or a verified entry. An attacker who substituted enough of the keys could
+/// read the station's hidden counts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ShareRecipients {
     record: RecordId,
@@ -26,8 +26,8 @@ impl ShareRecipients {
         Some(Self { record: holders.id, keys: holders.encryption_keys(), set: state.holder_set()? })
     }
 
-    /// Reads the holders from the bytes of a Holders record, or returns `None` for any other record. Proofs are bound
-    /// to the last Holders record that was accepted before the Roll seal.
+    /// Reads the holders from the bytes of a Holders record, or returns `None` for any other record. Pass the last
+    /// Holders record that was accepted before the Roll seal, because cell proofs are bound to that record.
     #[must_use]
     pub fn from_record(bytes: &[u8]) -> Option<Self> {
         let header: Record = codec::decode(bytes, RECORD_BYTES_MAX).ok()?;

@@ -50,16 +50,16 @@ pub struct SealedPart {
 /// The maximum size of a file with a unit's encrypted counts: the ciphertext in hexadecimal, plus metadata.
 pub const SEALED_BYTES_MAX: usize = 2 * super::PART_BYTES_MAX + 4_096;
 
-/// One holder's share of the key to a unit's encrypted counts. It is useless alone, but decrypts them together with
-/// another holder's.
+/// One holder's share of the key to a unit's encrypted counts. Decryption needs the shares of two holders, and one
+/// share alone is useless.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Contribution {
-    /// The digest of the encrypted file of counts that this share of the key belongs to.
+    /// The digest of the encrypted file that this key share helps to decrypt.
     pub sealed: Digest,
     /// The holder's public encryption key.
     holder: Digest,
-    /// The holder's two pieces of the decryption key, out of three, in hexadecimal.
+    /// The two pieces of the decryption key that this holder has, in hexadecimal. The key is split into three pieces.
     pieces: String,
 }
 
@@ -80,8 +80,8 @@ impl SealedPart {
         if embargo_ms.is_some() { "tamga-sealed-part/v2" } else { "tamga-sealed-part/v1" }
     }
 
-    /// Encrypts a unit's secret counts for holders that were checked against the ledger. The result also states when
-    /// the embargo ends.
+    /// Encrypts a unit's secret counts for holders that were checked against the ledger. The encrypted file also
+    /// records when the embargo ends.
     ///
     /// # Errors
     /// [`HolderError`], if the holders belong to another election or their keys are unusable.
@@ -92,8 +92,8 @@ impl SealedPart {
         Self::encrypt(part, &holders.list, Some(holders.embargo_ms), entropy)
     }
 
-    /// Encrypts a unit's secret counts in version 1 of the format, which states no embargo, for an unconfirmed list of
-    /// holders. Prefer [`for_holders`](Self::for_holders).
+    /// Encrypts a unit's secret counts for holders that have not been checked against the ledger. It uses version 1 of
+    /// the file format, which does not record the embargo. Prefer [`for_holders`](Self::for_holders).
     ///
     /// # Errors
     /// [`HolderError`] if the list is invalid or its keys are unusable.
@@ -161,8 +161,9 @@ impl SealedPart {
         self.election.parse().ok()
     }
 
-    /// Returns the time before which no holder should help to decrypt, in Unix milliseconds. Files of version 1 state
-    /// none. The value is authenticated by [`contribute`](Self::contribute), which fails if it was changed.
+    /// Returns the end of the embargo in Unix milliseconds, or `None` for version 1 of the file format. Holders should
+    /// not help to decrypt before this time. [`contribute`](Self::contribute) fails if the value has been tampered
+    /// with.
     #[must_use]
     pub const fn embargo_ms(&self) -> Option<u64> {
         self.embargo_ms
@@ -177,8 +178,8 @@ impl SealedPart {
         associated_data
     }
 
-    /// Returns the file's public metadata. It is the associated data of every ciphertext, so the pieces of the key
-    /// cannot be reused for another file.
+    /// Returns the file's public metadata, which every ciphertext uses as associated data. This binds the encrypted
+    /// pieces of the decryption key to this file.
     fn associated_data(&self) -> Vec<u8> {
         let keys: String = self.holders.iter().map(|key| format!("{key}\n")).collect();
         let Self { election, station, unit, basis, .. } = self;

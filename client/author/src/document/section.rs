@@ -43,8 +43,8 @@ impl<'t> Document<'t> {
 
     /// Runs `read` on the root table, and returns its result with the problems found.
     ///
-    /// If the file is not valid TOML, only syntax errors are reported, because keys that seem to be missing may follow
-    /// the first error.
+    /// If the file is not valid TOML, only the syntax errors are reported. Other problems would be unreliable: a key
+    /// may only seem to be missing because it comes after a syntax error.
     pub fn read<T>(self, read: impl FnOnce(&Section<'_, '_>) -> T) -> (T, Problems) {
         let (table, errors) = DeTable::parse_recoverable(self.text);
         let root = Section::new(&self, table.get_ref(), 0..0, String::new());

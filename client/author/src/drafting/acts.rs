@@ -20,7 +20,7 @@ const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;
 /// recorded several times takes one record per copy.
 ///
 /// # Errors
-/// Returns [`DraftError::ActRecorded`] if all of them are already `recorded`.
+/// Returns [`DraftError::ActRecorded`] if every required record is already in `recorded`.
 pub fn acts_to_record(recorded: &[RecordedAct], scope: Scope, act: LegalAct) -> Result<Vec<LegalAct>, DraftError> {
     let for_copy = |copy: &RecordedAct| {
         let effect = match act.effect {
@@ -42,7 +42,7 @@ pub fn acts_to_record(recorded: &[RecordedAct], scope: Scope, act: LegalAct) -> 
 /// Checks that the same legal act is not already among the `recorded` acts.
 ///
 /// # Errors
-/// Returns [`DraftError::ActRecorded`], which identifies the copy.
+/// Returns [`DraftError::ActRecorded`] if it is. The error identifies the existing record.
 pub fn check_act_is_new(recorded: &[RecordedAct], scope: Scope, act: &LegalAct) -> Result<(), DraftError> {
     match earlier_copy(recorded, scope, act) {
         Some(copy) => Err(DraftError::ActRecorded { number: act.number.clone(), leaf: copy.leaf, id: copy.id }),

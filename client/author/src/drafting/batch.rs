@@ -29,9 +29,11 @@ pub struct BatchInput<'a> {
 /// A unit's next ballot batch, together with the updated part: the secret counts that open the unit's commitments.
 ///
 /// Preview the batch, call [`check_resumed`](Self::check_resumed), save the part, and then call
-/// [`check_not_recorded`](Self::check_not_recorded). In this order a lost part can be recreated.
+/// [`check_not_recorded`](Self::check_not_recorded). Saving before the last check lets a unit recreate a lost part even
+/// if the batch is already in the ledger.
 pub struct NextBatch {
-    /// The secret that opens the unit's cells. Save it before anyone signs: the batch cannot be opened without it.
+    /// The secret counts and blinding factors that open the unit's cells. Save them before anyone signs the batch,
+    /// because it cannot be opened without them.
     pub part: Part,
     /// The record's body.
     pub body: BallotBatch,
@@ -76,12 +78,12 @@ impl NextBatch {
         if self.follows_last && preview.is_none_or(is_after_last) { Err(CountingError::AfterLast) } else { Ok(()) }
     }
 
-    /// Checks in a node's `preview` that the ledger does not have this batch yet. The batch may already be there if the
-    /// connection dropped before the verdict, or if a lost part (the file of the unit's secret counts) is being
-    /// recreated.
+    /// Uses a node's `preview` to check that the ledger does not have this batch yet. The batch may already be there if
+    /// the connection dropped before the verdict. It may also be there when recreating a lost part (the file of the
+    /// unit's secret counts).
     ///
-    /// A second record would count the ballots twice, and no part could open the unit's totals any more. If its counts
-    /// differed, the two commitments would also reveal the difference.
+    /// Recording the batch again would count its ballots twice and make the unit's totals impossible to open. If the
+    /// two records had different counts, their commitments would also reveal the difference.
     ///
     /// # Errors
     /// Returns [`DraftError::BatchRecorded`] or [`DraftError::LastBatchRecorded`] if the batch must not be signed.

@@ -99,7 +99,7 @@ pub enum DraftError {
     },
     /// The ledger already has this act.
     ActRecorded {
-        /// The act's number, as its issuer gave it.
+        /// The official number of the legal act, as assigned by its issuer.
         number: String,
         /// The entry number of the act that is already in the ledger.
         leaf: u64,
@@ -302,8 +302,8 @@ impl std::error::Error for DraftError {}
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum PartProblem {
-    /// The file of secret counts belongs to another unit or count, or lacks some batches. Holds a description of the
-    /// file that omits its secrets.
+    /// The file of secret counts is for another unit or the wrong kind of count (machine or hand), or it lacks some
+    /// batches. The string describes the file without revealing its secrets.
     Incomplete(String),
     /// Counts from the scanner were given for the hand total, or the other way round.
     OtherBasis,

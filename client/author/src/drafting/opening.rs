@@ -25,8 +25,8 @@ pub fn check_embargo_ended(state: &State, scope: Scope, now_ms: u64) -> Result<(
     if now_ms < ends_ms { Err(DraftError::Embargo { ends_ms }) } else { Ok(()) }
 }
 
-/// Builds the record body that reveals a unit's machine count for its own constituency, from `part`, the unit's secret
-/// counts. `path` names their file in error messages.
+/// Builds the record body that reveals a unit's machine count for its own constituency. `part` holds the unit's secret
+/// counts, and `path` is the file name to show in error messages.
 ///
 /// # Errors
 /// Fails if the part does not cover all of the unit's batches, if the ledger would reject the opening, or if the counts
@@ -63,7 +63,8 @@ impl<'a> TotalBuilder<'a> {
     /// Starts an empty total.
     ///
     /// # Errors
-    /// Returns [`DraftError::WouldBeRejected`] if the total cannot be opened yet, with the units that have no cell.
+    /// Returns [`DraftError::WouldBeRejected`] if the total cannot be opened yet. The error lists any units whose
+    /// cells are still missing from the ledger.
     pub fn new(state: &'a State, basis: Basis, constituency: u32) -> Result<Self, DraftError> {
         let legal = state.legal();
         let cells = state.remote_cells_to_open(basis, constituency, &legal).map_err(|refusal| {
@@ -150,8 +151,9 @@ impl<'a> TotalBuilder<'a> {
         Ok(opening.body())
     }
 
-    /// Returns the number of ballots by which the machine and hand totals differ, if it is so small that comparing the
-    /// totals would reveal how those ballots were marked. Always `None` when building a hand total.
+    /// Returns the number of ballots by which the machine and hand totals differ, but only if the difference is
+    /// dangerously small. Comparing the two totals would then reveal how those few ballots were marked. Always returns
+    /// `None` when building a hand total.
     #[must_use]
     pub fn exposed_ballots(&self) -> Option<u64> {
         let Self { state, constituency, .. } = *self;

@@ -57,7 +57,7 @@ pub fn preview_draft(
     }))
 }
 
-/// Returns whether a record shows how ballots were filled in. It may have to read the election's definition.
+/// Returns whether a record discloses vote counts. This may require reading the election's definition from the source.
 ///
 /// # Errors
 /// Fails if the record's body is malformed, or if the definition is needed and cannot be read.
@@ -116,8 +116,8 @@ fn placeholder(record: &Record) -> Record {
     }
 }
 
-/// Turns a node's answer about an empty placeholder record into the answer for the real record: the reserved sequence
-/// number is kept, and the verdict becomes a rejection because of the embargo.
+/// Builds the preview of an embargoed record from a node's answer about its empty placeholder. Keeps the reserved
+/// sequence number and replaces the verdict with an embargo rejection.
 fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
     let code = Refusal::Embargo.number();
     let name = Some(Refusal::Embargo.slug().to_owned());

@@ -42,8 +42,8 @@ pub fn counts_to_show(election: &Election, constituency: u32, counts: &[u64]) ->
 /// Collects a protocol's hidden counts by constituency. `shown` is the constituency whose counts are public, if any.
 ///
 /// # Errors
-/// Returns [`DraftError::RepeatedConstituency`] if a constituency appears twice, or is the one that is shown. That is
-/// probably a mistyped number, which would corrupt the votes of two constituencies.
+/// Returns [`DraftError::RepeatedConstituency`] if a constituency appears twice or equals `shown`. The likely cause is
+/// a mistyped constituency number, which would corrupt the counts of two constituencies.
 pub fn collect_hidden_counts(
     hidden: &[(u32, Vec<u64>)],
     shown: Option<u32>,

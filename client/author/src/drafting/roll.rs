@@ -7,7 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::RollLeaf;
 use tamga_verify::verify::RecordedRoll;
 
-/// Returns the change for each station whose `recorded` roll differs from `roll`. With `add_only`, nobody is removed.
+/// Computes, for each station, the additions and removals that turn its `recorded` roll into the one in `roll`.
+/// Unchanged stations are omitted. If `add_only` is set, nobody is removed.
 #[must_use]
 pub fn diff_rolls(
     roll: &ImportedRoll,
@@ -31,8 +32,8 @@ pub fn diff_rolls(
     changes
 }
 
-/// Checks that no added voter remains on another roll. The ledger would reject that only after other voters had been
-/// removed. Each change's `removed` must be sorted, as [`diff_rolls`] returns it.
+/// Checks that no added voter remains on another roll. The ledger checks this too, but by then it would already have
+/// applied the removals. Each change's `removed` must be sorted, as it is in the output of [`diff_rolls`].
 ///
 /// # Errors
 /// Returns [`DraftError::VoterOnTwoRolls`] for the first such voter.

@@ -15,10 +15,10 @@ pub(super) struct Extras {
     pub(super) first_use: Option<WithLocation<&'static str>>,
     /// The territories read so far. Their stations are filled in later.
     territories: Vec<WithLocation<Territory>>,
-    /// Whether a territory could not be read. Checks that need the full list are then skipped, because the cause is
-    /// already reported.
+    /// Whether any territory failed to parse. If so, checks that need all territories are skipped to avoid follow-on
+    /// errors.
     pub(super) lacks_territories: bool,
-    /// The territory number (or 0) and the station numbers of each `[[stations]]` group.
+    /// One pair for each `[[stations]]` group: its territory number (0 if it has none) and its station numbers.
     groups: Vec<(WithLocation<u32>, Vec<u32>)>,
     without_scanner: BTreeSet<UnitId>,
     /// The order in which each constituency's candidates were registered, as one rank per ballot position.

@@ -14,8 +14,8 @@ pub const REHEARSAL_TITLES: [&str; 3] = ["Машыгуу:", "Учения:", "Re
 
 /// A validated election definition, as written by a commission.
 ///
-/// Only [`ElectionPlan`] records whether a seat needs a majority, which election this one follows, and the parts of
-/// rules version 4, so use that to create an election.
+/// To create an election, use [`ElectionPlan`] instead. It also records the majority requirement, the link to a first
+/// round, and the definition parts that rules version 4 adds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ElectionFile {
     /// Whether this is a rehearsal rather than a real election.
@@ -74,7 +74,7 @@ impl ElectionFile {
         ElectionPlan::from_shipped(code).map(ElectionPlan::into_file)
     }
 
-    /// Returns the plan for drafting the genesis record, once the organisations have keys.
+    /// Builds the plan for the genesis record from this definition and the given organisations.
     #[must_use]
     pub fn genesis_plan(&self, organisations: Vec<Organisation>) -> GenesisPlan {
         GenesisPlan {

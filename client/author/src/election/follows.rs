@@ -24,9 +24,9 @@ const ORIGIN_DIGITS: usize = 16;
 pub struct Follows {
     /// The first round's election id.
     pub election: ElectionId,
-    /// The size of the first round's checkpoint at which its result was computed.
+    /// The size of the checkpoint at which the first round's result was computed.
     pub size: u64,
-    /// The SHA-256 root of the first round's checkpoint at which its result was computed.
+    /// The SHA-256 root of the checkpoint at which the first round's result was computed.
     pub sha256: Digest,
     /// The digest of the first round's result, as a Results seal would carry it.
     pub tally: Digest,

@@ -68,8 +68,8 @@ impl GenesisField {
     }
 }
 
-/// The values of the settings that appear in both the genesis record and the definition, taken from one of the two and
-/// formatted for display.
+/// The settings that the genesis record and the definition have in common, formatted for display. An instance holds the
+/// values from only one of the two.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct GenesisValues(BTreeMap<GenesisField, String>);
@@ -106,7 +106,7 @@ impl GenesisValues {
         Self(GenesisField::ALL.into_iter().filter_map(|figure| Some((figure, value_of(figure)?))).collect())
     }
 
-    /// Collects the settings from the plan for a genesis record, which may itself be derived from a definition.
+    /// Extracts the settings from a genesis plan. The plan may have been derived from a definition.
     #[must_use]
     pub fn by_plan(plan: &GenesisPlan) -> Self {
         stated_by!(plan, plan.real)

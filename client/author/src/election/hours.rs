@@ -27,7 +27,8 @@ pub(super) struct Hours {
 }
 
 impl Hours {
-    /// Reads the default polling hours from the definition's main file, where all of their settings are required.
+    /// Reads the default polling hours from the definition's main file. The day, the UTC offset and the opening and
+    /// closing times are all required.
     pub(super) fn read(file: &Section<'_, '_>) -> Self {
         let due = |key: &str, there: bool| {
             if !there && !file.has(key) {

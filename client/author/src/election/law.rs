@@ -10,7 +10,7 @@ use tamga_ledger::definition::{
     LegalChoices, OneSexRule, Round, SOURCE_BYTES_MAX, StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
 };
 
-/// The facts about an election that decide which legal choices its definition has to state.
+/// The properties of an election that determine which legal choices its definition must specify.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Circumstances {
     /// Whether every legal choice must be stated rather than left to its default, as in a real election under rules

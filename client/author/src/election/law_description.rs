@@ -36,7 +36,8 @@ pub fn describe_choices(definition: &Definition, language: Language) -> Vec<Stri
     lines
 }
 
-/// Returns a line each for the territories, the units without a scanner and the carried keys, if there are any.
+/// Summarises the definition's territories, units without a scanner and carried keys, in one line each. A line is
+/// omitted if the definition has no such items.
 #[must_use]
 pub fn describe_extras(definition: &Definition, language: Language) -> Vec<String> {
     let mut lines = Vec::new();

@@ -9,10 +9,11 @@ const NONE: &str = "none";
 /// Units of time with their lengths in milliseconds, longest first.
 const UNITS: [(&str, u64); 4] = [("day", 86_400_000), ("hour", 3_600_000), ("minute", 60_000), ("second", 1_000)];
 
-/// The totals, other than a protocol line, from which a majority, a vote share or the turnout can be computed.
+/// The named denominators for a majority, a vote share or the turnout. A protocol line can also serve as a denominator,
+/// but is not listed here.
 const NAMED_BASES: [Base; 4] = [Base::ValidBallots, Base::AllBallots, Base::Roll, Base::IdentifiedVoters];
 
-/// Returns the spelling of an enum's value, which is the same as in JSON.
+/// Returns the name of an enum variant as it is serialised in JSON.
 pub(super) fn value_name(value: &impl Serialize) -> String {
     serde_json::to_value(value).ok().and_then(|value| value.as_str().map(str::to_owned)).unwrap_or_default()
 }

@@ -49,7 +49,7 @@ pub(super) struct Lists {
     /// Whether a constituency could not be read. Checks that need the full list are then skipped, because the cause is
     /// already reported.
     pub(super) lacks_constituencies: bool,
-    /// Whether a station, or the constituency that it belongs to, could not be read.
+    /// Whether any station failed to parse, or has a constituency that failed to parse.
     pub(super) lacks_stations: bool,
     pub(super) extras: Extras,
 }

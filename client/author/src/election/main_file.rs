@@ -40,7 +40,7 @@ pub(super) struct MainFile {
     pub(super) majority: Option<FileLocation>,
     /// The first round, if this election is a second round.
     pub(super) follows: Option<Follows>,
-    /// The name of the file of carried keys in a second round, and the location of that setting.
+    /// The name of the file that lists a second round's carried keys, and where that name appears in the main file.
     pub(super) carried_keys: Option<(String, FileLocation)>,
     /// The rules version that the file asks for, or the default for new elections.
     pub(super) version: u32,

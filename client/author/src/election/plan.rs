@@ -92,7 +92,7 @@ impl ElectionPlan {
         Self::read(&election, ELECTION_FILE)
     }
 
-    /// Returns the parsed content of the files.
+    /// Returns the parsed contents of the definition's files.
     #[must_use]
     pub const fn file(&self) -> &ElectionFile {
         &self.file

@@ -43,9 +43,9 @@ pub enum Concern {
     SecondRelease {
         /// The constituency whose total is being released again.
         constituency: u32,
-        /// The units that only the second release has.
+        /// The units that are in the second release but not in the first.
         added: Vec<UnitId>,
-        /// The units that only the first release has.
+        /// The units that are in the first release but not in the second.
         removed: Vec<UnitId>,
         /// The units whose counts differ between the first and the second release.
         corrected: Vec<UnitId>,

@@ -79,8 +79,10 @@ impl HolderKeys {
         self.signing.signer()
     }
 
-    /// Returns the key that authenticates the holder's journal and audit cache. Without it, someone who can write to
-    /// the folder but lacks the passphrase could plant a false ledger state, and have the holder sum a single cell.
+    /// Returns the key that authenticates the holder's journal and audit cache.
+    ///
+    /// This protects against an attacker who can write to the holder's folder but lacks the passphrase. A forged ledger
+    /// state could otherwise trick the holder into publishing a sum that covers only one cell.
     #[must_use]
     pub fn file_key(&self, purpose: &str) -> [u8; 32] {
         *blake3::keyed_hash(&self.file_key, purpose.as_bytes()).as_bytes()
@@ -93,7 +95,7 @@ impl HolderKeys {
     /// Returns the holder's entry for the Holders record: its public keys, with proofs of possession.
     ///
     /// # Errors
-    /// [`ShareHolderError::Author`] if a device holds the signing key and fails.
+    /// [`ShareHolderError::Author`] if the signing key is in a hardware device and the device fails to sign.
     pub fn card(&self, election: &ElectionId, organisation: &str) -> Result<HolderEntry, ShareHolderError> {
         let signing_key = self.signer().public_key();
         let encryption_key = self.secret.encryption_key();

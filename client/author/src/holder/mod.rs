@@ -100,7 +100,7 @@ impl std::fmt::Debug for Holder {
 }
 
 impl Holder {
-    /// Opens a holder whose journal is in `folder`, and locks that journal against other processes.
+    /// Loads a holder's journal of releases from `folder`, and locks the journal against other processes.
     ///
     /// # Errors
     /// [`ShareHolderError`] if the ledger does not name these keys, or the journal cannot be used.

@@ -52,7 +52,7 @@ impl Round {
     }
 }
 
-/// The progress of one constituency's total.
+/// How far the holders have got with opening one constituency's total.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct TotalStatus {
@@ -96,7 +96,7 @@ pub enum TotalStage {
     Opened,
 }
 
-/// A planned step towards opening a total. The holder takes it only if the operator confirms all of its warnings.
+/// A planned step towards opening a total. The operator must confirm all of the step's warnings before it is taken.
 struct PlannedStep {
     step: ReleaseStep,
     set: ReleaseSet,

@@ -102,8 +102,8 @@ impl Holder {
 
     /// Builds the complaint about an invalid share.
     ///
-    /// **It publishes this holder's shares of that record.** Only call it when an operator asks: a software fault that
-    /// all stations share would otherwise publish shares nationwide.
+    /// **The complaint reveals this holder's shares from `record`.** Only call this when an operator asks. If
+    /// complaints were automatic, one bug in the station software could reveal the shares of every station.
     ///
     /// # Errors
     /// [`ShareHolderError::NoFault`] unless [`receive`](Self::receive) found an invalid share in this record.
@@ -125,8 +125,8 @@ impl Holder {
         lacking.map(|cell| cell.unit).collect()
     }
 
-    /// Adds up this holder's shares of the cells in `set`. Fails if one is missing, because a partial sum would
-    /// disclose more than the release allows.
+    /// Adds up this holder's shares of the cells in `set`. Fails if any share is missing. A partial sum would cover
+    /// fewer cells than the holders agreed on, and so disclose too much.
     pub(super) fn sum(&self, state: &State, set: &ReleaseSet) -> Result<SummedShare, HiddenError> {
         let positions = state.definition().constituency(set.constituency).map_or(0, |known| known.positions());
         let mut sum = Share::zero(positions);

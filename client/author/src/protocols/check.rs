@@ -25,8 +25,8 @@ const ROWS_MAX: u64 = 50_000_000;
 const ROW_FAULTS_MAX: usize = 16;
 /// The number of rows between progress reports.
 const PROGRESS_ROWS: u64 = 1_024;
-/// The maximum number of failing rows that are searched for two swapped form lines. Each search tests all pairs of
-/// lines.
+/// The maximum number of failing rows to test for two swapped form lines. The test is costly because it tries every
+/// pair of lines.
 const EXCHANGES_MAX: u64 = 10_000;
 
 /// Why a table could not be checked.
@@ -282,8 +282,7 @@ impl<'a> Checker<'a> {
         Ok(())
     }
 
-    /// Checks one row as a protocol and counts it in the report. `read` says whether the row's figures have been
-    /// parsed.
+    /// Checks one row as a protocol and updates the report's counters. `read` is true if the row's figures were parsed.
     fn check_protocol(
         &mut self,
         row: &Row<'_>,
@@ -481,7 +480,7 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// Tests every control relation of the form for which the row has figures.
+    /// Tests the row against the form's control relations. A relation is skipped if the row lacks one of its figures.
     fn check_relations(
         &mut self,
         row: &Row<'_>,

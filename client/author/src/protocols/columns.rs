@@ -27,8 +27,8 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Finds the index of every column that the mapping refers to, using the table's header, or the first row's width
-    /// if there is no header.
+    /// Finds the index of every column that the mapping refers to. `names` is the table's header. If there is no
+    /// header, it has one empty name for each cell of the first row.
     pub(super) fn resolve(mapping: &Mapping, names: Vec<String>) -> Result<Self, Problems> {
         let (name, text) = &mapping.file;
         let finder = Finder { document: Document::new(name, text), names: &names };

@@ -55,7 +55,8 @@ pub fn draft_of(form: &Form, table: impl Read, format: &Format) -> Result<String
     Ok(text)
 }
 
-/// Like [`draft_of`], but takes the first bytes of a text table. An error is returned as a comment.
+/// Like [`draft_of`], but takes the first bytes of a text table. If the table cannot be read, the returned text is a
+/// TOML comment with the error message.
 #[must_use]
 pub fn draft(form: &Form, head: &[u8]) -> String {
     draft_of(form, head, &Format::default()).unwrap_or_else(|error| format!("# {error}\n"))

@@ -268,7 +268,7 @@ impl Mapping {
         self.skip.extend(column.map(|column| Skip { column, equals }));
     }
 
-    /// Returns the header patterns that each refer to a single column.
+    /// Returns the header patterns that the mapping uses to select individual columns.
     pub(super) fn named_columns(&self) -> Vec<&str> {
         let candidates = self.candidates.iter().flat_map(|candidates| match candidates {
             Candidates::Listed(list) => list.iter().collect(),

@@ -6,8 +6,8 @@
 
 use std::collections::HashMap;
 
-/// The number of protocols that a constituency must have before a row is reported as having its votes shifted by one
-/// column. With fewer, a few stations may have similar results by chance.
+/// The minimum number of protocols in a constituency for detecting votes that are shifted by one column. With a smaller
+/// sample, chance similarities between stations would cause false warnings.
 const ROWS_MIN: u64 = 10;
 /// Stations with fewer votes than this are never reported as having shifted vote columns.
 const VOTES_MIN: u64 = 50;
@@ -74,8 +74,8 @@ impl Votes {
         false
     }
 
-    /// Returns the scaled L1 distance between a row's vote shares and the constituency's: 0 if they are equal, and
-    /// twice the product of both totals if they have no candidate in common.
+    /// Returns the L1 distance between a row's vote shares and the constituency's, multiplied by both vote totals. It
+    /// is 0 if the shares are equal. It is twice the product of the totals if no candidate has votes in both.
     fn distance(&self, votes: &[u64], total: u64, from: impl Fn(usize) -> usize) -> u128 {
         let all = u128::from(self.votes.iter().sum::<u64>());
         let apart = |(index, sum): (usize, &u64)| {

@@ -35,7 +35,7 @@ pub enum Unlikely {
     Exchanged {
         /// The code of one of the two form lines that seem to be swapped.
         one: String,
-        /// The code of the other form line that seems to be swapped.
+        /// The code of the second of the two form lines that seem to be swapped.
         other: String,
     },
     /// The row is a subheading, and was skipped.

@@ -7,7 +7,8 @@ use tamga_tables::read::{OwnedRow, Position, Row, Totals};
 /// The maximum number of rows without a station number that are set aside as possible totals. Later ones are checked as
 /// protocols immediately.
 const HELD_MAX: usize = 1_000;
-/// The maximum number of figures kept from rows labelled as totals, for comparison with the rows that they add up.
+/// The maximum number of figures to store from rows that are labelled as totals. The stored figures are later checked
+/// against the actual sums.
 const FIGURES_MAX: usize = 1_600_000;
 
 #[derive(Debug)]
@@ -23,7 +24,7 @@ pub(super) struct StatedSums {
     totals: Totals,
     named: Vec<StatedSum<RowLocation>>,
     held: Vec<StatedSum<OwnedRow>>,
-    /// The largest figure of any protocol.
+    /// The largest figure seen in any protocol so far.
     largest: u64,
 }
 
@@ -40,7 +41,7 @@ impl StatedSums {
         figures.iter().flatten().any(|figure| figure / 3 > self.largest / 2)
     }
 
-    /// Records a subheading, at which a subtotal may start.
+    /// Notes that a subheading row was read. A later subtotal may cover just the rows from this point on.
     pub(super) fn add_subheading(&mut self) {
         self.totals.mark();
     }

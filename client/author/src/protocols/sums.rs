@@ -3,7 +3,8 @@
 /// Sums of figures, column by column.
 #[derive(Debug, Default)]
 struct Sum {
-    /// The sum of each column, or `None` if any row lacked that figure, in which case the column cannot be compared.
+    /// The sum of each column. An entry is `None` if any row had no figure in that column, and is then left out of
+    /// comparisons.
     figures: Vec<Option<u64>>,
     rows: u64,
 }
@@ -18,8 +19,8 @@ impl Sum {
         }
     }
 
-    /// Returns whether a row's figures equal these column sums. More than half of the columns must be comparable, all
-    /// of those must match, and at least one must be non-zero.
+    /// Returns whether a row's figures equal these column sums. Only columns that have both a figure and a sum are
+    /// compared. They must make up more than half of the columns, and must not all be zero.
     fn matches(&self, figures: &[Option<u64>]) -> bool {
         let mut known = self.figures.iter().zip(figures).filter_map(|(sum, figure)| sum.zip(*figure));
         let count = known.clone().count();
@@ -32,7 +33,8 @@ impl Sum {
 #[derive(Debug, Default)]
 pub(super) struct Sums {
     all: Sum,
-    /// The sum since the last total or subheading. Tables often have a subtotal for each district.
+    /// The column sums of the rows read since the last total or subheading. They are used to recognise subtotals, which
+    /// many tables have for each district.
     part: Sum,
 }
 
@@ -49,7 +51,7 @@ impl Sums {
         [&self.part, &self.all].into_iter().any(|sum| sum.rows > 1 && sum.matches(figures))
     }
 
-    /// Starts a new group of rows, below a total or a subheading.
+    /// Resets the running subtotal. Call this after a row of totals or a subheading.
     pub(super) fn start_group(&mut self) {
         self.part = Sum::default();
     }

@@ -38,7 +38,7 @@ pub enum RegistryError {
     Revoked,
 }
 
-/// The parts of the population register that an election needs.
+/// An interface to the population register, limited to the queries that an election needs.
 pub trait RegistryAdapter: Send + Sync {
     /// Looks up a voter by personal number. Returns `None` if the voter is not on the roll.
     ///

@@ -10,7 +10,7 @@ use tamga_ledger::ids::RollLeaf;
 /// Only the latest amendment of each voter at each station counts. Amendments can therefore be applied in any order and
 /// more than once, and the imported roll may already include some of them.
 pub(super) struct AmendedRoll {
-    /// Each imported voter with their station, in ascending order.
+    /// The roll leaf and station number of each imported voter, sorted by roll leaf.
     imported: Vec<(RollLeaf, u32)>,
     amended: BTreeMap<(RollLeaf, u32), Amendment>,
     voters: u64,
@@ -26,7 +26,7 @@ struct Amendment {
 /// The running totals of a comparison between the imported roll and the rolls in the ledger.
 #[derive(Default)]
 pub(super) struct Comparison {
-    /// Voters whom the ledger lists and the imported roll does not.
+    /// The number of voters who are on a roll in the ledger but not in the imported roll.
     pub(super) missing: u64,
     matching: u64,
 }
@@ -78,7 +78,8 @@ impl AmendedRoll {
         }
     }
 
-    /// Returns how many imported voters the ledger does not list at their station, once all rolls have been compared.
+    /// Returns the number of imported voters who are missing from their station's roll in the ledger. Call it after all
+    /// rolls have been compared.
     pub(super) fn surplus(&self, comparison: &Comparison) -> u64 {
         let amended = self.amended.keys().filter(|(voter, station)| self.imported_station(*voter) == Some(*station));
         ((self.imported.len() - amended.count()) as u64).saturating_sub(comparison.matching)

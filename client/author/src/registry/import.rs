@@ -138,7 +138,7 @@ impl ImportedRoll {
         self.stations.values().map(|leaves| leaves.len() as u64).sum()
     }
 
-    /// Writes the roll and returns the digest that ends the file.
+    /// Writes the roll followed by its digest, and returns the digest.
     ///
     /// # Errors
     /// Any error from the writer.

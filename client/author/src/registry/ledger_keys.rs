@@ -78,9 +78,11 @@ impl RevokedKeys {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(key)
     }
 
-    /// Adds the revocations from leaf `from` up to the source's checkpoint, and returns the leaf to continue from. Keep
-    /// that position for each source separately, or one source could make you skip what it has withheld. `progress`
-    /// receives the number of entries covered and their total.
+    /// Adds the key revocations from leaf `from` up to the source's checkpoint, and returns the leaf to continue from.
+    /// `progress` receives the number of entries scanned so far and the total.
+    ///
+    /// Track the returned leaf separately for each source. Otherwise a record that one source withholds would be
+    /// skipped in all the others.
     ///
     /// # Errors
     /// [`VerifyError`], if the source cannot be read or a proof fails.
@@ -103,8 +105,8 @@ impl RevokedKeys {
     }
 }
 
-/// Whether the commission has registered this key for the registry, and it has neither expired nor been revoked as of
-/// the source's checkpoint. `progress` receives the number of entries covered and their total.
+/// Returns whether the commission has registered this key for the registry, and the key is still valid at the source's
+/// checkpoint (neither expired nor revoked). `progress` receives the number of entries scanned so far and the total.
 ///
 /// # Errors
 /// [`VerifyError`], if the source cannot be read or a proof fails.
@@ -158,7 +160,8 @@ fn visit_accepted<T>(
 /// Calls `visit` with the leaf, the entry and the record of each accepted record of these kinds, in order. Nothing is
 /// proven yet: pass the entry to [`prove_entry`] before acting on it.
 ///
-/// A node lists the records of a kind, so only their bundles are read. A copy or a mirror is read in full.
+/// A node can list records by kind, so only the entry bundles that contain them are fetched. A local copy or a mirror
+/// has no such lists and is read in full.
 pub(crate) fn scan_accepted(
     opened: &VerifiedSource<'_>,
     kinds: &[Kind],

@@ -55,11 +55,11 @@ pub struct RegistrySummary {
     pub devices: usize,
     /// The number of entries in the largest checkpoint that the registry has read.
     pub ledger_size: u64,
-    /// When a source last returned a checkpoint of size `ledger_size`, by the local clock.
+    /// The local time at which a source last returned a checkpoint with `ledger_size` entries, in Unix milliseconds.
     pub updated_ms: Option<u64>,
 }
 
-/// The differences between an imported roll and the ledger that no amendment explains.
+/// Counts of the voters on whom an imported roll and the ledger disagree, after allowing for amendments.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RollDifference {
@@ -93,9 +93,11 @@ impl LedgerRegistry {
         Ok(Self { tags: Arc::new(tags), clock, state: Arc::new(RwLock::new(state)) })
     }
 
-    /// Applies the records from leaf `from` up to the source's checkpoint, and returns the leaf to continue from. Keep
-    /// that position for each source separately, or one source could make you skip what it has withheld. `progress`
-    /// receives the number of entries covered and their total.
+    /// Applies the records from leaf `from` up to the source's checkpoint, and returns the leaf to continue from.
+    /// `progress` receives the number of entries scanned so far and the total.
+    ///
+    /// Track the returned leaf separately for each source. Otherwise a record that one source withholds would be
+    /// skipped in all the others.
     ///
     /// # Errors
     /// [`VerifyError`] if the source cannot be read or a proof fails. Records that were already proven stay applied.
@@ -133,8 +135,8 @@ impl LedgerRegistry {
     /// Compares the imported roll with the rolls in the ledger, and returns `None` if they agree. Call it after an
     /// [`update`](Self::update) from the same checkpoint.
     ///
-    /// This catches an operator's mistake, such as an outdated file. The rolls that it reads are not proven, and
-    /// nothing is taken from them.
+    /// This check only catches operator mistakes, such as an outdated file. It reads the ledger's rolls without
+    /// verifying their proofs, and never copies voters from them.
     ///
     /// # Errors
     /// [`VerifyError`] if the source cannot be read.

@@ -35,7 +35,7 @@ pub enum RollFaultKind {
     Number,
     /// The station is not a positive number.
     Station,
-    /// The station has no roll in the definition.
+    /// The definition has no such station, or the station cannot have a roll of its own.
     UnknownStation(u32),
     /// The voter is already listed in an earlier line.
     SameVoter {

@@ -35,7 +35,7 @@ pub struct RollLine {
     pub station: u32,
 }
 
-/// An error that fails the import of a roll file.
+/// The reason a roll file could not be imported.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("roll_file")]
 #[non_exhaustive]
@@ -78,16 +78,16 @@ pub struct RollColumns {
     pub station: String,
 }
 
-/// The columns and rows that were read, for the user to review.
+/// A summary of which columns and rows of the roll table were read, for the user to review.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RollRead {
-    /// Number and heading of the column with the personal numbers.
+    /// The number and heading of the column of personal numbers.
     pub pin: (usize, String),
-    /// Number and heading of the column with the stations.
+    /// The number and heading of the column of station numbers.
     pub station: (usize, String),
-    /// The line of the first voter.
+    /// The line number of the first voter in the table.
     pub first_line: u64,
-    /// The line of the last voter.
+    /// The line number of the last voter in the table.
     pub last_line: u64,
     /// The line numbers of the first few rows of totals, which were skipped.
     pub sums: Vec<u64>,
@@ -112,7 +112,7 @@ const STATIONS: &[&str] = &[
     "Polling station",
 ];
 
-/// Headings for a full-name column. The first one that a table has is used.
+/// The accepted headings for the column of voters' full names. The first match is used.
 const NAMES: &[&str] =
     &["name", "ФИО", "ФИО*", "Фамилия*имя*", "Аты-жөнү", "*аты-жөнү*", "Фамилиясы*аты*", "Full name"];
 const SURNAMES: &[&str] = &["Фамилия", "Фамилиясы", "Surname", "Last name"];
@@ -139,7 +139,8 @@ pub struct RollFile<R> {
     /// The columns that the user has agreed to leave unread.
     ignored: Vec<String>,
     omitted: Option<Omissions>,
-    /// Errors that can only be detected after the last row, in reverse order.
+    /// Errors that were only detected after the last row. They are stored in reverse, so that `pop` yields them in
+    /// order.
     late_faults: Vec<RollFault>,
 }
 
@@ -168,8 +169,8 @@ impl<R: Read> RollFile<R> {
         }
     }
 
-    /// Confirms that these columns, given by heading or number, may be ignored although their headings suggest a
-    /// voter's status.
+    /// Lets the import skip these columns, even if their headings suggest that they hold a voter's status. Each column
+    /// is identified by its heading or number.
     #[must_use]
     pub fn ignoring_columns(self, ignored: Vec<String>) -> Self {
         Self { ignored, ..self }
@@ -292,7 +293,7 @@ impl<R: Read> RollFile<R> {
         }
     }
 
-    /// Checks the table as a whole after its last row, and returns the first fault that this finds.
+    /// Runs the whole-table checks after the last row has been read, and returns the first error found.
     fn finish(&mut self) -> Result<Option<Result<RollLine, RollFault>>, RollFileError> {
         let Some((omitted, defects)) = self.screen.take().map(Screen::finish) else { return Ok(None) };
         omitted.require_confirmation(&[], &self.ignored).map_err(RollFileError::Table)?;
@@ -304,8 +305,8 @@ impl<R: Read> RollFile<R> {
     }
 }
 
-/// Returns the column of personal numbers and the columns of names. A name is either in one column, or split into
-/// several as in population registers.
+/// Returns the index of the personal-number column and the indexes of the name columns. The table may have one column
+/// for the full name, or separate ones for the surname, given name and patronymic.
 #[doc(hidden)]
 pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
     let mut columns = [
@@ -391,7 +392,7 @@ impl<R: Read> Iterator for RollFile<R> {
 /// The voters' roll leaves in ascending order, each with the voter's station. Takes 20 bytes per voter.
 pub(super) type SortedRoll = Vec<(RollLeaf, u32)>;
 
-/// Reads a whole roll file, and returns the value that the ledger stores for each voter, sorted and with its station.
+/// Reads a whole roll file. Returns the roll leaf and station number of each voter, sorted by roll leaf.
 ///
 /// # Errors
 /// [`RollFileError`] if the file is unreadable or has invalid lines. Nothing is imported in that case.
@@ -455,11 +456,12 @@ pub(super) fn read_roll_with(
     ))
 }
 
-/// The first errors in line order, and the total number of errors.
+/// Collects the errors in a roll file. It keeps the earliest ones in line order and counts all of them.
 #[derive(Default)]
 struct FaultCollector {
     listed: BTreeMap<u64, RollFault>,
-    /// Kinds of error already listed. Spreadsheet damage affects a whole column, so it is listed only once.
+    /// The kinds of error listed so far. They are tracked so that spreadsheet damage, which affects a whole column, is
+    /// reported only once.
     listed_kinds: Vec<RollFaultKind>,
     total: u64,
 }

@@ -59,8 +59,8 @@ const COMMISSION_DOMAIN: &[u8] = b"tamga 2025 voter tag commission v1\n";
 const FINGERPRINT_DOMAIN: &[u8] = b"tamga 2025 tag key fingerprint v1\n";
 
 impl RegistryKey {
-    /// Computes the first step of a voter's tag: a keyed hash of the personal number that is safe to show to the
-    /// commission.
+    /// Computes a keyed hash of the personal number, as the first step in deriving a voter's tag. The hash is safe to
+    /// show to the commission.
     #[must_use]
     pub fn blind(&self, election: &ElectionId, number: &PersonalNumber) -> [u8; 32] {
         keyed_hash(&self.0, REGISTRY_DOMAIN, election, number.digits())

@@ -35,7 +35,7 @@ pub enum CeremonyError {
         /// The number of cards that the reviewer holds.
         held: usize,
     },
-    /// The draft's definition parts differ from the reviewer's.
+    /// The draft lists definition parts that differ from the reviewer's own copies.
     #[error(
         "DO NOT SIGN: the draft names other definition parts than those you hold (constituencies, candidates, \
          stations, forms)"
@@ -57,7 +57,8 @@ pub enum CeremonyError {
     /// A value in the draft differs from the election's definition.
     #[error("DO NOT SIGN: {}", tamga_words::source_english(|english| Contradiction::in_words(.0, english)))]
     Contradiction(Contradiction),
-    /// The definition has a majority rule, which this rules version does not support.
+    /// The definition requires a majority to win a seat, but the chosen rules version does not support such a
+    /// requirement.
     #[error(
         "DO NOT SIGN: a seat needs a majority, which version {0} of the rules does not know: found it with --rules 2"
     )]

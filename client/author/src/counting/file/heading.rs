@@ -10,7 +10,7 @@ pub(super) const KEY_COLUMNS: usize = 2;
 const CONSTITUENCY: &[&str] = &["округ*", "constituency", "district"];
 const CANDIDATE: &[&str] =
     &["к", "k", "c", "p", "т", "no", "кандидат*", "талапкер*", "candidate", "позиция", "pos", "position", "count"];
-/// Words that may appear in a generic heading, such as "votes", which spans all count columns instead of naming one
+/// Words that make up a generic heading such as "votes". Such a heading spans all count columns and does not name a
 /// ballot position.
 const ALL_COUNTS: &[&str] = &["голос*", "добуш*", "votes", "counts", "by", "ballot", "position"];
 

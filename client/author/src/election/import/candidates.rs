@@ -191,8 +191,8 @@ struct ConstituencyRows {
     candidates: Vec<CandidateRow>,
 }
 
-/// Reads a table of candidates. Missing titles and numbers of seats come from `seats` or from `known`, the
-/// constituencies that the definition already has.
+/// Reads a table of candidates. `known` holds the constituencies that the definition already has. It supplies any title
+/// that the table omits. An omitted number of seats is taken from `seats` or `known`.
 ///
 /// # Errors
 /// [`ImportError`] if the table cannot be read, or has incomplete or ambiguous rows. All such rows are listed.
@@ -399,8 +399,8 @@ fn parse_status(text: &str) -> Option<Option<&'static str>> {
 }
 
 impl ConstituencyRows {
-    /// Takes the constituency's number of seats and title from one of its rows. Merged cells leave them empty in most
-    /// rows. Returns `false` if the row contradicts an earlier one.
+    /// Updates the constituency's title and number of seats from one row. Either may be empty, as is usual with merged
+    /// cells. Returns `false` if the row contradicts an earlier one.
     fn merge_details(&mut self, seats: Option<u32>, title: &str) -> bool {
         self.seats = self.seats.or(seats);
         if self.title.is_empty() {

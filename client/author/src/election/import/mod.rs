@@ -137,9 +137,9 @@ pub enum RowFault {
          original as .xlsx, or as CSV UTF-8"
     )]
     LostLetters {
-        /// The number of names that have lost their Kyrgyz letters.
+        /// The number of names whose Kyrgyz letters were replaced by `?`.
         count: usize,
-        /// The first name that has lost its Kyrgyz letters.
+        /// The first name in the table whose Kyrgyz letters were replaced by `?`.
         name: String,
     },
     /// The election has no such station or unit.
@@ -203,7 +203,7 @@ pub enum RowFault {
         /// The cell's text.
         text: String,
     },
-    /// A station abroad has no UTC offset, so it would open on Bishkek time.
+    /// The row gives no UTC offset for a station abroad, so its hours would be read as Bishkek time.
     #[error(
         "a station abroad opens by the clock of its place: write its offset from UTC, like +09:00, into a column \
          “Часовой пояс”"
@@ -227,7 +227,7 @@ pub enum RowFault {
     /// A name was typed in a legacy Kyrgyz font, which stores `ң`, `ү` and `ө` under the codes of other letters.
     #[error("“{name}” has letters that neither Kyrgyz nor Russian uses: old fonts put ў, ї, є in place of ң, ү, ө")]
     OldFont {
-        /// The name that was typed in an old font.
+        /// The name that was typed in a legacy Kyrgyz font.
         name: String,
     },
     /// An ordinary station needs a constituency.
@@ -236,7 +236,7 @@ pub enum RowFault {
     /// The table has a column of personal numbers, so it is a voter roll rather than a list of stations.
     #[error("this table has personal numbers, so it is a voter roll and not a list of stations: use tamga roll import")]
     Roll,
-    /// Other rows name a region or a territorial commission, and this one does not.
+    /// This row names no region or territorial commission, although other rows do.
     #[error("the station has no territory, although other rows have one: fill in “Область” and “ТИК” in every row")]
     NoTerritory,
     /// The cell does not say whether the station has a scanner.
@@ -269,8 +269,8 @@ impl RowFaults {
         Self { list: table.defects.iter().map(|(line, defect)| (*line, RowFault::Row(*defect))).collect() }
     }
 
-    /// Reports each garbled name with its row. Missing Kyrgyz letters are reported only once, because they are caused
-    /// by the encoding in which the table was saved.
+    /// Reports names that were damaged by a wrong encoding. Each garbled name gets its own error. Missing Kyrgyz
+    /// letters get a single error for the whole table, because they all have the same cause.
     fn check_letters<'a>(&mut self, names: impl Iterator<Item = (u64, &'a str)>) {
         let (garbled, others): (Vec<_>, Vec<_>) = names.partition(|(_, name)| is_garbled(name));
         for (line, name) in garbled {
@@ -299,11 +299,12 @@ fn number_in(row: &Record, noun: Noun, column: usize) -> Option<u32> {
     number.and_then(|number| u32::try_from(number).ok()).filter(|number| *number > 0)
 }
 
-/// Fills each empty constituency cell from the row above, because merged cells are saved as one filled cell followed by
-/// empty ones. Returns the affected lines for the user to review, since a forgotten cell looks the same.
+/// Fills each empty constituency cell from the row above. This undoes merged cells, which are saved as one filled cell
+/// followed by empty ones. Returns the affected line numbers for the user to review, because a cell that was left empty
+/// by mistake looks the same.
 ///
-/// If two consecutive rows have the same value, the column has no merged cells and an empty cell is an error. Values do
-/// not carry over a subheading, but a subheading that names a constituency applies to the rows below it.
+/// If two consecutive rows have the same value, the column is assumed to have no merged cells, and an empty cell is an
+/// error. Values are not copied past a subheading. A subheading that names a constituency applies to the rows below it.
 fn fill_from_above(table: &mut TableContents, column: usize, needs_one: impl Fn(&Record) -> bool) -> Vec<u64> {
     let rows = &mut table.records.rows;
     let mut subheadings = table.subheadings.iter().peekable();

@@ -37,8 +37,8 @@ pub struct TypedProtocol {
     pub unit: UnitId,
     /// The row's figures, as pairs of form line code and value.
     pub lines: Vec<(String, u64)>,
-    /// Counts by ballot position: candidates, against all, invalid. Empty if the row has none. `None` is a count that
-    /// is illegible on an observer's copy.
+    /// The counts in ballot order: the candidates, then "against all", then invalid ballots. The list is empty if the
+    /// row has no counts. `None` marks a count that is illegible on an observer's copy.
     pub counts: Vec<Option<u64>>,
 }
 
@@ -49,7 +49,7 @@ pub struct TypedProtocols {
     pub protocols: Vec<TypedProtocol>,
     /// Figures that are illegible on an observer's copy of a protocol, each with its row.
     pub illegible: Vec<(u64, RowFault)>,
-    /// Rows without any figure.
+    /// The numbers of the rows that contain no figures.
     pub blank: Vec<u64>,
     /// The numbers of the rows that were skipped because they hold totals.
     pub totals: Vec<u64>,
@@ -261,11 +261,11 @@ fn find_candidate_headings(
 struct VoteColumns<'a> {
     known: &'a Definition,
     first: usize,
-    /// The index just after the "invalid" column.
+    /// The index of the column that follows the invalid-ballots column.
     end: usize,
-    /// The column of the form line that must equal the number of invalid ballots.
+    /// The index of the column for the form line that gives the number of invalid ballots.
     invalid: Option<usize>,
-    /// Columns by normalised candidate name.
+    /// Maps each candidate's normalised name to the index of the column with that heading.
     named: BTreeMap<String, usize>,
 }
 

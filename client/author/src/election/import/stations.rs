@@ -22,7 +22,7 @@ const CLOSES: usize = 5;
 const OFFSET: usize = 6;
 const UNITS: usize = 7;
 const MOBILE: usize = 8;
-/// The index of the region column. It and the later columns are only read under rules version 4.
+/// The index of the region column. This column and the ones after it are only read under rules version 4.
 const REGION: usize = 9;
 const DISTRICT: usize = 10;
 const SCANNER: usize = 11;
@@ -267,8 +267,8 @@ pub fn read_stations_for(
     faults.into_result((list, territories, table.omitted))
 }
 
-/// Writes a station's `territory` setting. `outermost` is the column of the top-level territory, which may only be
-/// empty for a station abroad.
+/// Writes a station's `territory` setting. `outermost` is the index of the column with the top-level territory. Only a
+/// station abroad may leave that column empty.
 fn write_territory_number(
     row: &Record,
     outermost: usize,

@@ -32,8 +32,8 @@ impl ImportTarget {
         }
     }
 
-    /// Returns whether all rows of this table belong to constituency 1, because the definition has no other and the
-    /// table has no column for it.
+    /// Returns whether every row can be assumed to belong to constituency 1. This is the case if the definition has
+    /// only one constituency and the table has no constituency column.
     pub(super) fn implies_constituency(&self, table: &mut Table<impl Read>) -> Result<bool, ImportError> {
         const HEADING_ROWS_MAX: usize = 50;
         if !self.has_one_constituency {

@@ -6,15 +6,15 @@ use tamga_ledger::kinds::Title;
 use tamga_tables::read::same;
 use tamga_words::Language;
 
-/// The territories named so far, numbered in order of appearance.
+/// The territories found in the table so far, numbered in order of appearance.
 pub(super) struct TerritoryList<'a> {
     known: &'a [Territory],
     list: Vec<Territory>,
 }
 
 impl<'a> TerritoryList<'a> {
-    /// Creates an empty list. A territory that is also in `known` keeps its translations and its position on the
-    /// results map.
+    /// Creates an empty list. `known` holds the definition's existing territories. If one of them is later added to the
+    /// list, it keeps its translations and its position on the results map.
     pub(super) const fn new(known: &'a [Territory]) -> Self {
         Self { known, list: Vec::new() }
     }
@@ -35,7 +35,8 @@ impl<'a> TerritoryList<'a> {
         parent
     }
 
-    /// Returns the number of the region for stations abroad whose row names no territory.
+    /// Returns the number of the "Abroad" region, creating it if needed. Stations abroad go there if their row names no
+    /// territory.
     pub(super) fn abroad(&mut self) -> u32 {
         let [ky, ru, en] =
             [Language::Ky, Language::Ru, Language::En].map(|language| language.say_as("region", "Abroad"));
@@ -63,7 +64,7 @@ impl<'a> TerritoryList<'a> {
         (regions, self.list.len() - regions)
     }
 
-    /// Returns the TOML file for the definition.
+    /// Formats the territories as a TOML file for the election's definition.
     pub(super) fn to_file(&self) -> String {
         let mut file = String::from(
             "# Written by `tamga election import`. The next import keeps the titles and tiles that you add here.\n\n",

@@ -69,8 +69,8 @@ impl Clock {
         (offset.abs() <= OFFSET_MAX).then_some(LocalHours { offset, opens, closes })
     }
 
-    /// Formats an instant on the first round's day as a time of day in the domestic time zone. Returns `None` if it is
-    /// on another day or is not a whole minute.
+    /// Formats a timestamp as a time of day in Bishkek. Returns `None` unless the timestamp is a whole minute on the
+    /// day of the first round.
     pub(super) fn time(&self, ms: u64) -> Option<String> {
         self.hours_at_offset(BISHKEK_OFFSET_MINUTES, ms, ms).map(|voting| time_of_day(voting.opens))
     }

@@ -6,8 +6,8 @@ use tamga_ledger::kinds::{HolderClass, Station};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 
-/// Lists the keys to register again for the second round. Returns their number, and a CSV file with the command that
-/// each key's owner runs once the second round has an id.
+/// Lists the keys that must be registered again for the second round. Returns the key count and a CSV file. For each
+/// key, the file gives the command that its owner must run once the second round's election id is known.
 pub(super) fn list(state: &State, renumbered: &BTreeMap<u32, u32>, stations: &[Station]) -> (usize, Vec<u8>) {
     let votes_again = |number: u32| stations.iter().any(|station| station.number == number);
     let mut rows: Vec<[String; 4]> = Vec::new();

@@ -118,7 +118,7 @@ pub enum SecondRoundError {
         /// The number of candidates who received votes.
         count: usize,
     },
-    /// A station's hours do not fall within one day.
+    /// A station's opening and closing times are not on the same day.
     #[error("station {station}: its hours are no times of one day, which a definition needs")]
     Hours {
         /// The station's number.
@@ -291,7 +291,7 @@ fn summarise_first_round(follows: &Follows, tally: &Tally, advancing: &Advancing
     text
 }
 
-/// The generated files, so that they can be validated with the normal reader.
+/// Exposes the generated files as a `DefinitionSource`, so that the normal definition reader can validate them.
 struct GeneratedFiles<'a>(&'a [SecondRoundFile]);
 
 impl DefinitionSource for GeneratedFiles<'_> {

@@ -99,8 +99,8 @@ fn rules(text: &mut String, election: &Election, follows: &Follows) {
     let _ = writeln!(text, "retention_months = {}\n", election.retention_months);
 }
 
-/// Writes a constituency with its new number and its advancing candidates. `registered` has the first round's ballot
-/// positions in the order in which the candidates were registered, if that order decides ties.
+/// Writes a constituency as TOML, with its new number and the candidates who advance. `registered` lists the first
+/// round's ballot positions, sorted by when each candidate was registered. It is only given if that order breaks ties.
 pub(super) fn constituency(
     text: &mut String,
     number: u32,
@@ -143,9 +143,9 @@ struct StationUnits {
 }
 
 impl StationUnits {
-    /// Splits a station's units into polling rooms and mobile boxes. The ledger does not tell them apart, so under
-    /// rules version 4 this goes by scanners: the mobile boxes start at the first unit whose scanner setting differs
-    /// from that of unit 1.
+    /// Splits a station's units into polling rooms and mobile boxes. The ledger does not record which is which, so
+    /// under rules version 4 the split is inferred from the scanner settings. The first mobile box is the first unit
+    /// whose scanner setting differs from unit 1's.
     fn of_station(station: &Station, definition: &Definition, has_rules_4: bool) -> Result<Self, SecondRoundError> {
         let count = station.units.len();
         if count > 2 * HALL_UNITS_MAX || !station.units.iter().copied().eq(1..=count as u32) {
@@ -178,8 +178,8 @@ impl StationUnits {
     }
 }
 
-/// Writes the stations, grouping those that differ only by number. Their constituencies and `territories` must already
-/// be renumbered. `definition` is that of the first round.
+/// Writes the stations as TOML, grouping those that differ only by number. `stations` and `territories` must already
+/// use the second round's numbering. `definition` is the first round's definition.
 pub(super) fn stations(
     text: &mut String,
     stations: &[Station],
@@ -245,7 +245,8 @@ fn ranges(numbers: &[u32]) -> String {
     runs.iter().map(run).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the names by which the main file refers to the forms, and files for the forms that are not built in.
+/// Prepares the protocol forms for the second round's definition. Returns the form names to list in the main file, and
+/// a generated file for each form that is not built in.
 pub(super) fn forms<'a>(forms: impl Iterator<Item = &'a Form>) -> (Vec<String>, Vec<SecondRoundFile>) {
     let mut names = Vec::new();
     let mut files = Vec::new();

@@ -78,8 +78,8 @@ struct DestroyedKey {
     file: PathBuf,
 }
 
-/// Destroys the key that decrypts the holder's shares. The given election must name this holder and have its Archive
-/// seal.
+/// Destroys the key that decrypts the holder's shares. Fails unless the election's ledger lists this holder and
+/// contains the Archive seal.
 pub(super) fn destroy_key(arguments: &HolderArgs, yes: bool, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
     let folder = &arguments.folder;

@@ -168,7 +168,7 @@ fn describe_holders(holders: &ConfirmedHolders, language: Language) -> String {
     language.say("Any two of these holders can read the unit's counts:").to_owned() + &lines.collect::<String>()
 }
 
-/// Checks the holders against the ledger, and saves them in a station's folder.
+/// Checks the list of holders against the ledger, and saves the confirmed list in a station's folder.
 pub(super) fn install(
     path: &Path,
     place: &SourceArgs,

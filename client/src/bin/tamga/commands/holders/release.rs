@@ -105,8 +105,8 @@ fn run_rounds(
     }
 }
 
-/// Submits the holder's next records, and audits up to a checkpoint that covers them. Returns the last rejection, if
-/// any.
+/// Submits the holder's next records, then audits the ledger until a published checkpoint covers them. If any were
+/// rejected, returns the verdict of the last rejected record.
 fn submit_round(session: &mut HolderSession<'_>, round: &Round, output: &Output) -> Result<Option<String>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
     output.print_notice(&say!(output.language(), "Submitting this holder's next step. Constituencies: {count}", count));

@@ -39,7 +39,7 @@ struct TotalView {
     hidden_ballots: u64,
     proven_ballots: u64,
     opened_ballots: u64,
-    /// The counts of the latest opened total, by ballot position.
+    /// The vote counts in the most recently opened total, in ballot order.
     counts: Option<Vec<u64>>,
     releases: usize,
 }

@@ -21,7 +21,7 @@ struct DownloadOutput<'a> {
     files_kept: u64,
     bytes: u64,
     confidential: bool,
-    /// The number of earlier published checkpoints, or `None` if the source has no archive.
+    /// The number of past checkpoints in the downloaded archive, or `None` if the source has no checkpoint archive.
     archived: Option<u64>,
 }
 

@@ -15,8 +15,8 @@ use tamga_ledger::record::Record;
 use tamga_ledger::state::RecordedAct;
 use tamga_words::say;
 
-/// Fails if the ledger has another record of the same act, or the same author has already filed the same complaint or
-/// incident. The record itself may be in the ledger: submitting it again adds nothing.
+/// Fails if the record duplicates a legal act in the ledger, or a complaint or incident by the same author.
+/// Resubmitting an identical record is allowed, because the ledger stores it only once.
 pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, output: &Output) -> CliResult {
     let id = RecordId::from_record_bytes(&record.to_bytes());
     match Kind::from_number(record.kind) {

@@ -191,8 +191,8 @@ pub(super) fn merge_set(
     Ok(())
 }
 
-/// Submits a file with several records. Drafts are signed with the given keys, and the other signatures are read from
-/// files next to it.
+/// Submits a file that contains several records. If they are drafts, they are first signed with the given keys. Any
+/// remaining signatures are read from signature files in the same folder.
 pub(super) fn submit_set(
     family: CommandFamily,
     file: SetFile,
@@ -267,8 +267,8 @@ struct RecordOutcome {
     scope: Scope,
 }
 
-/// Submits the records in order. If a protocol is rejected, only its own cell proofs are skipped. Running this again
-/// creates no duplicates.
+/// Submits the records in order. If a protocol is rejected, its cell proofs are skipped, but the other records are
+/// still submitted. Running this again creates no duplicates.
 fn send_set(
     family: CommandFamily,
     set: &SignedSet,
@@ -312,7 +312,8 @@ fn send_set(
     outcome.report(family, held_until, output)
 }
 
-/// Submits one record, unless it has counts and the node says that the ledger would reject it.
+/// Submits one record. A record that discloses vote counts is held back if the node predicts that the ledger would
+/// reject it.
 fn send_record(
     submission: &Submission,
     record: &Record,

@@ -12,8 +12,8 @@ use tamga_platform::disk::Disk;
 /// The extension of a signature file, stored next to its draft.
 const SIGNATURE_EXTENSION: &str = "share";
 
-/// Returns the name prefix of a draft's related files. Only `.cbor` is stripped, because files such as `1.open` and
-/// `1.close` are different drafts.
+/// Returns the draft's file name without `.cbor`, as a prefix for related files such as signatures. Other extensions
+/// are kept, because `1.open` and `1.close` are different drafts.
 fn stem(draft: &Path) -> String {
     let name = draft.file_name().unwrap_or_default().to_string_lossy();
     name.strip_suffix(".cbor").unwrap_or(&name).to_owned()

@@ -128,10 +128,10 @@ fn submit_to_nodes(
     }
 }
 
-/// Fails, as if the record had been rejected, if the node says that the ledger would reject it now.
+/// Asks the node whether the ledger would reject the record now. If so, fails as if the record had been rejected.
 ///
-/// The ledger may have changed since the record was drafted. A rejected record can still be published, and its counts
-/// compared with those of the accepted one can reveal a single ballot.
+/// The ledger may have changed since the record was drafted, and even a rejected record can be published. Comparing its
+/// counts with those of the accepted record could reveal how a single ballot was marked.
 fn ensure_acceptable(
     family: CommandFamily,
     id: RecordId,

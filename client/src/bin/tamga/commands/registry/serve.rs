@@ -170,7 +170,7 @@ async fn bind(address: SocketAddr) -> Result<(TcpListener, String), Failure> {
     Ok((listener, bound))
 }
 
-/// Serves until SIGTERM or SIGINT, and then until the open requests are answered.
+/// Serves requests until SIGTERM or SIGINT arrives, then finishes the requests in flight.
 async fn listen(
     arguments: &RegistryServeArgs,
     server: RegistryServer<LedgerRegistry>,

@@ -97,7 +97,7 @@ impl CeremonyFolder {
         Ok(self.path.join(format!("{}{SIGNATURE_SUFFIX}", card.name)))
     }
 
-    /// Returns the organisations' own folders if they are all next to the ceremony folder, where
+    /// Returns each organisation's own folder, or `None` if any is missing. It looks next to the ceremony folder, where
     /// `tamga-node init --rehearsal` creates them.
     pub(super) fn rehearsal_folders(&self) -> Option<Vec<PathBuf>> {
         let folders: Vec<PathBuf> = self.cards.iter().map(|(_, card)| self.path.with_file_name(&card.name)).collect();
@@ -131,7 +131,8 @@ impl CeremonyFolder {
     }
 }
 
-/// Resolves the ceremony's files, either as given on the command line or from the given folder.
+/// Determines the paths of the ceremony's files. Paths given on the command line take precedence, and the rest are
+/// looked up in the ceremony folder.
 pub(super) fn resolve_files(
     given: &CeremonyFilesArgs,
     disk: &Arc<dyn Disk>,

@@ -29,8 +29,8 @@ const DECREE_BYTES_MAX: u64 = 64 << 20;
 /// The name of the settings file that `tamga election parts` writes next to the encoded definition parts.
 const SETTINGS_FILE: &str = "definition.json";
 
-/// The definition's settings that go into the genesis record rather than into its parts (the definition records). With
-/// them, an organisation that has only the parts can check the whole genesis draft.
+/// A file with the settings that go into the genesis record but not into the definition records. It lets an
+/// organisation check the whole genesis draft without having the definition's source files.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SettingsFile {
     parts: Vec<Digest>,
@@ -38,7 +38,7 @@ pub(crate) struct SettingsFile {
 }
 
 impl SettingsFile {
-    /// Returns the file's name and contents.
+    /// Serialises the plan's genesis settings as JSON. Returns the name of the settings file and its contents.
     pub(crate) fn render(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
         let stated = GenesisValues::by_plan(&plan.file().genesis_plan(Vec::new()));
         let text =
@@ -46,7 +46,8 @@ impl SettingsFile {
         Ok((SETTINGS_FILE, text + "\n"))
     }
 
-    /// Returns the title of the election that a definition part belongs to, if `definition.json` is next to it.
+    /// Reads the election's title from the `definition.json` file in the same folder as `part`. Returns `None` if that
+    /// file is missing or unreadable.
     pub(crate) fn title(disk: &dyn Disk, part: &Path) -> Option<String> {
         let bytes = disk.read(&part.with_file_name(SETTINGS_FILE), FILE_BYTES_MAX).ok()?;
         let settings: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
@@ -100,8 +101,8 @@ impl CeremonyInputs {
         }
     }
 
-    /// Returns the plan for the genesis record. It combines the definition with the plan file at `path`, or comes from
-    /// that file alone if the definition is not available. The file must then have all the settings (the older format).
+    /// Builds the genesis plan from the definition and the plan file at `path`. If the definition is not available, the
+    /// plan file must contain every setting, as it did in the older format.
     pub(super) fn plan(&self, disk: &Arc<dyn Disk>, path: Option<&Path>) -> Result<GenesisPlan, Failure> {
         let Some(path) = path else {
             return self.plan.clone().ok_or_else(|| library_error("a plan or a definition is needed"));
@@ -159,8 +160,11 @@ fn read_settings_file(
     Ok((settings.parts == part_digests(parts)).then_some(settings.stated))
 }
 
-/// The commission's settings, as a TOML file. The organisations come from the cards. Everything except `quorum` and
-/// `cluster_epoch` is also in the definition, and is required here only if the definition is not available.
+/// The TOML file with the commission's settings for the genesis record. It does not list the organisations, which are
+/// read from their cards.
+///
+/// All settings except `quorum` and `cluster_epoch` also appear in the definition. They are required here only if the
+/// definition is not available.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct PlanFile {
@@ -168,7 +172,8 @@ struct PlanFile {
     title: Option<Title>,
     origin_prefix: Option<String>,
     decree: Option<DecreeFile>,
-    /// How many organisations must cosign a checkpoint. Defaults to the smallest safe number.
+    /// How many organisations must cosign a checkpoint. Defaults to the smallest number for which any two quorums
+    /// intersect.
     quorum: Option<usize>,
     cluster_epoch: Option<u32>,
     embargo_ms: Option<u64>,
@@ -245,7 +250,7 @@ impl PlanFile {
         })
     }
 
-    /// Returns the settings in this file, for comparison with the definition.
+    /// Returns the genesis settings that this plan file specifies, for comparison with the definition.
     fn stated(&self, decree: Option<&Decree>) -> GenesisValues {
         GenesisValues::from_fn(|figure| match figure {
             GenesisField::Real => self.real.map(|real| real.to_string()),

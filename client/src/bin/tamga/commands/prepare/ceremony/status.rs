@@ -194,7 +194,8 @@ impl CeremonyStatus {
         false
     }
 
-    /// Verifies the genesis record against the draft, if the signatures have been merged.
+    /// Verifies that the signed genesis record matches the draft. If there is no genesis record yet, reports that the
+    /// next step is to merge the signatures.
     fn check_genesis(
         &mut self,
         folder: &CeremonyFolder,

@@ -91,8 +91,8 @@ fn write_parts(place: &DefinitionArgs, out: &Path, disk: &Arc<dyn Disk>, output:
     Ok(())
 }
 
-/// Submits the definition's parts. They must match the genesis record's list and order, or the ledger would reject
-/// them.
+/// Submits the definition's parts. They must be exactly the parts that the genesis record lists, in the same order, or
+/// the ledger would reject them.
 fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let source = open_source(&arguments.place.source, disk)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;

@@ -111,8 +111,8 @@ struct UncopiedRevocation {
     leaf: u64,
 }
 
-/// Audits both rounds, then calls `then` with the first round, the second round and the key revocations that the second
-/// round lacks.
+/// Audits both rounds and finds the key revocations that have not been copied to the second. Then calls `then` with
+/// both ledgers and those revocations.
 fn with_uncopied(
     arguments: &BothRoundsArgs,
     disk: &Arc<dyn Disk>,
@@ -134,7 +134,7 @@ fn with_uncopied(
     then(&first, &second, uncopied.into_iter().map(|(key, leaf)| UncopiedRevocation { key, leaf }).collect())
 }
 
-/// Lists the revocations of the first round that the second round lacks.
+/// Lists the first round's key revocations that have not been copied to the second round.
 pub(super) fn list_revocations(arguments: &BothRoundsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     with_uncopied(arguments, disk, output, |_, _, uncopied| print_uncopied(&uncopied, output))
 }
@@ -166,7 +166,7 @@ fn print_uncopied(uncopied: &[UncopiedRevocation], output: &Output) -> CliResult
     }))
 }
 
-/// Submits a copy of each revocation that the second round lacks.
+/// Submits to the second round every first-round key revocation that has not been copied yet.
 pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     with_uncopied(&arguments.rounds, disk, output, |first, second, uncopied| {
         if uncopied.is_empty() {
@@ -183,7 +183,7 @@ pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn D
     })
 }
 
-/// Builds the second round's copy of the first round's key revocation at `leaf`. The keys must be in ascending order.
+/// Builds a second-round record that copies the key revocation at `leaf` of the first round. `keys` must be sorted.
 fn build_carried_revocation(
     first: &VerifiedSource<'_>,
     leaf: u64,

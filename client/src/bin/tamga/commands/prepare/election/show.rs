@@ -35,7 +35,7 @@ pub(super) struct DefinitionSummary<'a> {
     forms: usize,
     /// The number of records needed to submit the definition.
     parts: usize,
-    /// Whether a seat needs the votes of more than half of the voters who take part.
+    /// Whether a candidate needs the votes of more than half of the participating voters to win a seat.
     majority: bool,
     /// The first round, if this election is a second round.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -43,7 +43,7 @@ pub(super) struct DefinitionSummary<'a> {
     regions: usize,
     districts: usize,
     units_without_scanner: usize,
-    /// The number of keys that a second round takes over from the first.
+    /// The number of keys carried over from the first round, if this is a second round.
     #[serde(skip_serializing_if = "Option::is_none")]
     carried_keys: Option<usize>,
     /// The legal choices, under rules version 4.
@@ -326,16 +326,16 @@ fn candidate_name(candidate: &Candidate, language: Language) -> String {
     join_translations([language.select(ky, ru, ru), ky, ru, ru])
 }
 
-/// Joins a name's distinct translations, the reader's language first, so that a mistranslation is noticed before
-/// genesis.
+/// Joins the distinct translations of a name, starting with the reader's language. Showing all of them helps the user
+/// to catch a mistranslation before the genesis record is signed.
 fn join_translations(names: [&str; 4]) -> String {
     let is_new = |index: usize| !names[..index].contains(&names[index]);
     let distinct = (0..names.len()).filter(|index| is_new(*index)).map(|index| names[index]);
     distinct.collect::<Vec<_>>().join(" / ")
 }
 
-/// Counts the stations that share each pair of opening and closing times, sorted by time, so that a wrong time zone
-/// stands out.
+/// Groups the stations by opening and closing time, and counts each group. The groups are sorted by time, which makes a
+/// wrong time zone easy to spot.
 fn count_by_hours(stations: &[Station]) -> Vec<((u64, u64), usize)> {
     let mut hours: BTreeMap<(u64, u64), usize> = BTreeMap::new();
     stations.iter().for_each(|station| *hours.entry((station.opens_ms, station.closes_ms)).or_default() += 1);

@@ -93,11 +93,11 @@ fn read_part(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) -> 
     Ok(part)
 }
 
-/// Saves a unit's part: the secret counts that open its cells. Call this before writing the draft, whose commitments
-/// could never be opened without the part.
+/// Saves a unit's part: the secret counts that open its cells. Call this before writing the draft, because the draft's
+/// commitments cannot be opened without the part.
 ///
-/// A part of another unit, or of this unit's other count, is never overwritten, because the national totals cannot be
-/// opened without it.
+/// Fails if `path` already holds the part for a different election, unit or kind of count (machine or hand). That part
+/// is still needed to open the national totals.
 pub(super) fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliResult {
     let existing = disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new);
     let existing = existing.ok().and_then(|bytes| Part::from_json(&bytes).ok());
@@ -278,8 +278,10 @@ pub(super) fn open_total(
     Ok(body)
 }
 
-/// Adds the units' files of secret counts to a national total. Reports every unusable or missing file at once, because
-/// each run needs an audit.
+/// Reads each unit's file of secret counts and adds it to a national total.
+///
+/// All unusable or missing files are reported together. Every run of the command needs a slow audit, so fixing
+/// one file per run would take too long.
 fn add_parts(
     builder: &mut TotalBuilder<'_>,
     paths: &[PathBuf],

@@ -82,14 +82,14 @@ pub(crate) fn draft_day_record(
     propose_set(family, &opened, (proposal, followers), &arguments.out, disk, output)
 }
 
-/// The by-products of drafting a protocol or its proofs.
+/// The additional results of drafting a protocol: broken soft relations, secret openings and cell proofs.
 #[derive(Default)]
 struct DraftExtras {
     /// The soft (advisory) control relations that the protocol breaks.
     soft: Vec<BrokenRelation>,
     /// The counts and blinding factors of the protocol's hidden cells, which still need cell proofs.
     openings: Vec<Opening>,
-    /// Proofs that are signed together with the draft.
+    /// Drafts of the cell proofs that are signed together with the main draft.
     proofs: Vec<Draft>,
 }
 
@@ -104,8 +104,8 @@ struct DayDrafter<'a> {
 }
 
 impl DayDrafter<'_> {
-    /// Builds the draft. `roles` are the members that a phase report lists as present. `key` signs the request that
-    /// drafting a Voting seal sends to a node.
+    /// Builds the draft. `roles` lists the members present, for a phase report. Drafting a Voting seal requires a
+    /// request to a node, and `key` signs that request.
     fn build(
         &self,
         kind: &DayRecord,
@@ -200,8 +200,8 @@ impl DayDrafter<'_> {
     }
 }
 
-/// Converts the lines of an observer's copy of a protocol. An unknown line is an error, because the ledger would record
-/// it as it is, even during the embargo, and count it as a discrepancy.
+/// Converts the lines of an observer's copy of a protocol. Fails if a line code is not on any form. The ledger would
+/// publish such a line unchanged, even during the embargo, and count it as a discrepancy.
 fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<LineValue>, Failure> {
     let exists = |code: &str| definition.forms().values().any(|form| form.lines.iter().any(|line| line.code == code));
     if let Some((code, _)) = lines.iter().find(|(code, _)| !exists(code)) {

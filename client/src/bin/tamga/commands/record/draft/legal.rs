@@ -104,8 +104,8 @@ pub(crate) fn draft_act(
     propose_all(family, &opened, drafts, arguments, disk, output)
 }
 
-/// Numbers and writes the drafts that cancel or suspend every recorded copy of a legal act, and submits them if the
-/// signers' keys were given.
+/// Assigns sequence numbers to the drafts and writes them. Each draft cancels or suspends one recorded copy of a legal
+/// act. If the signers' keys were given, the drafts are also signed and submitted.
 fn propose_all(
     family: CommandFamily,
     opened: &VerifiedSource<'_>,

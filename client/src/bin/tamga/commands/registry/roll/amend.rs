@@ -125,7 +125,8 @@ impl AmendmentPreview {
     }
 }
 
-/// Succeeds if few voters are struck off, or if the user confirms the number with `--strikes` or at the terminal.
+/// Requires confirmation if the amendment would remove many voters from a roll. The user confirms by giving the number
+/// of removals, either with `--strikes` or at a prompt.
 fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, language: Language) -> CliResult {
     if !preview.stations.values().any(StationPreview::needs_confirmation) || repeated == Some(preview.struck) {
         return Ok(());

@@ -33,8 +33,8 @@ fn read_definition(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, F
     })
 }
 
-/// An imported roll and the parts of the table it came from, so that the user can spot a wrong column before
-/// submitting.
+/// The output of a roll import. It shows which columns and rows were read, so that the user can spot a wrong column
+/// before submitting the roll.
 #[derive(Serialize)]
 struct RollImportOutput {
     #[serde(flatten)]

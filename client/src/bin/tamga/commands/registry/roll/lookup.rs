@@ -31,7 +31,8 @@ struct FindOutput {
     station: Option<u32>,
 }
 
-/// Reads a personal number from standard input. An argument would be visible to other users and in the shell's history.
+/// Reads a personal number from standard input. It is not taken as a command-line argument, which other users could see
+/// and which the shell would save in its history.
 fn read_personal_number() -> Result<PersonalNumber, Failure> {
     let mut line = String::new();
     let read = io::stdin().lock().read_line(&mut line);

@@ -43,8 +43,8 @@ pub(crate) fn run(arguments: &RollCommand, disk: &Arc<dyn Disk>, output: &Output
     }
 }
 
-/// Returns the stations that may have their own voter roll, which are those whose voters all get one known ballot. If
-/// the whole election has a single ballot, this includes stations abroad, which can therefore keep a consular roll.
+/// Returns the stations that may have their own voter roll. A station qualifies if all its voters get the same known
+/// ballot. In an election with a single ballot, stations abroad qualify too, so they can keep a consular roll.
 fn stations_with_ballot(definition: &Definition) -> BTreeSet<u32> {
     definition.stations().keys().copied().filter(|station| definition.shown_constituency(*station) != 0).collect()
 }

@@ -100,8 +100,8 @@ struct CheckOutput {
     sums: u64,
     broken_hard: u64,
     broken_soft_only: u64,
-    /// The number of malformed rows that also violate a control relation. They count in `broken`, but not in
-    /// `broken_hard` or `broken_soft_only`.
+    /// The number of malformed rows that also violate a control relation. These rows are included in `broken`, but not
+    /// in `broken_hard` or `broken_soft_only`.
     malformed_and_broken: u64,
     /// The number of rows that violate each control relation, keyed by its code. Relations that always hold are listed
     /// with zero.
@@ -132,7 +132,8 @@ struct FindingCollector<'a> {
     broken: Vec<Vec<Broken>>,
     faults: Vec<RowFault>,
     out: FindingsFile,
-    /// The line of the latest malformed row. It is cleared once that row is also found to break a control relation.
+    /// The line number of the latest malformed row, used to detect rows that also break a control relation. It is
+    /// cleared on the first such detection.
     last_malformed: Option<u64>,
     malformed_and_broken: u64,
 }
