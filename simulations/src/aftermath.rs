@@ -60,7 +60,7 @@ pub struct Agreement {
     pub words: Vec<String>,
 }
 
-/// Waits until every node publishes a checkpoint that covers `last`, and compares them.
+/// Waits until every node has published a checkpoint that includes leaf `last`, and compares those checkpoints.
 ///
 /// # Errors
 /// Returns [`AftermathError::Nodes`] if no node returns a checkpoint.
@@ -183,7 +183,7 @@ impl DiskUse {
         Ok(Self { ledger, confidential, index, fixed, raft })
     }
 
-    /// Returns the total size without the Raft log.
+    /// Returns the node's total disk usage in bytes, excluding the Raft log.
     #[must_use]
     pub const fn beside_raft(&self) -> u64 {
         self.ledger + self.confidential + self.index + self.fixed

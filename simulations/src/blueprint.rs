@@ -13,7 +13,8 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_verify::evidence::Language;
 
-/// Under rules version 4, stations whose number is a multiple of this count by hand only.
+/// Under rules version 4, a station has no scanner if its number is divisible by this value. It counts its ballots only
+/// by hand.
 const WITHOUT_SCANNER_EVERY: u32 = 12;
 
 static PRESIDENT: LazyLock<ElectionPlan> = LazyLock::new(|| {
@@ -61,11 +62,11 @@ impl Blueprint {
         Ok(Self { rules: 4, parts, definition, genesis: presidential_genesis(schedule) })
     }
 
-    /// Returns the second round between the candidates at the `advancing` ballot positions, with the keys that the
-    /// audited `first_round` carries over.
+    /// Returns the blueprint for a run-off between the candidates at the `advancing` ballot positions. Keys are carried
+    /// over from the audited `first_round`.
     ///
-    /// `tamga election second-round` does this for real elections. It needs hours in whole minutes, which a compressed
-    /// day does not have.
+    /// Real elections use `tamga election second-round` instead. That command needs times in whole minutes, which is
+    /// too coarse for a simulated day.
     ///
     /// # Errors
     /// [`AuthorError`] if the ledger would reject the definition.
@@ -140,8 +141,8 @@ fn sample_stations<'a>(all: &'a [Station], size: &Size) -> Vec<&'a Station> {
     sample
 }
 
-/// Returns the territories that still have stations, numbered from 1 again. `new_numbers` maps each remaining station's
-/// old number to its new one.
+/// Drops the territories that have no stations left, and renumbers the rest from 1. `new_numbers` maps each remaining
+/// station's old number to its new one.
 fn renumber_territories(shipped: &Definition, new_numbers: &BTreeMap<u32, u32>) -> Vec<Territory> {
     let has_stations = |territory: &&Territory| {
         shipped.stations_in(territory.number).iter().any(|station| new_numbers.contains_key(station))

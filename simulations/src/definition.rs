@@ -30,8 +30,8 @@ pub fn election() -> &'static ElectionFile {
 /// The validity period of an attestation in a simulated election.
 const ATTESTATION_VALIDITY_MS: u64 = 60_000;
 
-/// Returns the reference to the election's decree. The decree's text gives no number or signing date, so those fields
-/// hold a note that says so.
+/// Returns the citation of the decree that called the election. The decree's text has no number or signing date, so
+/// those fields contain an explanatory note instead.
 #[must_use]
 pub fn decree() -> &'static Decree {
     &election().decree
@@ -61,8 +61,8 @@ pub enum StationKind {
     Abroad = 2,
 }
 
-/// Returns as many stations of each kind as `size` specifies, open for the hours of the run. They are numbered from 1:
-/// ordinary stations first, then remote ones, then those abroad.
+/// Returns the stations for an election of the given size, with opening hours from `schedule`. They are numbered from
+/// 1: ordinary stations first, then remote ones, then those abroad.
 #[must_use]
 pub fn stations(size: &Size, schedule: &Schedule) -> Vec<Station> {
     let of_kind = |kind: StationKind, count: u32| {

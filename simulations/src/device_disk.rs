@@ -14,7 +14,8 @@ use tamga_platform::disk::{Disk, DiskFile, LockGuard, MemDisk, Open};
 
 type Promises = BTreeMap<OsString, Box<[u8]>>;
 
-/// An in-memory disk that models power loss. To save CPU time, it keeps promise files in a plain map instead.
+/// An in-memory disk that simulates power loss. To save CPU time, files that hold promises bypass the simulation and
+/// are kept in a plain map.
 #[derive(Debug, Default)]
 pub(crate) struct DeviceDisk {
     simulated: MemDisk,
@@ -22,7 +23,8 @@ pub(crate) struct DeviceDisk {
 }
 
 impl DeviceDisk {
-    /// Discards unsynced data. A removed promise stays removed, which is a possible outcome on a real disk too.
+    /// Simulates a power loss by discarding unsynced data. Deleted promise files never reappear, which is also a
+    /// possible outcome on a real disk.
     pub(crate) fn power_loss(&self) {
         self.simulated.power_loss();
     }

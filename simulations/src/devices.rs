@@ -83,8 +83,8 @@ impl Devices {
         }
     }
 
-    /// Cuts a device's power and restarts it. Returns the sequence number and identification counter that it has
-    /// recovered from its disk for `author`.
+    /// Cuts a device's power and restarts it. Returns `author`'s sequence number and identification counter, as
+    /// recovered from the device's disk.
     ///
     /// # Errors
     /// Returns [`NodesError::Delivery`] if the device cannot reopen its disk.

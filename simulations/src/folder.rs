@@ -12,7 +12,8 @@ pub(crate) struct Folder {
 }
 
 impl Folder {
-    /// Uses `wanted`, which must be empty and is kept afterwards, or else creates a temporary folder.
+    /// Sets up the folder for a run. If `wanted` is given, that folder must be empty and is kept after the run.
+    /// Otherwise a temporary folder is created.
     pub(crate) fn new(wanted: Option<&Path>, program: &str) -> Result<Self, RunError> {
         let (path, keep) = match wanted {
             Some(path) => (path.to_owned(), true),

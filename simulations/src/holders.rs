@@ -152,8 +152,10 @@ impl HolderOffice {
         }
     }
 
-    /// Checks the holder's shares, and then proposes releases, approves them and publishes its sums until every total
-    /// that can be opened is open. Call this on a blocking thread of the runtime. The first audit must cover `leaf`.
+    /// Runs this holder's side of the release. It checks its shares, then proposes and approves releases and publishes
+    /// its sums. It returns once every eligible total is open.
+    ///
+    /// It starts by auditing the ledger at least up to `leaf`. Call this on one of the runtime's blocking threads.
     pub(crate) fn release(
         &mut self,
         leaf: u64,

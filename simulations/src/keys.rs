@@ -103,8 +103,8 @@ impl AuthorKeys {
         UnitSeed::new(self.secret("unit seed", station, 0))
     }
 
-    /// Returns the raw bytes of the seed of a station's blinding factors, so that tests of the attack on ballot secrecy
-    /// can leak it. A real seed never leaves its sealed envelope.
+    /// Returns the secret seed from which a station derives its blinding factors, as raw bytes. Ballot secrecy tests
+    /// use this to simulate a leak. A real seed never leaves its sealed envelope.
     #[must_use]
     pub fn unit_seed_bytes(&self, station: u32) -> [u8; 32] {
         self.secret("unit seed", station, 0)

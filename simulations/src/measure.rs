@@ -114,7 +114,8 @@ impl Measures {
         }
     }
 
-    /// Returns the descriptions of the first problems, and the total number of problems.
+    /// Returns the stored problem descriptions and the total problem count. Only the first `PROBLEMS_MAX` descriptions
+    /// are stored.
     #[must_use]
     pub fn problems(&self) -> (Vec<String>, u64) {
         self.problems.lock().unwrap_or_else(PoisonError::into_inner).clone()

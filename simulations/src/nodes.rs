@@ -15,7 +15,7 @@ use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::Entropy;
 use tokio::time::{Instant, sleep};
 
-/// The number of the commission's devices that use each node as their first choice. Each device sends one record at a
+/// The number of simulated commission devices per node. Each device tries its own node first, and sends one record at a
 /// time.
 const OFFICE_DEVICES: usize = 8;
 /// The time limit for getting a verdict.
@@ -56,7 +56,7 @@ pub enum NodesError {
     Unpublished {
         /// The record's leaf index.
         leaf: u64,
-        /// The size of the latest checkpoint, or the error in fetching it.
+        /// A message that gives the latest checkpoint's size, or says why the checkpoint could not be fetched.
         what: String,
     },
     /// The record is in the ledger, but the rules rejected it.

@@ -12,11 +12,12 @@ use tamga_ledger::sign::{self, Domain};
 
 /// The duration of the signature benchmark.
 const BENCHMARK_DURATION: Duration = Duration::from_millis(150);
-/// A node's cost per identification apart from two signature checks, in µs: admission, outbox, Raft, both Merkle trees
-/// and system calls. It is set below the measured 100 µs, so that the schedule is too tight rather than too loose and
-/// the run never idles.
+/// A node's CPU time per identification, in µs, excluding two signature checks. It covers admission, the outbox, Raft,
+/// both Merkle trees and system calls. The value is below the measured 100 µs, so that the simulation never has to wait
+/// for its schedule.
 const NODE_US: f64 = 70.0;
-/// This program's cost per identification, in µs. It is set below the measured 250 µs, so that the run never idles.
+/// The simulation's own CPU time per identification, in µs. The value is below the measured 250 µs, so that the
+/// simulation never has to wait for its schedule.
 const AUTHOR_US: f64 = 150.0;
 /// The slowdown factor of a debug build, in which little except the cryptography is optimised.
 const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
@@ -24,14 +25,15 @@ const DEBUG_SLOWDOWN: f64 = if cfg!(debug_assertions) { 10.0 } else { 1.0 };
 const ROLL_US: f64 = 1.0;
 /// The time to start one node's process, in seconds.
 const START_S: f64 = 0.3;
-/// The time to elect a leader and to wait for the checkpoints that stage seals refer to, in seconds.
+/// The setup time spent waiting for a leader election and for the checkpoints that stage seals need, in seconds.
 const ROUNDS_S: f64 = 3.5;
-/// The extra setup under rules version 4, in which holders are named and test their keys.
+/// The extra setup time that rules version 4 needs for appointing the holders and testing their keys.
 pub(crate) const HOLDERS_SETUP: Duration = Duration::from_secs(3);
 /// The fraction of the machine's CPU time that the run expects to get.
 const CPU_SHARE: f64 = 0.9;
-/// The longest scheduled voting period, in seconds. A full-size election adds `VOTING_SCALED_S_MAX` to it. The cap
-/// keeps a briefly busy machine from producing a very slow schedule.
+/// The base limit on the scheduled voting period, in seconds. The limit grows with the number of voters, by
+/// `VOTING_SCALED_S_MAX` at full size. It prevents a brief load spike on the machine from producing a very slow
+/// schedule.
 const VOTING_S_MAX: f64 = 40.0;
 const VOTING_SCALED_S_MAX: f64 = 1_200.0;
 /// The cap on the estimated number of identifications per second. Above this rate, the bottleneck is latency rather
@@ -67,8 +69,8 @@ impl Pace {
     }
 }
 
-/// Measures the time of one strict signature check while all cores are verifying, in µs. Other load on the machine is
-/// included.
+/// Measures how long one strict signature verification takes, in µs. The benchmark runs on all cores at once, and any
+/// other load on the machine affects the result.
 fn verification_us(cores: usize) -> f64 {
     let began = Instant::now();
     let count = || {

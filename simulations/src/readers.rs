@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 /// The pause between two requests of one reader.
 const PAUSE: Duration = Duration::from_secs(1);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(60);
-/// The highest index of a Merkle tile whose URL path consists of a single number.
+/// The highest Merkle tile index that fits in one URL path segment. Larger indices are split across several segments.
 const SHORT_TILE_INDEX_MAX: u64 = 999;
 
 #[derive(Default)]

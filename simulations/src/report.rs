@@ -40,9 +40,10 @@ pub(crate) struct ProofFigures {
     pub(crate) records: u64,
     pub(crate) prove_seconds_max: f64,
     pub(crate) prove_seconds_mean: f64,
-    /// The time from when the last cell proof was ready until all hand protocols and proofs were accepted.
+    /// The time that the cluster took to accept all hand protocols and cell proofs, measured from when the last proof
+    /// was built.
     pub(crate) accept_seconds: f64,
-    /// The size of the proofs' entries in the public ledger.
+    /// The total size of the cell proofs' entries in the public ledger, in bytes.
     pub(crate) public_bytes: u64,
     /// The size of the encrypted shares that each node stores.
     pub(crate) share_bytes: u64,
@@ -52,7 +53,7 @@ pub(crate) struct ProofFigures {
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct HolderFigures {
     pub(crate) organisation: String,
-    /// The time spent auditing the ledger before the release.
+    /// The time that the holder spent auditing the ledger before it released the totals.
     pub(crate) audit_seconds: f64,
     /// The time from the end of the holder's audit until all totals were open, or `None` if the holder was absent.
     pub(crate) release_seconds: Option<f64>,
@@ -88,7 +89,7 @@ pub(crate) struct CandidateReport {
     pub(crate) position: u32,
     pub(crate) name: String,
     pub(crate) votes: u64,
-    /// The total by which the candidate's votes are divided to give their share of the vote.
+    /// The denominator of the candidate's vote share.
     pub(crate) share_base: u64,
 }
 
@@ -152,7 +153,7 @@ pub struct Report {
     pub audit: AuditReport,
 }
 
-/// The numbers of identifications, by outcome.
+/// Counts of identifications, by outcome.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Identifications {
@@ -162,7 +163,7 @@ pub struct Identifications {
     pub conflicts: u64,
 }
 
-/// The numbers of accepted protocols.
+/// Counts of the accepted machine and hand protocols.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Protocols {
@@ -170,7 +171,7 @@ pub struct Protocols {
     pub hand: u64,
 }
 
-/// The numbers of accepted records that open (reveal) committed counts.
+/// Counts of the accepted records that open a commitment.
 #[derive(Debug, Clone, Copy, Serialize)]
 #[expect(missing_docs, reason = "the names are the report's keys")]
 pub struct Openings {
@@ -203,7 +204,7 @@ impl CheckpointReport {
 }
 
 impl Identifications {
-    /// Reads the numbers from the day's counters.
+    /// Builds the identification counts from a simulated day's measurements.
     #[must_use]
     pub fn from_measures(measures: &Measures) -> Self {
         Self { accepted: measures.admitted.get(), refused: measures.refused(), conflicts: measures.conflicts.get() }

@@ -36,12 +36,12 @@ use tamga_platform::entropy::{Entropy, OsEntropy};
 /// The minimum time between two consecutive turnout announcements. It keeps their times distinct even in the smallest
 /// simulated election.
 const INTERVAL_MS_MIN: u64 = 400;
-/// The day's schedule assumes this fraction of the expected identification rate, so that the voters do not fall behind
-/// schedule.
+/// The factor applied to the expected identification rate when the day's schedule is computed. The margin keeps the
+/// simulation from falling behind schedule.
 const SLACK: f64 = 0.93;
 /// Rules version 4 needs this many organisations, so that no single one of them can stop publication.
 const ORGANISATIONS_MIN: u32 = 4;
-/// The number of voters whose tags are compared between the first and second rounds of the election.
+/// The number of voters to sample when comparing voter tags between the election's two rounds.
 const TAGS_COMPARED: u64 = 1_000;
 
 /// The inputs that all rounds of a run share.
@@ -56,7 +56,7 @@ pub(crate) struct RunInputs<'a> {
 pub(crate) struct FinishedRound {
     pub(crate) report: RoundReport,
     pub(crate) nodes: RoundNodes,
-    /// Set if the result calls for a second round.
+    /// The input for the second round, or `None` if no second round is needed.
     pub(crate) runoff: Option<Runoff>,
 }
 
@@ -71,8 +71,7 @@ pub(crate) struct Runoff {
 /// The nodes of one round.
 pub(crate) struct RoundNodes {
     cluster: Cluster,
-    /// The nodes that are switched off. They are only kept so that their ports, which the other nodes keep dialling,
-    /// stay reserved.
+    /// The stopped nodes. Keeping their handles reserves their ports, which the running nodes continue to dial.
     _switched_off: Vec<NodeProcess>,
 }
 
@@ -106,7 +105,7 @@ impl RoundNodes {
     }
 }
 
-/// The leaf of the day's last record, and the measurements taken while the day ran.
+/// The measurements from a simulated election day, and the leaf index of its last record.
 struct DayFigures {
     last: LeafIndex,
     proofs: Option<ProofFigures>,
@@ -194,7 +193,7 @@ impl RunInputs<'_> {
         Ok((founded, world))
     }
 
-    /// Starts every organisation's node, and then stops those beyond the number that should run.
+    /// Starts every organisation's node. If the options ask for fewer running nodes, it then stops the extra ones.
     async fn start_nodes(&self, founded: &FoundedElection, folder: &Path) -> Result<RoundNodes, RunError> {
         let running = self.options.day.nodes;
         let phase = self.console.phase("nodes", running.into());
@@ -335,7 +334,7 @@ fn print_round(day: &Day, report: &RoundReport, checked: &CheckResults) {
     print_problems(day);
 }
 
-/// Prints the first problems of the day, and their number if there were more.
+/// Prints the problems recorded during the simulated day. If the list was truncated, also prints the total count.
 fn print_problems(day: &Day) {
     let (problems, total) = day.measures.problems();
     problems.iter().for_each(|text| println!("problem: {text}"));

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 /// The number of voters on the rolls on 30 November 2025.
 pub const ROLL_2025: u64 = 4_294_243;
-/// The number of voters who voted in 2025.
+/// The number of people who voted in the 2025 election.
 pub const VOTED_2025: u64 = 1_584_446;
 /// The number of voters in 2025 who voted at a station other than their own.
 pub const REMOTE_2025: u64 = 190_030;
@@ -16,8 +16,8 @@ pub const REMOTE_STATIONS_2025: u64 = 27;
 pub const ABROAD_2025: u64 = 100;
 /// The number of constituencies, which does not change with the scale.
 pub const CONSTITUENCIES: u32 = 30;
-/// The minimum number of ordinary stations: one per constituency, and a second in six of them, so that voters can go to
-/// a wrong station at any scale.
+/// The minimum number of ordinary stations. Every constituency gets one station, and six get a second. This lets even
+/// the smallest simulation send a voter to the wrong station.
 pub const ORDINARY_MIN: u32 = CONSTITUENCIES + 6;
 
 /// The numbers of stations and voters in a simulated election.

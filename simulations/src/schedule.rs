@@ -19,8 +19,8 @@ pub const CURVE: [(&str, u64); 8] = [
     ("abroad", VOTED_2025),
 ];
 
-/// The number of intervals in the day: one up to each official hour for a turnout report, and a last one for the
-/// stations abroad.
+/// The number of intervals in the simulated day. Each ends at a turnout announcement, except the last, during which
+/// only stations abroad are open.
 pub const INTERVALS: usize = CURVE.len();
 /// The number of official hours for turnout reports. Every interval of the day except the last ends at such an hour.
 pub const HOURS: usize = INTERVALS - 1;
@@ -61,7 +61,7 @@ impl Schedule {
         Self { opens_ms, ends_ms }
     }
 
-    /// Returns the label and time of each official hour for a turnout report.
+    /// Returns the label and time of each official turnout announcement.
     pub fn hours(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         CURVE.iter().zip(self.ends_ms).take(HOURS).map(|((label, _), at_ms)| (*label, at_ms))
     }
@@ -78,8 +78,8 @@ impl Schedule {
         self.ends_ms[INTERVALS - 1]
     }
 
-    /// Returns the index of the official hour whose turnout counts a record made at `time_ms`: the first one at or
-    /// after that time.
+    /// Returns the index of the first turnout announcement at or after `time_ms`. A record made at `time_ms` counts
+    /// towards that announcement.
     #[must_use]
     pub fn column(&self, time_ms: u64) -> usize {
         self.ends_ms[..HOURS].partition_point(|end_ms| *end_ms < time_ms)

@@ -141,7 +141,7 @@ mod tests {
     use crate::scale::{ROLL_2025, VOTED_2025};
     use tamga_ledger::kinds::Constituency;
 
-    /// Returns a round with the figures of a full-size election, which make the longest lines.
+    /// Returns a report for one round of a full-size election. Its large numbers produce the longest summary lines.
     fn national_round(election: ElectionKind, results: Vec<ConstituencyReport>) -> RoundReport {
         let day = Report {
             scale: 1.0,

@@ -23,10 +23,10 @@ pub fn turnout(world: &World, measures: &Measures, state: &State) -> String {
     format_turnout(&arrivals, &ledger_hours(state), world.population.size().roll)
 }
 
-/// Formats admissions by simulated hour.
+/// Formats the turnout for each simulated hour.
 ///
-/// The ledger counts by the wall clock instead, and its hours are fixed in the genesis record before anyone knows how
-/// fast the machine is. A note says so if that moved more than a twentieth of the voters to a later hour.
+/// The ledger's own turnout figures use the wall clock, and can differ on a slow machine because the hours are fixed in
+/// advance. If the ledger counted more than 5% of the voters in a later hour, the table includes a note.
 fn format_turnout(arrivals: &[u64; INTERVALS], by_wall_clock: &[u64; INTERVALS], roll: u64) -> String {
     let mut out = String::from("Turnout by hour of the simulated day\n");
     let _ = writeln!(out, "  {:>7}  {:>10}  {:>11}", "hour", "admitted", "of the roll");
@@ -80,8 +80,8 @@ pub fn results(state: &State) -> String {
     out
 }
 
-/// Returns how many votes the hand count assigns to a different ballot position than the machine count does, summed
-/// over the units that show both counts.
+/// Returns the number of votes that moved to another ballot position between the machine count and the hand count. Only
+/// the constituency's units that publish both counts are included.
 fn count_moved_votes(state: &State, constituency: u32) -> u64 {
     let units =
         state.units().iter().filter(|(id, _)| state.definition().shown_constituency(id.station) == constituency);
@@ -197,8 +197,8 @@ pub(crate) fn details(report: &Report, disk: &DiskUse, checkpoint: &VerifiedChec
     out
 }
 
-/// Formats the results, over all rounds, of the three checks that decide the exit code: the nodes agree, the audit
-/// passes, and the totals match the votes cast.
+/// Formats the three checks that determine the exit code: the nodes agree, the audit passes, and the totals match the
+/// votes cast. Each check must pass in every round.
 pub(crate) fn checks(rounds: &[&Report]) -> String {
     let answer = |holds: fn(&Report) -> bool| if rounds.iter().all(|round| holds(round)) { "yes" } else { "NO" };
     let entries: u64 = rounds.iter().map(|round| round.audit.entries).sum();

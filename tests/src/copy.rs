@@ -143,7 +143,7 @@ impl TreeHasher for Sha256 {
     }
 }
 
-/// The hashing of FORMAT.md: keyed BLAKE3, with keys derived from context strings.
+/// The Merkle tree hash that FORMAT.md specifies: keyed BLAKE3, with keys derived from context strings.
 #[derive(Debug, Clone, Copy)]
 pub struct KeyedBlake3;
 

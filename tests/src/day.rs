@@ -110,8 +110,9 @@ pub async fn count(rehearsal: &Rehearsal, voted: AfterVoting, one_missing: bool)
     Day { identifications, voters, second_attempt, voting_seal, hand_protocols }
 }
 
-/// The serial numbers of three devices: a scanner in use at station 1 after a full checklist, a modem lost there, and a
-/// printer at station 2 that is [entered](enter_printer) but never checked.
+/// The serial numbers of three pieces of equipment. The first is a scanner that passed its checklist and is in use at
+/// station 1. The second is a modem that was lost at station 1. The third is a printer that is
+/// [registered](enter_printer) at station 2 but never checked.
 pub const SERIALS: [&str; 3] = ["KEG-0117", "МОДЕМ-9", "PRN-2-1"];
 
 /// Records the custody of a scanner and a modem at station 1.
@@ -135,7 +136,7 @@ pub async fn enter_equipment(rehearsal: &Rehearsal) {
     }
 }
 
-/// Records the arrival of a printer at station 2. This does not affect anything recorded earlier.
+/// Submits a custody record for the arrival of a printer at station 2. It is independent of all earlier records.
 ///
 /// # Panics
 /// If the record is rejected.

@@ -80,7 +80,7 @@ impl<'a> Desk<'a> {
         self.tamga(&[&[family, "merge", draft], &shares[..], &["--out", record]].concat()).await.ended_with(0);
     }
 
-    /// Signs a draft with each key, merges and submits it, and returns the output of `submit`.
+    /// Signs a draft with each key, merges the signatures, and submits the record. Returns the JSON output of `submit`.
     ///
     /// # Panics
     /// If signing or merging fails, or `submit` prints no JSON.

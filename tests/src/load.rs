@@ -81,15 +81,16 @@ impl Load {
         std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Stops without waiting for answers, for use when no node is left to give them. Returns the acknowledged records.
+    /// Aborts the workload without waiting for answers, and returns the acknowledged records. Use this when all nodes
+    /// are down.
     pub async fn cut(mut self) -> Vec<AcknowledgedRecord> {
         self.stations.shutdown().await;
         std::mem::take(&mut *self.kept.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
-/// Returns the voters who visit a station, which are those on its own roll. The station without a constituency gets
-/// station 1's voters in reverse order.
+/// Returns the voters who visit a station. Normally these are the voters on its own roll. The station that has no roll
+/// gets station 1's voters in reverse order.
 fn visitors(world: &World, station: u32) -> Vec<Voter> {
     match world.list_total(station) {
         0 => world.voters_of(1).collect::<Vec<_>>().into_iter().rev().collect(),

@@ -143,14 +143,15 @@ struct Node {
     process: Child,
     /// The files in which the nodes write their listener addresses. One command can start several nodes.
     addresses: Vec<PathBuf>,
-    /// Whether the public port answers without TLS, so that the reader can wait for the first checkpoint.
+    /// Whether the node's public port serves plain HTTP. If so, the test can poll it for the first checkpoint.
     is_plaintext: bool,
     log: PathBuf,
     ready: bool,
 }
 
 impl Reader {
-    /// Creates a reader with an empty folder, and with `tamga` and `tamga-node` on the PATH.
+    /// Creates a simulated reader of the manual. Its working folder is empty, and `tamga` and `tamga-node` are on its
+    /// PATH.
     ///
     /// # Panics
     /// If the programs cannot be built.
@@ -185,7 +186,7 @@ impl Reader {
         self.folder.path().join("desk")
     }
 
-    /// Sets a shell variable, such as `TAMGA_PASSPHRASE` in place of a typed passphrase.
+    /// Sets a shell variable. For example, setting `TAMGA_PASSPHRASE` avoids the passphrase prompt.
     ///
     /// # Panics
     /// If the shell's state file cannot be updated.
@@ -216,7 +217,7 @@ impl Reader {
         self.values.sort_by_key(|(word, _)| std::cmp::Reverse(word.len()));
     }
 
-    /// Applies the substitutions to a file that a command has created.
+    /// Replaces the placeholders in a file that a command has created, in the same way as in commands.
     ///
     /// # Panics
     /// If the file cannot be read or written.
@@ -460,7 +461,7 @@ fn replace_word(text: &str, word: &str, value: &str) -> String {
     whole + rest
 }
 
-/// Checks that `lines` appear in `printed` in order, and returns the first one that does not.
+/// Searches `printed` for each of `lines` in order, and returns the first line that is missing.
 fn first_missing_line<'a>(lines: &'a [String], printed: &str) -> Option<&'a str> {
     let plain = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let printed = plain(printed);

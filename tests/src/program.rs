@@ -11,7 +11,8 @@ use tokio::time::timeout;
 
 /// The time limit for one command.
 const WITHIN: Duration = Duration::from_secs(60);
-/// This package's name. Including it in the build selects the same features as `cargo test --workspace`.
+/// The name of this package. Including it when building the binaries enables the same features as
+/// `cargo test --workspace`.
 const ASKER: &str = env!("CARGO_PKG_NAME");
 
 /// Returns the path of `tamga-node`, which is built once per test process.

@@ -46,8 +46,8 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Starts a cluster and waits until it is ready. The ledger then holds the genesis record and each node's statement
-    /// of the program that it runs.
+    /// Starts a cluster and waits until it is ready. The ledger then holds the genesis record and one record from each
+    /// node that identifies its software build.
     ///
     /// # Panics
     /// If the cluster does not start.
@@ -73,8 +73,8 @@ impl Rehearsal {
         rehearsal
     }
 
-    /// Waits until the ledger has each node's statement of the program that it runs. Nodes write it by themselves soon
-    /// after they start, so without this wait a test that counts entries could find one too many.
+    /// Waits until every node has recorded its software build in the ledger. Nodes do this automatically soon after
+    /// they start. Without this wait, a test that counts entries could see an unexpected one.
     async fn wait_for_program_statements(&self) {
         let Plan { nodes, rules, .. } = self.world.plan;
         let due = 1 + if rules >= 2 { u64::from(nodes) } else { 0 };
@@ -335,7 +335,7 @@ impl Rehearsal {
         DeviceClient::new(trust, endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap()
     }
 
-    /// Submits a record to the first node that admits it, and waits for the verdict.
+    /// Submits a record and waits for its verdict. The nodes are tried in turn, starting with node 1.
     ///
     /// # Panics
     /// If it is refused at admission.
@@ -399,7 +399,7 @@ impl Rehearsal {
         self.status(id).await.unwrap()["applied_size"].as_u64().unwrap()
     }
 
-    /// Waits until all nodes in `among` name the same one of them as leader, and returns its id.
+    /// Waits until the nodes in `among` agree on a leader, and returns its id. The leader must itself be in `among`.
     ///
     /// # Panics
     /// If they do not agree in time.
@@ -543,7 +543,7 @@ pub async fn judged(client: &DeviceClient, record: &Submission) -> Judgement {
     }
 }
 
-/// Submits a record that must be refused at admission, and returns the refusal.
+/// Submits a record, expecting the node to refuse the submission. Returns the refusal.
 ///
 /// # Panics
 /// If the record is admitted.

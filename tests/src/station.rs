@@ -163,8 +163,8 @@ impl World {
         cells
     }
 
-    /// Builds a record that opens each nationwide sum of hidden cells. Sums that have some ballots, but too few to be
-    /// shown, are skipped.
+    /// Builds one opening record for each nationwide sum of hidden cells. Skips any sum that is not empty but has too
+    /// few ballots to be published.
     ///
     /// # Panics
     /// If no station was closed.

@@ -37,9 +37,9 @@ use tamga_simulations::keys::{AuthorKeys, MEMBER_QUORUM};
 pub const STATIONS: [(u32, u32); 5] = [(1, 1), (2, 1), (3, 2), (4, 2), (5, 0)];
 /// The number of ballot positions: the candidates, "against all" and invalid.
 pub const POSITIONS: usize = 5;
-/// The minimum number of ballots whose counts may be shown.
+/// The secrecy threshold: counts may be published only for groups of at least this many ballots.
 pub const CELL_PAPERS_MIN: u32 = 3;
-/// The first synthetic personal number. No real number starts with 9.
+/// The base value for synthetic personal numbers. Real personal numbers never start with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
 const HOUR_MS: u64 = 3_600_000;
 
@@ -251,7 +251,8 @@ impl World {
         self.record_builder.identification(&device, &self.facts(station, voter)).unwrap()
     }
 
-    /// Returns the facts that [`identification`](Self::identification) would record.
+    /// Returns the data for a voter's identification at a station, without building the record. See
+    /// [`identification`](Self::identification).
     #[must_use]
     pub fn facts(&self, station: u32, voter: Voter) -> IdentificationFacts {
         let device = sign::public_key(&self.keys.device(station)).id();

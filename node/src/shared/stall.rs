@@ -21,13 +21,14 @@ pub enum Stall {
 }
 
 impl Stall {
-    /// Whether this stall makes the node unfit to lead. Losing the quorum says nothing about this node itself.
+    /// Returns whether this stall makes the node unfit to be the leader. A lost quorum does not, because it is no sign
+    /// of a local problem.
     pub(crate) fn rules_out_leading(self) -> bool {
         self != Self::NoQuorum && !planted::is("stalled-leader-stays")
     }
 
-    /// Whether the stall is in writing or applying entries. The node is then behind through its own fault, and cannot
-    /// tell whether the leader is working.
+    /// Returns whether the node is stuck writing or applying entries. Such a node lags because of a local problem, so
+    /// it cannot tell whether the leader is healthy.
     pub(crate) const fn is_storage(self) -> bool {
         matches!(self, Self::Disk | Self::Apply)
     }

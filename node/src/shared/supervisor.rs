@@ -118,7 +118,8 @@ impl Supervisor {
         })
     }
 
-    /// Spawns a task that restarts when it fails. The handle resolves when it ends for good, at shutdown.
+    /// Spawns a non-essential task, and restarts it whenever it fails. The returned handle resolves when the task stops
+    /// permanently at shutdown.
     pub(crate) fn side<E: TaskResult, F: Future<Output = E> + Send + 'static>(
         &self,
         name: &'static str,

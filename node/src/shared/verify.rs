@@ -59,7 +59,8 @@ pub(crate) struct PreparedBatches(Mutex<PreparedState>);
 struct PreparedState {
     ahead: BTreeMap<u64, PendingPreparation>,
     bytes: usize,
-    /// The length of each Raft payload that had not been applied when `backlog_bytes` was last called, by log index.
+    /// The sizes of the unapplied Raft payloads, by log index. `backlog_bytes` removes those that have since been
+    /// applied.
     backlog: BTreeMap<u64, usize>,
 }
 
@@ -75,7 +76,8 @@ impl PreparedBatches {
         self.0.lock()
     }
 
-    /// Records the length of a payload in the log. A later leader's payload may replace it.
+    /// Records the size of the payload at a Raft log index. The size is overwritten if a later leader replaces that
+    /// entry.
     pub(crate) fn note(&self, index: u64, bytes: usize) {
         self.lock().backlog.insert(index, bytes);
     }
@@ -265,13 +267,14 @@ impl VerifiedCache {
         self.0.lock()
     }
 
-    /// Whether this submission is known to be authentic, and has no vote counts that must be checked for secrecy again
-    /// before it is admitted.
+    /// Returns whether the node can accept this submission without checking it again. It must be cached as authentic.
+    /// It must also be unable to reveal vote counts, because those need a new secrecy check.
     pub(crate) fn is_admissible(&self, digest: &SubmissionDigest) -> bool {
         self.lock().known.get(digest).is_some_and(|authentic| !authentic.content().can_show_counts())
     }
 
-    /// Caches an authentic record of size `bytes`, unless a key registered later could change the result.
+    /// Caches an authenticated record whose size is `bytes`. Skips the record if registering a key later could change
+    /// the result of its authentication.
     pub(crate) fn keep(&self, digest: SubmissionDigest, bytes: usize, authentic: Box<Authentic>) {
         if authentic.wants_key() {
             return;

@@ -13,8 +13,8 @@ pub(crate) struct Waiters(Mutex<HashMap<RecordId, Vec<oneshot::Sender<Judgement>
 
 /// A subscription to one record's verdict.
 ///
-/// Dropping it unregisters, including when a connection reset cancels the request. Otherwise a record that is never
-/// applied would leak the registration.
+/// Dropping it cancels the subscription, for example when a connection reset aborts the request. Without this, the
+/// subscription would leak if the record were never applied.
 #[derive(Debug)]
 pub(crate) struct VerdictWaiter<'a> {
     waiters: &'a Waiters,

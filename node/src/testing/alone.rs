@@ -103,7 +103,7 @@ pub fn alone_tuning() -> Tuning {
     }
 }
 
-/// Bundles the given dependencies with a dialer that reaches no node.
+/// Builds the dependencies for a single-node cluster. Its dialer never connects to any peer.
 #[must_use]
 pub fn alone_deps(
     disk: Arc<dyn Disk>,
@@ -115,7 +115,7 @@ pub fn alone_deps(
 }
 
 impl AloneSetup {
-    /// Creates the setup for node 1 of a test election.
+    /// Creates the settings for running node 1 of a test election on its own.
     #[must_use]
     pub fn new(election: &TestElection, folder: &Path, deps: ConsensusDeps) -> Self {
         let genesis = election.genesis().clone();

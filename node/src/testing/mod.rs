@@ -37,7 +37,7 @@ pub struct TestElection {
     id: ElectionId,
     genesis: Submission,
     sequences: Mutex<BTreeMap<KeyId, u64>>,
-    /// The registry's key and those of the stations' devices, by station.
+    /// The registry's signing key, and the signing key of each station's device.
     voters_keys: OnceLock<(SigningKey, Vec<SigningKey>)>,
 }
 
@@ -119,7 +119,7 @@ impl TestElection {
     /// Creates an election at time `now_ms` with the given numbers of nodes, stations and voters per station.
     ///
     /// # Panics
-    /// Panics if the numbers do not form a valid election.
+    /// Panics if the arguments do not describe a valid election.
     #[must_use]
     pub fn new(nodes: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
         Self::under_rules(1, nodes, stations, voters, now_ms)
@@ -128,7 +128,7 @@ impl TestElection {
     /// Like [`TestElection::new`], but with the given rules version.
     ///
     /// # Panics
-    /// Panics if the numbers do not form a valid election.
+    /// Panics if the arguments do not describe a valid election.
     #[must_use]
     pub fn under_rules(version: u32, nodes: u32, stations: u32, voters: u32, now_ms: u64) -> Self {
         Self::from_founding(founding(version, nodes, stations, now_ms), voters, now_ms)
@@ -136,11 +136,11 @@ impl TestElection {
 
     /// Creates a single-node election for load tests with thousands of voters per second.
     ///
-    /// A node remembers used attestations until they expire, so these are valid for only 30 seconds. With the usual
-    /// hour, it would keep those of the whole ledger in memory.
+    /// Its attestations are valid for 30 seconds instead of the usual hour. A node keeps each used attestation in
+    /// memory until it expires, so with an hour's validity none would be freed during the test.
     ///
     /// # Panics
-    /// Panics if the numbers do not form a valid election.
+    /// Panics if the arguments do not describe a valid election.
     #[must_use]
     pub fn in_a_hurry(stations: u32, voters: u32, now_ms: u64) -> Self {
         let founding = ElectionSettings { attestation_validity_ms: 30_000, ..founding(1, 1, stations, now_ms) };

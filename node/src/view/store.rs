@@ -112,7 +112,8 @@ pub struct SledViews {
     disk: Arc<dyn Disk>,
     /// The last view written, so that the next write can skip unchanged parts.
     last: Mutex<Option<Arc<View>>>,
-    /// The last supplement (a view's extra figures) written, so that the next write can skip unchanged parts.
+    /// The most recently written supplement, which holds a view's extra figures. The next write skips the parts that
+    /// have not changed.
     last_supplement: Mutex<Arc<Supplement>>,
 }
 
@@ -183,8 +184,8 @@ impl SledViews {
         })
     }
 
-    /// Like [`SledViews::open`], but deletes and recreates the database, once, if it cannot be opened. If sled is
-    /// killed at the wrong moment, it leaves a database that it then always rejects or panics on.
+    /// Like [`SledViews::open`], but if opening fails, deletes the database and tries once more. Killing sled at the
+    /// wrong moment can corrupt the database, so that every later attempt to open it fails or panics.
     ///
     /// # Errors
     /// [`ViewStoreError`] if a new database cannot be created either, usually because the disk is full.
@@ -325,7 +326,8 @@ impl SledViews {
         Ok(batch)
     }
 
-    /// Adds to a batch the database writes that turn `last` into `supplement`, a view's new extra figures.
+    /// Adds the writes for a new `supplement` (a view's extra figures) to `batch`. Units that have not changed since
+    /// `last` are skipped.
     fn add_supplement(
         batch: &mut sled::Batch,
         head: TreeHead,

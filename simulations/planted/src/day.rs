@@ -45,7 +45,7 @@ pub(crate) enum Lie {
     OtherTally,
     /// A forgery planted in the election day that runs under rules version 4.
     Version4(Forgery),
-    /// A vote is counted for the wrong candidate. The rules cannot detect this falsification or the variants after it.
+    /// A vote is counted for the wrong candidate. This is the first of the variants that the rules cannot detect.
     SwappedVotes,
     BelowZero,
     NobodyThere,
@@ -136,8 +136,8 @@ impl Day {
         self.published.push(self.world.state.size().get());
     }
 
-    /// Returns whether `lie` is the one to plant and has not been planted yet. If so, notes that the next leaf contains
-    /// it.
+    /// Returns whether to plant the falsification `lie` now, which happens at most once per run. If so, saves the next
+    /// leaf index as its location.
     fn begin_lie(&mut self, lie: Lie) -> bool {
         let now = self.lie == Some(lie) && self.place.is_none();
         if now {
@@ -151,7 +151,8 @@ impl Day {
         assert_eq!(verdict, Verdict::Accepted(vec![]), "leaf {}", self.world.leaves.len() - 1);
     }
 
-    /// Appends a record signed by a station's members. It is falsified if `lie` is to be planted at that station.
+    /// Appends a record signed by a station's members. If this run plants `lie` at that station, `change` falsifies the
+    /// record first.
     fn report<B: Body>(&mut self, lie: Lie, station: u32, body: B, change: impl FnOnce(&mut B)) {
         let keys = [1, 2].map(|member| kit::member_key(station, member));
         let scope = Scope::Unit(unit(station));
@@ -163,8 +164,8 @@ impl Day {
         }
     }
 
-    /// Appends a record, and returns whether it was falsified. If `lie` is to be planted now, `change` is applied and
-    /// the record is recorded as accepted without flags, whatever the rules say.
+    /// Appends a record and returns whether it was falsified. If `lie` is the falsification that this run has yet to
+    /// plant, `change` first modifies the body. The record then bypasses the rules and is accepted without flags.
     fn append_or_falsify<B: Body>(
         &mut self,
         lie: Lie,
@@ -230,7 +231,8 @@ impl Day {
         }
     }
 
-    /// Admits one voter per ballot. Then a voter from station 1 tries to vote again at station 4.
+    /// Generates the stations' ballots and identifies one voter for each ballot. A voter from station 1 then tries to
+    /// vote again at station 4.
     fn vote(&mut self) -> [BallotCounts; 4] {
         let ballots = [1, 2, 3, 4].map(|station| self.draw_ballots(station));
         for (station, ballots) in (1..).zip(&ballots) {
@@ -256,8 +258,8 @@ impl Day {
         ballots
     }
 
-    /// Plants a backdated admission: an hour after the polls close, sets the ledger's time back and admits a voter as
-    /// if they were open.
+    /// Plants a backdated admission. An hour after the polls close, the ledger time is set back to voting hours, and a
+    /// voter is admitted.
     fn admit_at_night(&mut self) {
         let daytime_ms = std::mem::replace(&mut self.world.time_ms, CLOSES_MS + 3_600_000);
         assert!(!self.world.identify(1, 1, kit::voter(1, 0)).is_accepted());
@@ -267,7 +269,8 @@ impl Day {
         assert_eq!(self.world.identify(self.liar, self.liar, kit::voter(self.liar, 28)), Verdict::Accepted(vec![]));
     }
 
-    /// Plants an identification that is signed by a member of another station and lacks its confidential body.
+    /// Plants an identification that has no confidential body. Its signer is a member of a different station's
+    /// commission.
     fn admit_unseen(&mut self) {
         let member = kit::member_key(self.liar % 3 + 1, 1);
         let mut record =
@@ -276,7 +279,8 @@ impl Day {
         self.claim(&Submission::public(record.sign(&[&member]).unwrap()), Verdict::Accepted(vec![]));
     }
 
-    /// Puts a stub in the record's place, as if it had shown counts before the embargo ended.
+    /// Appends a stub instead of the record, as if the record had been rejected for revealing counts during the
+    /// embargo.
     fn insert_stub(&mut self, submission: &Submission) {
         let record = submission.signed.parse().unwrap();
         let stub = Stub {
@@ -475,7 +479,7 @@ impl Day {
         self.seal(Lie::OtherTally, seal, |body| body.tally = Maybe(Some(Digest([5; 32]))))
     }
 
-    /// Appends a stage seal, falsified by `change` if `lie` is the one to plant. Returns `None` in that case, because
+    /// Appends a stage seal. If this run plants `lie`, then `change` falsifies the seal and `None` is returned, because
     /// the election cannot continue after a false seal.
     fn seal<B: Body>(&mut self, lie: Lie, seal: B, change: impl FnOnce(&mut B)) -> Option<()> {
         if !self.append_or_falsify(lie, Scope::Election, &[&record_key(1)], seal, change) {

@@ -33,7 +33,7 @@ pub struct Error {
 /// The expected outcome of auditing a ledger with a planted error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// The audit's first finding must come from this check.
+    /// The audit must detect the error, and the given check must be the first to report a finding.
     Found(Check),
     /// The audit must report nothing, because no audit can detect this kind of error.
     Nothing(NotProven),
@@ -342,7 +342,8 @@ pub static ERRORS: [Error; 38] = [
     },
 ];
 
-/// Returns the path of the bundle of entries or of confidential bodies. A ledger this small has only one of each.
+/// Returns the path of the bundle file under `tile/{kind}/`, which holds entries or confidential bodies. This ledger is
+/// so small that it has only one file of each kind.
 fn bundle(files: &Files, kind: &str) -> String {
     files.keys().find(|name| name.starts_with(&format!("tile/{kind}/"))).unwrap().clone()
 }
@@ -436,7 +437,8 @@ fn checkpoint_gone(honest: &HonestLedger<'_>, random: &mut RandomStream, files: 
     Some(size - 1)
 }
 
-/// Returns the size of the second-to-last checkpoint, which adds no decision of the organisations to the one before it.
+/// Returns the size of the second-to-last checkpoint. There are no governance decisions between that checkpoint and its
+/// predecessor.
 fn second_to_last_size(honest: &HonestLedger<'_>) -> u64 {
     honest.day.published[honest.day.published.len() - 2]
 }

@@ -13,11 +13,11 @@ use tamga_test_election::{cosigner_key, log_key, standby_key};
 /// The signers of a checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Signers {
-    /// All organisations whose keys are valid at the checkpoint's size.
+    /// All organisations sign, with the keys that were valid when the checkpoint was made.
     All,
-    /// Only the commission's node.
+    /// Only the commission's node signs the checkpoint.
     Commission,
-    /// All organisations, but organisation 3 uses the key of the node that it has lost.
+    /// All organisations sign, but organisation 3 signs with the key of its lost node.
     LostKey,
 }
 

@@ -27,7 +27,7 @@ pub struct Set {
 pub struct PlantedCopy {
     /// The error that was planted.
     pub error: &'static Error,
-    /// The leaf that an audit must name or, for an undetectable error, the leaf that contains it.
+    /// The leaf index that an audit must report. If the error is undetectable, this is the leaf where it was planted.
     pub leaf: Option<u64>,
     /// The files of the copy.
     pub files: Files,
@@ -41,8 +41,7 @@ impl Set {
         Self::with_errors(seed, Day::run(seed, None), &ERRORS)
     }
 
-    /// Like [`from_seed`](Self::from_seed), for an election under rules version 4. Its errors are forgeries of hidden
-    /// counts.
+    /// Like [`from_seed`](Self::from_seed), but under rules version 4. Each planted error forges hidden vote counts.
     #[must_use]
     pub fn version_4(seed: &str) -> Self {
         Self::with_errors(seed, Day::version_4(seed, None), &ERRORS_V4)

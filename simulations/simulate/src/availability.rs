@@ -87,10 +87,10 @@ impl World<'_> {
         self.plan.is_half_dead() && calm && faults().all(is_harmless)
     }
 
-    /// Returns whether the device can reach a node of a healthy majority.
+    /// Returns whether the device can reach a node that belongs to a healthy majority.
     ///
-    /// The nodes of such a majority run without faults and can all call each other. The one that the device reaches
-    /// must also hear every other node that could lead, because a verdict comes only from a node's own copy of the log.
+    /// A majority is healthy if its nodes have no faults and can all call each other. The device's node must also be
+    /// reachable from every potential leader, because a node computes verdicts only from its own copy of the Raft log.
     pub(crate) fn device_reaches_healthy_majority(&self) -> bool {
         let settled = self.changes.iter().all(|change| change.is_done());
         if !settled || !self.is_network_sound() || self.half_dead.sync_ms() > HEALTHY_SYNC_MS {
@@ -112,7 +112,8 @@ impl World<'_> {
         })
     }
 
-    /// Returns whether no other node can call this one, or no chain of connections joins it to a majority.
+    /// Returns whether `node` is isolated. It is isolated if no peer can call it, or if it is not connected to a
+    /// majority, even indirectly.
     fn is_cut_off(&self, node: u32) -> bool {
         if !self.changes.is_empty() {
             return false;

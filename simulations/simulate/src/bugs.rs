@@ -11,7 +11,7 @@ pub struct Bug {
     pub name: &'static str,
     /// A description of the faulty behaviour.
     pub what: &'static str,
-    /// The number of seeds, counted from seed 1, within which the bug must be found.
+    /// The simulator must detect the bug with one of the seeds from 1 to this value.
     pub seeds: u64,
 }
 
@@ -39,6 +39,6 @@ pub const ALL: &[Bug] = &[
     Bug { name: "records-not-relayed", what: "a node that cannot call the leader tries no other route", seeds: 1_000 },
 ];
 
-/// The most seeds that a regular test run spends on one planted bug. Bugs that need more are tested only before a
-/// release.
+/// The maximum number of seeds that a regular test run tries for each planted bug. Bugs that need more seeds are tested
+/// only before a release.
 pub const SEEDS_IN_TESTS: u64 = 40;

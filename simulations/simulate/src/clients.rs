@@ -26,7 +26,7 @@ pub const STATIONS: u32 = 2;
 const PATIENCE_MS: u64 = 3_000;
 /// The maximum number of records that a client looks up in one read request.
 const READ_MAX: usize = 40;
-/// How often, per thousand, a client that gets a pending promise relies on it instead of resubmitting the record.
+/// The probability, per thousand, that a client trusts a pending promise and does not resubmit the record.
 const BELIEVE_PERMILLE: u64 = 400;
 
 /// A record that a client wants to submit.
@@ -265,7 +265,8 @@ impl Clients {
         number
     }
 
-    /// Returns the submissions answered in the last step: each one's number, and whether it got a verdict.
+    /// Returns one pair for each submission that was answered in the last step: the request number, and whether the
+    /// answer had a verdict.
     pub(crate) fn answers(&self) -> &[(u64, bool)] {
         &self.answers
     }

@@ -43,8 +43,8 @@ pub enum Ask {
 pub enum NodeReply {
     /// The answer to a submission.
     Submitted(Answer),
-    /// The answer to a read, with the number of records requested. On success it holds the tree size at the barrier and
-    /// the records that were missing. Otherwise it holds the reason why the barrier failed.
+    /// The answer to a linearizable read: the number of records requested, and the result. `Ok` holds the tree size at
+    /// the read barrier and the ids of the missing records. `Err` says why the barrier failed.
     Read(usize, Result<(u64, Vec<RecordId>), String>),
 }
 
@@ -62,9 +62,9 @@ pub struct Process {
 /// The reason why a node's process exited without being killed.
 #[derive(Debug, Clone)]
 pub enum ProcessExit {
-    /// It failed to start.
+    /// The node failed to start.
     NotStarted(String),
-    /// It stopped with a fatal error.
+    /// The node stopped with a fatal error.
     Fatal(String),
 }
 
@@ -135,11 +135,11 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
     first.chain(later).map(node).collect()
 }
 
-/// Returns timeouts short enough for a 30-second simulation to see many elections, and sizes small enough for log
-/// segments to roll over.
+/// Returns the nodes' tuning parameters for a plan. Timeouts are short, so that a 30-second simulation has many leader
+/// elections. Log segments are small, so that they roll over.
 ///
-/// Most simulations purge the log early, so a node that was away for long must catch up from its peers' ledgers. Plans
-/// with only half-dead nodes keep the default timeouts.
+/// Most simulations purge the Raft log early, which forces a node to catch up from its peers' ledgers after a long
+/// outage. Plans that only impair nodes, without stopping them, keep the default timeouts.
 fn tuning(plan: &Plan) -> Tuning {
     let mut rng = SplitMix::new(plan.seed, "tuning");
     let usual = Tuning::default();

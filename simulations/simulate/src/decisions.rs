@@ -31,7 +31,8 @@ pub(crate) struct Change {
 enum Stage {
     Adding(RecordId),
     Promoting(RecordId),
-    /// The organisations have promoted the new node, but the old node is needed until the new one is a Raft voter.
+    /// The organisations have decided to promote the new node. The old node must stay until the new one has become a
+    /// Raft voter.
     Voting,
     Removing(RecordId),
     Demoting(RecordId),
@@ -107,17 +108,17 @@ impl World<'_> {
         self.decide(&format!("n{node} votes"), &change)
     }
 
-    /// Returns whether a leader counts this node as a Raft voter.
+    /// Returns whether any node that claims to be the leader lists `node` as a Raft voter.
     fn votes(&self, node: u32) -> bool {
         self.voters_by_leaders().iter().any(|voters| voters.contains(&u64::from(node)))
     }
 
-    /// Returns whether a leader no longer counts this node as a Raft voter.
+    /// Returns whether any node that claims to be the leader has removed `node` from its Raft voters.
     fn is_out(&self, node: u32) -> bool {
         self.voters_by_leaders().iter().any(|voters| !voters.contains(&u64::from(node)))
     }
 
-    /// Returns the set of Raft voters according to each node that considers itself the leader.
+    /// Asks every node that considers itself the leader for its set of Raft voters, and returns those sets.
     fn voters_by_leaders(&self) -> Vec<BTreeSet<u64>> {
         let leading = self.seen.nodes.values().filter(|seen| seen.leads().is_some());
         let cores = leading.filter_map(|seen| self.nodes.get(&seen.id)?.core());

@@ -20,7 +20,7 @@ const VOTER_EVERY_MS: u64 = 1_000;
 const STEP_MS: u64 = 2_300;
 const ASK_ALL_MS: u64 = 7_500;
 const REQUEST_TIMEOUT_MS: u64 = 6_000;
-/// How long the device waits before trying the next node when a node replies without a verdict.
+/// The device's delay before it tries the next node, in ms. It applies after a reply that has no verdict.
 const NEXT_NODE_MS: u64 = 50;
 
 /// A record that is waiting for its verdict.
@@ -33,7 +33,7 @@ struct Submission {
     promised: bool,
     /// Open requests by request number, each with the node that was asked and when.
     requests: BTreeMap<u64, (u32, u64)>,
-    /// The node to ask next. It is asked at `turn_ms`.
+    /// The node that the device will contact next, at time `turn_ms`.
     turn: u32,
     turn_ms: u64,
 }

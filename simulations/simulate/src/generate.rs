@@ -6,8 +6,8 @@ use crate::random::SplitMix;
 
 /// The minimum and maximum length of the fault phase, in ms.
 const FAULTS_MS: (u64, u64) = (6_000, 16_000);
-/// Every sixth seed uses only faults that leave a node running but impaired ("half dead"). They last long enough that a
-/// device's ten-second deadline can expire.
+/// Every sixth seed uses only faults that impair a node without stopping it ("half dead"). These faults last longer
+/// than a device's ten-second deadline.
 const HALF_DEAD_EVERY: u64 = 6;
 const HALF_DEAD_MS: u64 = 15_000;
 
@@ -117,8 +117,8 @@ impl Faults {
         }
     }
 
-    /// Adds brief faults that leave a node running but impaired, alongside the plan's other faults. [`half_dead_plan`]
-    /// sustains the same faults for a whole run.
+    /// Adds brief faults that impair a node without stopping it. By contrast, [`half_dead_plan`] keeps such faults
+    /// active for the whole run.
     fn half_dead(&mut self) {
         for _ in 0..self.times(2) {
             let node = Target::Node(self.one());
@@ -128,8 +128,8 @@ impl Faults {
         }
     }
 
-    /// Adds replacements of nodes, usually including the node whose disk is damaged. If no node is damaged, it may also
-    /// add a temporary demotion.
+    /// Adds membership changes to the plan. It replaces some nodes, usually including the `damaged` one. If no node is
+    /// damaged, it may also demote a node temporarily.
     fn membership(&mut self, damaged: Option<u32>) {
         let count = self.times(2) as usize;
         let mut leaving = self.rng.some_of(&self.nodes, count);
@@ -291,10 +291,12 @@ impl Faults {
         }
     }
 
-    /// Damages one node and returns its id. One node is always a minority, and the others can publish without it.
+    /// Adds disk damage to one node and returns its id. A single node is always a minority, so the others can still
+    /// publish.
     ///
-    /// Lost and misdirected writes never affect the Raft log. A log that silently loses its synced tail has forgotten
-    /// votes and acknowledgements, and no replica can detect that. Consensus assumes that a successful sync is durable.
+    /// Lost and misdirected writes are never injected into the Raft log, because consensus assumes that synced data is
+    /// durable. A replica that silently lost such data would forget its votes and acknowledgements, and no replica
+    /// could detect that.
     fn damage(&mut self) -> u32 {
         let node = self.one();
         let folder = |rng: &mut SplitMix, of: &[&str]| (*rng.pick(of)).to_owned();

@@ -76,7 +76,7 @@ impl World<'_> {
         }
     }
 
-    /// Returns the highest term that has a running leader, and that leader.
+    /// Returns the current leader as (term, node id). If several nodes claim to lead, the highest term wins.
     pub(crate) fn leader(&self) -> Option<(u64, u32)> {
         self.seen.nodes.values().filter_map(|seen| Some((seen.leads()?, seen.id))).max()
     }

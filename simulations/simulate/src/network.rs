@@ -91,7 +91,7 @@ struct Fate {
 }
 
 impl Mischief {
-    /// Creates an instance that injects no faults yet.
+    /// Creates a fault injector that initially neither delays nor duplicates messages.
     #[must_use]
     pub fn new(rng: SplitMix) -> Self {
         Self(Arc::new(Mutex::new(Inner { rng, twice_permille: 0, late_permille: 0, late_ms_max: 0 })))

@@ -55,8 +55,8 @@ pub struct NodeSeen {
     pub published: Option<Arc<Published>>,
     /// Whether the node's latest published checkpoint or its signatures have changed since the previous observation.
     pub published_changed: bool,
-    /// The history of the organisations' decisions, as the node serves it. It leads from the genesis record to the
-    /// signers of the node's latest published checkpoint.
+    /// The history of governance decisions that the node serves. A reader follows it from the genesis record to learn
+    /// which keys may sign the node's latest checkpoint.
     pub history: Arc<Vec<u8>>,
     /// The size of the largest checkpoint that the node has cosigned.
     pub cosigned: u64,
@@ -80,7 +80,7 @@ pub struct LeafSeen {
 pub struct ClusterObservation {
     /// The nodes, by id.
     pub nodes: BTreeMap<u32, NodeSeen>,
-    /// Every leaf that any node has ever had.
+    /// The leaves of the longest ledger observed on any node.
     pub leaves: Vec<LeafSeen>,
     /// The index of the first leaf that the latest observation added.
     pub leaves_new_from: usize,

@@ -180,8 +180,8 @@ pub enum Fault {
         /// The node whose disk is wiped.
         node: u32,
     },
-    /// The organisations replace a node. The new node is added, and promoted once it has caught up. The old node, which
-    /// may be lost by then, is removed.
+    /// The organisations replace a node. They add the new node and promote it once it has caught up. They then remove
+    /// the old node, which may already have failed.
     Replace {
         /// The node that leaves. It must be one of the initial nodes.
         node: u32,
@@ -209,7 +209,7 @@ pub enum Fault {
     OneWay {
         /// The senders whose messages are dropped.
         from: Vec<u32>,
-        /// The nodes that do not receive the dropped messages.
+        /// The intended recipients of the dropped messages.
         to: Vec<u32>,
         /// The duration of the fault, in ms.
         lasting_ms: u64,
@@ -253,10 +253,10 @@ pub enum Fault {
         /// The duration of the fault, in ms.
         lasting_ms: u64,
     },
-    /// A firewall drops the connections between a node and its peers. Devices still reach the node.
+    /// A firewall drops the connections between a node and its peers. Devices can still reach the node.
     ///
-    /// Unlike [`Fault::OneWay`] it filters by who opened the connection, so calls in the other direction get their
-    /// replies.
+    /// Unlike [`Fault::OneWay`], it filters by which side opened the connection. Calls in the permitted direction
+    /// therefore still get their replies.
     Firewall {
         /// The node behind the firewall.
         node: Target,
@@ -298,7 +298,7 @@ pub enum Target {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Direction {
-    /// Connections that its peers open.
+    /// Connections that peers open to the node.
     Inbound,
     /// Connections that the node opens.
     Outbound,
@@ -378,8 +378,8 @@ impl Plan {
         }
     }
 
-    /// Returns whether every fault leaves its node running but impaired. Such a plan tests the time to a verdict, so
-    /// its nodes run with the product's default timeouts.
+    /// Returns whether this plan's faults only impair nodes and never stop them. Such a plan tests verdict latency, so
+    /// its nodes use the production timeouts.
     pub(crate) fn is_half_dead(&self) -> bool {
         !self.faults.is_empty() && self.faults.iter().all(|timed| timed.fault.is_half_dead())
     }

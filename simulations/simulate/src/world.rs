@@ -36,14 +36,14 @@ use crate::trace::Trace;
 
 /// The simulated time that one step takes.
 const STEP: Duration = Duration::from_millis(1);
-/// The maximum time for the polls to open when there are no faults, in ms.
+/// The time limit for opening the polls while no faults are injected, in ms.
 const OPENING_MS_MAX: u64 = 60_000;
 /// All nodes start within this time of each other, in ms.
 const START_SPREAD_MS: u64 = 300;
 /// How long a failing process takes to exit, in ms. Its supervisor restarts it `RESTART_MS` later.
 const ENDING_MS: u64 = 300;
 const RESTART_MS: u64 = 1_000;
-/// The chance per thousand, for each message sent, that a link broken by random packet loss recovers.
+/// The probability, per thousand, that a randomly failed link recovers each time a message is sent.
 const REPAIR_PERMILLE: u64 = 50;
 
 /// The reason why a simulation failed.
@@ -81,7 +81,7 @@ pub struct Figures {
     pub reads: u64,
     /// The number of process starts.
     pub starts: u64,
-    /// The number of terms, including those in which no leader was elected.
+    /// The number of Raft terms, including those in which no leader was elected.
     pub terms: u64,
 }
 
@@ -131,7 +131,7 @@ pub(crate) struct World<'a> {
     cuts: BTreeMap<u32, (Remains, u64)>,
     /// Nodes whose disk is damaged, possibly so badly that they cannot recover.
     pub(crate) damaged: BTreeSet<u32>,
-    /// Nodes whose disk was wiped after they had taken part.
+    /// Nodes whose disks were wiped after the nodes had participated in consensus.
     wiped: BTreeSet<u32>,
     /// Damaged nodes that refused to start, and nodes that were destroyed.
     pub(crate) lost: BTreeSet<u32>,
@@ -329,7 +329,7 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Handles processes that lost power or ended by themselves. Fails if one ended without a valid reason.
+    /// Handles processes that lost power or exited on their own. Fails if a process exited without a valid reason.
     fn watch_processes(&mut self) -> Result<(), Failure> {
         let now_ms = self.time.ms();
         for (id, node) in self.nodes.clone() {
@@ -359,8 +359,8 @@ impl<'a> World<'a> {
         Ok(())
     }
 
-    /// Fails unless a process had a valid reason to exit: its disk is damaged, or has injected a fault since the
-    /// process started.
+    /// Checks that a node's process had a valid reason to exit. Either its disk must be damaged, or a disk fault must
+    /// have been injected since the process started.
     fn excuse(&self, node: u32, ended: &ProcessExit) -> Result<(), Failure> {
         let why = match ended {
             ProcessExit::NotStarted(why) => format!("n{node} did not start: {why}"),
@@ -563,7 +563,8 @@ impl<'a> World<'a> {
         network.loss_per_million == 0 && network.latency_ms_max + late_ms <= 500 && !slow
     }
 
-    /// Returns the nodes that count towards a majority, including lost ones.
+    /// Returns the nodes that have joined the cluster and have not been removed, even if they have failed permanently.
+    /// A majority is computed over these nodes.
     pub(crate) fn voters(&self) -> Vec<u32> {
         self.ids().into_iter().filter(|node| !self.unborn.contains(node) && !self.removed.contains(node)).collect()
     }

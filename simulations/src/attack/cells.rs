@@ -23,8 +23,8 @@ pub struct ExposedBallots {
     pub papers: u64,
 }
 
-/// Returns every set of ballots whose counts the attack can recover, although the set is too small for them to be
-/// published.
+/// Runs the attacks on ballot secrecy. Returns the groups of ballots that are too small to be published, but whose
+/// counts were recovered anyway.
 #[must_use]
 pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = open_by_subtraction(seen);
@@ -41,9 +41,10 @@ pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     found
 }
 
-/// Tries to recover the counts of sets of ballots that are too small to be published. For each published total, it
-/// tries the total itself, the total minus a smaller total that it includes, and the total minus all the single-unit
-/// counts that it includes.
+/// Subtracts published totals from each other to expose groups of ballots that are too small to be published.
+///
+/// For each total, it checks the total itself and its difference from each subtotal. It also checks what remains after
+/// subtracting all of the counts that individual units published.
 fn open_by_subtraction(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
     let mut found = Vec::new();
     for whole in &seen.statements {
@@ -161,7 +162,8 @@ fn blinding(cell: &CommittedCell, seed: &[u8; 32]) -> Blinding {
     Blinding::derive(seed, cell.number, u16::try_from(cell.constituency).unwrap_or(0), purpose)
 }
 
-/// Opens a cell that has a single ballot. Returns `None` if the seed is wrong or the cell has another size.
+/// Recovers the vote in a single-ballot cell from the unit's seed. Returns `None` if the seed is wrong, or if the cell
+/// does not have exactly one ballot.
 fn open_single_ballot(seen: &AttackerKnowledge, cell: &CommittedCell, seed: &[u8; 32]) -> Option<Vec<u64>> {
     let positions = seen.definition.constituency(cell.constituency)?.positions();
     let blinding = blinding(cell, seed);

@@ -59,7 +59,7 @@ pub struct AttackerKnowledge {
     pub election: ElectionId,
     /// The election's definition, which lists the stations and candidates.
     pub definition: Definition,
-    /// The minimum number of ballots whose counts may be shown.
+    /// The secrecy threshold: counts may be published only for groups of at least this many ballots.
     pub minimum: u64,
     /// The published vote counts, in ledger order.
     pub statements: Vec<Statement>,
@@ -70,8 +70,8 @@ pub struct AttackerKnowledge {
     pub(super) cells: BTreeMap<UnitId, Vec<CommittedCell>>,
     /// Every 32-byte string in each unit's records and confidential bodies. Any of them might be a leaked secret.
     pub(super) strings: BTreeMap<UnitId, BTreeSet<[u8; 32]>>,
-    /// The units whose protocol hides the counts but reveals votes in a line of the form, each with the number of
-    /// ballots revealed.
+    /// The units that leak votes through a line of the protocol form, although their counts are hidden. Each is paired
+    /// with the number of ballots leaked.
     pub(super) disclosing_lines: Vec<(UnitId, u64)>,
     pub(super) shares: ShareRecords,
     annulled: BTreeMap<RecordId, Vec<UnitId>>,
@@ -79,8 +79,8 @@ pub struct AttackerKnowledge {
 }
 
 impl AttackerKnowledge {
-    /// Creates an attacker who has read nothing yet. The definition and `minimum`, the fewest ballots whose counts may
-    /// be shown, are public, so they are passed in.
+    /// Creates the initial state of an attacker, who knows only the election's public parameters. Counts may be
+    /// published only for groups of at least `minimum` ballots.
     #[must_use]
     pub fn new(election: ElectionId, definition: Definition, minimum: u64) -> Self {
         Self {

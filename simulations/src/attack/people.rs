@@ -32,7 +32,7 @@ pub fn name_people(seen: &AttackerKnowledge, register: &[String]) -> Vec<NamedPe
     register.iter().filter_map(find).collect()
 }
 
-/// Guesses the value that a roll holds for a personal number, using no key or an easily guessed one.
+/// Tries to derive a roll leaf from a personal number, on the assumption that the tag keys are absent or easy to guess.
 struct Guesses {
     election: [u8; 32],
     keys: Vec<TagKeys>,

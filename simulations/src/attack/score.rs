@@ -95,7 +95,8 @@ pub fn score<'b>(
     report
 }
 
-/// Guesses a vote as the most frequent choice in the smallest set of ballots known to include it.
+/// Guesses how a voter voted. It finds the smallest group of ballots known to include the voter's ballot, and picks
+/// that group's most popular choice.
 struct Guess<'s> {
     seen: &'s AttackerKnowledge,
     by_unit: BTreeMap<(UnitId, u32), Vec<u64>>,

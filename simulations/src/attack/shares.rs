@@ -27,8 +27,8 @@ pub struct CapturedHolder {
 }
 
 impl CapturedHolder {
-    /// Creates the knowledge that an attacker gains by compromising a holder: the seed of its share key, and the
-    /// contents of its other files, such as its journal.
+    /// Models a compromised holder. The attacker gets the seed of the holder's share decryption key, and the contents
+    /// of its other files, such as its journal.
     #[must_use]
     pub fn new(share_seed: [u8; 32], mut files: Vec<Vec<u8>>) -> Self {
         files.push(share_seed.to_vec());
@@ -36,13 +36,13 @@ impl CapturedHolder {
     }
 }
 
-/// The records about shares that the attacker has read.
+/// The attacker's knowledge from the ledger's records about holders' shares.
 #[derive(Debug, Default)]
 pub(super) struct ShareRecords {
     holders: Option<HolderSet>,
     signing_keys: Vec<KeyId>,
     proofs: Vec<ProofRecord>,
-    /// The published sums of shares, by constituency and holder.
+    /// The summed shares that holders have published, by constituency and then by holder.
     sums: BTreeMap<u32, BTreeMap<u8, SummedShare>>,
 }
 
@@ -178,7 +178,8 @@ pub(super) fn open_with_shares(seen: &AttackerKnowledge, captured: &[CapturedHol
     found
 }
 
-/// Returns the share keys, by holder, whose seeds appear in the captured files or in any unit's records.
+/// Searches the captured files and all units' records for the seeds of the holders' decryption keys. Returns the
+/// recovered keys by holder number.
 fn find_share_keys(
     seen: &AttackerKnowledge,
     holders: &HolderSet,

@@ -29,8 +29,10 @@ pub fn node_binary() -> Result<PathBuf, BinaryError> {
     program(env!("CARGO_PKG_NAME"), "tamga-node", "tamga-node")
 }
 
-/// Returns the path of a workspace program next to the running executable. Under cargo, it is built first in the same
-/// profile. `asker` is the caller's package. Tests get the program as `cargo test --workspace` builds it.
+/// Returns the path of the workspace binary `name`, which must be next to the running executable.
+///
+/// When run through cargo, this first builds the binary in the current profile. In tests, the build uses the same
+/// features as `cargo test --workspace`. `asker` is the name of the calling package.
 ///
 /// # Errors
 /// Fails if the program cannot be built or does not exist.

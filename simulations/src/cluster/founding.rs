@@ -72,7 +72,7 @@ pub enum FoundingError {
     Trust(#[from] TrustError),
 }
 
-/// Founds the parliamentary rehearsal under rules version 3. See [`found_election`].
+/// Creates the keys and the genesis record for a parliamentary rehearsal under rules version 3. See [`found_election`].
 ///
 /// # Errors
 /// Same as [`found_election`].

@@ -10,7 +10,8 @@ const WITHIN: Duration = Duration::from_secs(2);
 /// The maximum number of response bytes to read. A real response has only a few lines.
 const ANSWER_BYTES_MAX: u64 = 64 * 1024;
 
-/// Checks that `path` responds with status 200. The error is the start of the response, or the reason for the failure.
+/// Checks that a GET request for `path` returns status 200. Otherwise the error holds the beginning of the response, or
+/// says why the request failed.
 pub(super) async fn answers_ok(address: SocketAddr, path: &str) -> Result<(), String> {
     match timeout(WITHIN, get(address, path)).await {
         Err(_) => Err("no answer in time".to_owned()),

@@ -96,7 +96,8 @@ impl NodeProcess {
         }
     }
 
-    /// Restarts a stopped node on the same files. The log is appended to, and the public and admin ports are new.
+    /// Restarts a stopped node with its existing data. The node appends to its log file, and gets new public and admin
+    /// ports.
     ///
     /// # Errors
     /// Returns [`ClusterError::Io`] if the log cannot be opened or the process cannot be started.

@@ -65,7 +65,8 @@ impl Day {
         Ok(())
     }
 
-    /// Submits a station's machine protocol, and reveals its scanner's count if that has enough ballots to be shown.
+    /// Submits a station's machine protocol. Also reveals the scanner's count, unless it has too few ballots to be
+    /// published.
     pub(super) async fn send_machine_count(&self, desk: &Desk) -> Result<(), DayError> {
         self.send_from(desk, "a machine protocol", &self.world.machine_protocol(desk)?).await?;
         self.measures.machine_protocols.count();

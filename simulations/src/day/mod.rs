@@ -61,7 +61,7 @@ pub enum DayError {
     /// A holder could not do its work.
     #[error("a holder failed: {0}")]
     Holder(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// Hand protocols and their cell proofs could not be stored until their submission.
+    /// The temporary storage for hand protocols and cell proofs failed.
     #[error("cannot store proven protocols: {0}")]
     Storage(#[source] std::io::Error),
 }
@@ -84,7 +84,7 @@ pub struct Day {
     /// A fixed number of identifications per second, or `None` to submit them as fast as the cluster accepts them.
     pub rate: Option<f64>,
     next_office: Arc<AtomicUsize>,
-    /// The highest leaf of any record other than an identification.
+    /// The highest leaf index assigned to a submitted record so far, ignoring identifications.
     last_leaf: Arc<AtomicU64>,
     /// The background tasks that fetch receipts.
     background: TaskTracker,

@@ -53,8 +53,8 @@ impl ProofStore {
 }
 
 impl Day {
-    /// Builds every station's hand protocol and cell proofs, and then submits them. In between they are stored in
-    /// `folder`, which this function creates and removes.
+    /// Builds every station's hand protocol and cell proofs, and then submits them. They are stored in `folder` until
+    /// submission. This function creates and removes that folder.
     pub(super) async fn prove_and_submit(
         &self,
         recipients: ShareRecipients,

@@ -8,7 +8,8 @@ use crate::world::{Desk, WorldError};
 use tamga_author::author::roll_seal;
 use tamga_ledger::kinds::{DefinitionPart, GRANTS_MAX, KeyGrant};
 
-/// The maximum number of one author's records in flight. The ledger remembers each author's last 256 sequence numbers.
+/// The maximum number of records that one author may have in flight. It must stay within the ledger's window of 256
+/// sequence numbers per author.
 const AT_ONCE: usize = 32;
 /// The number of stations whose members, device and scanner fit into one Key record.
 const STATIONS_PER_REGISTRATION: usize = GRANTS_MAX / (MEMBERS as usize + 2);
@@ -27,7 +28,8 @@ impl Day {
         Ok(())
     }
 
-    /// Registers the national keys and then the stations' keys. Territorial commissions, if any, sign the latter.
+    /// Registers the national keys and then the stations' keys. If the election has territorial commissions, they sign
+    /// the stations' registrations.
     pub(super) async fn register_keys(&self, console: &Console) -> Result<(), DayError> {
         let world = &self.world;
         let phase = console.phase("keys", world.desks.len() as u64);

@@ -18,7 +18,7 @@ use tamga_ledger::tree::LeafIndex;
 use tokio::runtime::Handle;
 use tokio::task::{JoinSet, block_in_place};
 
-/// The outcome of a day under rules version 4: the leaf of its last record, and its measurements.
+/// The measurements from a simulated election day under rules version 4, and the leaf index of its last record.
 pub(crate) struct ProvenDay {
     pub(crate) last: LeafIndex,
     pub(crate) proofs: ProofFigures,
@@ -59,8 +59,8 @@ impl Day {
         Ok(ProvenDay { last, proofs, holders })
     }
 
-    /// Runs a holder's audit up to the last record submitted so far, and keeps auditing until `is_ready` returns true
-    /// for the state.
+    /// Has a holder audit the ledger up to the last submitted record. The audit then follows new entries until
+    /// `is_ready` returns true.
     fn audit(
         &self,
         office: &mut HolderOffice,

@@ -33,8 +33,10 @@ impl Population {
     }
 
     /// Like [`expected`](Self::expected), but accounts for voters who were identified at two stations at once.
-    /// `race_winners` maps each of them to the station that admitted them. The seed does not determine the winner,
-    /// which affects the counts of stations that publish their visitors' ballots.
+    /// `race_winners` maps each such voter to the station that admitted them.
+    ///
+    /// The outcome of a race cannot be predicted from the seed. It changes the counts of stations that publish their
+    /// visitors' ballots.
     pub(crate) fn expected_after_races(
         &self,
         cell_papers_min: u64,

@@ -230,14 +230,15 @@ impl Population {
     }
 }
 
-/// Returns how many voters per million vote remotely, among those who vote before 20:00. All later voters are remote.
+/// Returns the number of remote voters per million people who vote before 20:00. Everyone who votes later is a remote
+/// voter.
 const fn remote_per_million() -> u64 {
     let tail = VOTED_2025 - CURVE[HOURS - 1].1;
     (REMOTE_2025 - tail) * 1_000_000 / (VOTED_2025 - tail)
 }
 
-/// Returns the number of the first voter on each ordinary station's roll. Roll sizes range from a third to five thirds
-/// of the mean.
+/// Divides the voters among the ordinary stations, and returns the voter number at which each station's roll starts.
+/// Roll sizes range from 1/3 to 5/3 of the mean.
 fn station_rolls(randomness: &Randomness, size: &Size) -> Vec<u64> {
     let mut draws = randomness.stream("station sizes");
     let weights: Vec<u64> = (0..size.ordinary).map(|_| 333 + draws.below(1_334)).collect();

@@ -32,8 +32,8 @@ use std::time::Instant;
 use tamga_device::DeliveryError;
 use tamga_ledger::state::UnitState;
 
-/// The mean number of voters on a station's roll, as a multiple of the records per device. The smallest roll is a third
-/// of the mean, so every device has enough voters.
+/// The ratio of the mean roll size to the number of records per device. The smallest roll is a third of the mean, so
+/// even that station has enough voters for its records.
 const ROLL_TO_SMALLEST: u64 = 4;
 
 /// Measures what happens when devices reconnect at once after an outage. Builds and starts real nodes on loopback.

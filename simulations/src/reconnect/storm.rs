@@ -17,7 +17,7 @@ use tamga_station::{DELIVER_EVERY, RECEIPT_WITHIN};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-/// The time after which a device gives up. Its remaining records then count as waiting.
+/// How long a device keeps trying to deliver its spool. Any records left after that are reported as waiting.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(240);
 /// The interval between simulated attempts to vote at two stations at once.
 const VOTER_EVERY: Duration = Duration::from_millis(50);
@@ -37,7 +37,7 @@ pub(super) struct StormResults {
     pub(super) asked_online: u64,
     pub(super) admitted_online: u64,
     pub(super) admitted_twice: u64,
-    /// The highest leaf of any record that was delivered.
+    /// The highest leaf index among the delivered records.
     pub(super) last: LeafIndex,
     pub(super) problems: Vec<String>,
 }
@@ -152,8 +152,8 @@ struct OnlineRaces {
     problems: Vec<String>,
 }
 
-/// Simulates voters who were already identified offline trying to vote again at two online stations at once, while the
-/// spools are being delivered.
+/// Simulates double voting while the spools are being delivered. Each voter has already been identified offline, and
+/// now tries to vote at two online stations at once.
 async fn race_online_stations(
     day: &crate::day::Day,
     voters: &[Voter],

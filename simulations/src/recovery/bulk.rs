@@ -86,8 +86,8 @@ pub(super) async fn make(folder: &Path, entries: u64) -> Result<BulkLedger, Reco
     Ok(BulkLedger { test_bed, timings: Bulk { entries: written, log_s, judged_s, ledger_bytes } })
 }
 
-/// Configures a node to compact its Raft log early. There are so few bulk batches that by default all would be kept,
-/// and a new node would then catch up from the log instead of from the ledger.
+/// Configures a node to compact its Raft log early, so that a new node has to catch up from the ledger. The bulk load
+/// writes few batches, and by default the Raft log would keep them all.
 fn shorten_log(file: &Path) -> Result<(), RecoveryError> {
     let wrong = |error: &dyn std::fmt::Display| RecoveryError::Wrong(error.to_string());
     let mut config = Config::load(&OsDisk, file).map_err(|error| wrong(&error))?;

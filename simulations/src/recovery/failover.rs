@@ -21,7 +21,7 @@ use tokio::time::{Instant, interval, timeout};
 
 /// The scale of the election. It is small, because failover time does not depend on it.
 const SCALE: f64 = 0.002;
-/// The interval between two submissions.
+/// The interval between submissions during the failover measurement.
 const EVERY: Duration = Duration::from_millis(5);
 /// A time limit far longer than any leader election.
 const WITHIN: Duration = Duration::from_secs(60);

@@ -11,9 +11,9 @@ use tokio::time::Instant;
 
 /// The number of records that a single client submits in the latency measurement.
 const ALONE: u64 = 300;
-/// The number of concurrent clients in the throughput measurement, and their total number of records.
+/// The throughput measurement's parameters: (concurrent clients, total records).
 const TOGETHER: (u32, u64) = (64, 3_000);
-/// The number of voters that the bulk load must leave unused for the latency and throughput measurements.
+/// The number of voters reserved for the latency and throughput measurements. The bulk load must not identify them.
 pub(super) const VOTERS: u64 = ALONE + TOGETHER.1;
 const PROOFS: u64 = 1_000;
 

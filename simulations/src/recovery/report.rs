@@ -50,7 +50,7 @@ pub struct Bulk {
     pub entries: u64,
     /// The time to build, sign and replicate the log, in seconds.
     pub log_s: f64,
-    /// The time for three nodes to judge and publish the log, in seconds.
+    /// The time that three nodes took to judge and publish the bulk-loaded records, in seconds.
     pub judged_s: f64,
     /// The size of one node's ledger folder, in bytes.
     pub ledger_bytes: u64,
@@ -78,7 +78,7 @@ pub struct InUse {
     pub entries: u64,
     /// The median verdict latency with a single client, in ms.
     pub verdict_p50_ms: f64,
-    /// The number of records per second with 64 clients.
+    /// The write throughput with 64 concurrent clients, in records per second.
     pub records_per_s: f64,
     /// The median latency of an inclusion proof over a new connection, in ms.
     pub proof_p50_ms: f64,

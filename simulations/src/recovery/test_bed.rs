@@ -28,12 +28,12 @@ const SEED: u64 = 2025;
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
-/// The number of identifications per second from which the day's schedule is computed. It is arbitrary, because the
-/// measurements ignore that schedule.
+/// The rate used to compute the election day's schedule, in identifications per second. The value is arbitrary, because
+/// the measurements ignore the schedule.
 const RATE: f64 = 1_000.0;
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// The settings of a test bed.
+/// The settings of a benchmark's cluster and its election.
 #[derive(Debug)]
 pub(crate) struct TestBedSettings {
     pub(crate) ground: Arc<dyn Ground>,
@@ -41,7 +41,7 @@ pub(crate) struct TestBedSettings {
     pub(crate) nodes: u32,
     /// The seed from which the voters are generated.
     pub(crate) seed: u64,
-    /// The minimum length of each of the day's eight intervals, during which the polls stay open.
+    /// The minimum length of each of the simulated day's eight intervals. This determines how long the polls stay open.
     pub(crate) interval: Duration,
 }
 

@@ -20,7 +20,7 @@ const VALUE_BYTES: usize = 300;
 const READY_WITHIN: Duration = Duration::from_secs(30);
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 const STATUS: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Maintenance/Status");
-/// The interval between writes while there is no leader.
+/// The interval between write attempts during a failover.
 const EVERY: Duration = Duration::from_millis(5);
 const PUT: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Put");
 

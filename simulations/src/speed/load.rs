@@ -34,7 +34,7 @@ pub(crate) trait WriteTarget {
 pub(crate) enum Load {
     /// A closed loop with this many clients, each with one record in flight.
     InFlight(u32),
-    /// An open loop with this many records per second, however long the answers take.
+    /// An open loop: this many records are sent per second, without waiting for answers.
     Offered(u32),
 }
 
@@ -163,7 +163,7 @@ async fn join_clients(mut running: JoinSet<Result<(), RecoveryError>>) -> Result
     Ok(())
 }
 
-/// The interval between checks of whether the disk has become quiet after a start.
+/// How often to check for disk activity while waiting for newly started servers to become idle.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const POLLS_MAX: usize = 40;
 /// The number of bytes that a quiet cluster may write between two checks.

@@ -26,7 +26,7 @@ pub struct Report {
     pub idle: Option<Idle>,
     /// For each system, the time from a SIGKILL of the leader to the next acknowledged write.
     pub failover: BTreeMap<&'static str, Failover>,
-    /// The restart, catch-up, latency, throughput and audit measurements with a larger ledger.
+    /// The results of the benchmarks on a large ledger: restart, catch-up, latency, throughput and audit.
     pub larger: Option<recovery::Report>,
 }
 
@@ -46,7 +46,8 @@ pub struct Row {
     pub system: &'static str,
     /// The number of clients in a closed loop, or `None` for an open loop.
     pub in_flight: Option<u32>,
-    /// The number of records submitted per second in an open loop, or `None` for a closed loop.
+    /// The fixed submission rate, in records per second. It is `None` if clients wait for each answer before they send
+    /// again.
     pub offered_per_s: Option<u32>,
     /// The number of records acknowledged per second.
     pub writes_per_s: f64,

@@ -25,8 +25,8 @@ pub(super) struct StoppedCluster {
     remaining: RemainingVoters,
 }
 
-/// The voters who have not voted yet, in reverse order. Consecutive voters use different stations, because one device's
-/// sequence numbers may only arrive slightly out of order.
+/// The voters who have not voted yet, with the next voter last. Consecutive voters use different stations, because the
+/// ledger tolerates only slight reordering of one device's records.
 type RemainingVoters = Vec<Visit>;
 
 impl StoppedCluster {

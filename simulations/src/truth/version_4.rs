@@ -42,7 +42,8 @@ impl Truth {
         self.compare_territories(world, state, found);
     }
 
-    /// Returns the sum of the scanner counts that stations show. No machine total of hidden cells is ever opened.
+    /// Sums the scanner counts that a constituency's stations publish. Hidden cells are excluded, because their machine
+    /// totals are never opened.
     fn machine_counts(&self, world: &World, constituency: &Constituency) -> Vec<u64> {
         let mut sum = vec![0; constituency.positions()];
         let desks = world.desks.iter().filter(|desk| desk.has_scanner() && desk.home == Some(constituency.number));
@@ -52,8 +53,8 @@ impl Truth {
         sum
     }
 
-    /// Checks that everybody whom the ledger names as a winner would also win if the ballots that stay hidden were
-    /// counted, and that the ledger reaches a conclusion if none stay hidden.
+    /// Checks the ledger's winners against the true votes. Each must still win when the unopened ballots are included.
+    /// If no ballots remain unopened, the result must also be conclusive.
     fn compare_winners(
         &self,
         world: &World,
@@ -79,7 +80,8 @@ impl Truth {
         }
     }
 
-    /// Checks that each territory's figures and its commission's table are the sum of its stations' shown counts.
+    /// Checks that each territory's results equal the sum of its stations' published counts. The territorial
+    /// commission's summary table must match that sum too.
     fn compare_territories(&self, world: &World, state: &State, found: &mut Vec<String>) {
         for result in territory_results(state, &state.legal()) {
             let number = result.territory;
@@ -103,8 +105,10 @@ impl Truth {
     }
 }
 
-/// Returns the ballot positions of everybody who wins under some drawing of lots. A tie does not end the allocation:
-/// the limit on winners of the same sex can give a later seat to the same candidate whoever wins the lot.
+/// Returns the ballot positions of all candidates who could win, depending on how ties are decided by lot.
+///
+/// Seats after a tie are allocated too. Because of the limit on winners of the same sex, a later seat may go to the
+/// same candidate regardless of the lot.
 fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
     match seats(&constituency.candidates, counts, places, same_sex_max) {
         Seats::Filled { elected } => elected.into_iter().map(|winner: ElectedCandidate| winner.position).collect(),

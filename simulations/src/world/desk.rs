@@ -39,7 +39,8 @@ pub(super) struct Boxes {
     pub(super) builder: BatchBuilder,
     /// The ballots scanned since the scanner's last batch.
     pub(super) pending: CountsByConstituency,
-    /// The ballots in all of the scanner's batches or, if the station has no scanner, in its ballot box.
+    /// The vote counts summed over all of the scanner's batches. At a station without a scanner, these are the counts
+    /// in the ballot box.
     pub(super) counted: CountsByConstituency,
     pub(super) counters: Counters,
     /// The machine protocol, which is built at closing and submitted when the embargo ends.

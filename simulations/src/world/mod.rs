@@ -39,10 +39,10 @@ use tamga_platform::entropy::{Entropy, random_bytes};
 #[doc(hidden)]
 pub use crate::compat::world::Founding;
 
-/// The first personal number of a simulated voter. No real number starts with 9.
+/// The personal number of the first simulated voter. Real personal numbers never start with 9.
 const PERSONAL_NUMBER_FIRST: u64 = 90_000_000_000_000;
 
-/// An error in building a simulated record. It never depends on the cluster.
+/// An error in building a simulated record. These errors are never caused by the cluster.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum WorldError {
@@ -80,7 +80,7 @@ pub struct World {
     pub keys: AuthorKeys,
     /// The stations in order, starting with station 1.
     pub desks: Vec<Desk>,
-    /// The minimum number of ballots whose counts may be shown.
+    /// The secrecy threshold: counts may be published only for groups of at least this many ballots.
     pub cell_papers_min: u64,
     /// The record keys of all organisations, starting with the commission. Only rules version 4 needs them.
     organisations: Vec<SigningKey>,
@@ -143,7 +143,8 @@ impl World {
         self.trust.election().rules_version >= 4
     }
 
-    /// Returns the station that admitted each voter who was identified at two stations at once.
+    /// Locks the map of race winners. If a voter was identified at two stations at once, it gives the station that
+    /// admitted them.
     pub(crate) fn race_winners(&self) -> MutexGuard<'_, BTreeMap<Voter, u32>> {
         self.race_winners.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -104,8 +104,8 @@ impl World {
         Ok(self.scribe.protocol(&members, desk.unit, &self.form, &protocol, None)?)
     }
 
-    /// Builds the record that reveals the scanner's count for the station's constituency, or `None` if it may not be
-    /// shown.
+    /// Builds the record that reveals the scanner's count for the station's own constituency. Returns `None` if that
+    /// count must stay hidden.
     ///
     /// # Errors
     /// Fails if the last batch has not been built yet, or if the record cannot be signed.

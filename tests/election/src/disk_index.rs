@@ -15,8 +15,8 @@ fn folder() -> Arc<StateFolder> {
     StateFolder::new(Arc::new(MemDisk::default()), "/state".into())
 }
 
-/// Returns a copy of the state with as much as possible flushed to an on-disk index. Returns `None` for a large state,
-/// because this runs for every record.
+/// Clones the state and flushes as much of the clone as possible to an on-disk index. Returns `None` if the state is
+/// large, because doing this for every record would be too slow.
 pub(crate) fn twin(state: &State) -> Option<State> {
     if state.size().get() > 200 || state.counts().roll > 4_000 {
         return None;

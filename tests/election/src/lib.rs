@@ -324,8 +324,8 @@ impl World {
         self.record(Scope::Election, &[&record_key(1)], &seal)
     }
 
-    /// Builds a stage's seal for the ledger's current tree head. This advances the clock, so that the head becomes a
-    /// pending checkpoint.
+    /// Builds a stage seal over the ledger's current tree head. It also advances the clock far enough for that head to
+    /// become a pending checkpoint.
     pub fn seal_of(&mut self, stage: Stage) -> Seal {
         self.time_ms += 2_000;
         let admitted = (stage == Stage::Voting).then(|| self.state.admitted_root());

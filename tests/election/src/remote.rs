@@ -63,7 +63,7 @@ impl World {
         Holders { threshold, holders: holders.collect() }
     }
 
-    /// Names three holders and lets each pass its key test, as the Roll seal requires.
+    /// Appoints three holders and submits a successful key test for each. The Roll seal requires these tests.
     pub fn appoint_holders(&mut self) {
         let body = self.holders_body(2, 3);
         let organisations: Vec<u32> = (1..=self.state.election().unwrap().organisations.len() as u32).collect();
@@ -73,7 +73,7 @@ impl World {
         }
     }
 
-    /// Returns a holder's statement that it has passed the key test.
+    /// Runs the key test for holder `number`, and returns the `Statement` body that reports the result.
     pub fn key_test(&self, number: u8) -> Statement {
         let result = holder_secret(number).run_key_test(&self.state.holder_set().unwrap(), &[number; 32]).unwrap();
         self.state.holders().unwrap().key_test_statement(&result)
@@ -145,7 +145,7 @@ impl World {
         (body, ciphertext)
     }
 
-    /// Returns a holder's complaint about a unit's newest proof, whether or not its share is bad.
+    /// Builds a holder's share complaint against a unit's newest cell proof, even if the share is valid.
     pub fn complaint(&self, holder: u8, unit: UnitId) -> ShareComplaint {
         let newest = self.state.cell_proofs(unit).last().unwrap();
         let (body, ciphertext) = self.proof_at(newest.leaf, holder);
@@ -163,7 +163,8 @@ impl World {
         Release { step: ReleaseStep::Approve as u8, items: constituencies.iter().map(item).collect() }
     }
 
-    /// Returns a holder's sums of shares for the latest release of each of these constituencies.
+    /// Builds the `Release` body in which a holder publishes its summed shares. It covers the latest release of each
+    /// given constituency.
     pub fn sums(&self, holder: u8, constituencies: &[u32]) -> Release {
         let item =
             |constituency: &u32| self.sum_of(holder, &self.state.total_releases(*constituency).last().unwrap().set);

@@ -51,7 +51,8 @@ impl World {
         Self::open_under(2, stations)
     }
 
-    /// Like `open_2`, but under the given rules version, which must be 2 or later.
+    /// Returns a test ledger in which the roll is sealed and the given stations are open. `rules` is the rules version,
+    /// and must be 2 or later.
     pub fn open_under(rules: u32, stations: &[u32]) -> Self {
         let mut world = Self::enrolled_under(rules);
         assert_eq!(world.seal(Stage::Roll), Verdict::Accepted(vec![]));
@@ -76,13 +77,14 @@ impl World {
         self.record(Scope::Election, &[&record_key(1)], &VotingSeal { seal, units })
     }
 
-    /// Returns a world after closing time, with voting sealed. The given stations opened and closed without ballots,
-    /// and the others never opened.
+    /// Returns a test ledger under rules version 2 in which voting is sealed. The given stations opened and closed
+    /// without any ballots. The others never opened.
     pub fn evening_2(stations: &[u32]) -> Self {
         Self::evening_under(2, stations)
     }
 
-    /// Like `evening_2`, but under the given rules version, which must be 2 or later.
+    /// Returns a test ledger in which voting is sealed and only the given stations ever opened. `rules` is the rules
+    /// version, and must be 2 or later.
     pub fn evening_under(rules: u32, stations: &[u32]) -> Self {
         let mut world = Self::open_under(rules, stations);
         world.time_ms = CLOSES_MS;

@@ -37,13 +37,13 @@ pub struct Plan4 {
     pub founding: ElectionSettings,
     /// Keeps only constituency 1, and moves every ordinary station into it.
     pub single_constituency: bool,
-    /// Adds this many constituencies after the usual two.
+    /// The number of constituencies to add to the default two.
     pub more_constituencies: u32,
     /// Gives each constituency one seat, which a candidate needs a majority to win.
     pub majority: bool,
     /// The stations that also have a mobile box as unit 2.
     pub mobile_boxes: Vec<u32>,
-    /// Stations that do not close at the default time, each with its own closing time.
+    /// Overrides of the default closing time, as (station, closing time) pairs.
     pub closing_times_ms: Vec<(u32, u64)>,
     pub extra: ExtraParts,
 }
@@ -120,7 +120,7 @@ impl Plan4 {
 }
 
 impl World {
-    /// Returns a world with the genesis record and the definition.
+    /// Returns a test ledger under rules version 4 that contains only the genesis record and the definition.
     pub fn defined_4(plan: &Plan4) -> Self {
         let mut world = Self { state: State::empty(), time_ms: NOON_MS, sequence: 1, leaves: Vec::new() };
         assert_eq!(world.submit(&sign_genesis(&plan.election())), Verdict::Accepted(vec![]));
@@ -182,15 +182,17 @@ impl World {
         self.by_members_of(unit, &bodies::phase(phase, list_total, counters, id(&member_key(unit.station, 1))))
     }
 
-    /// Identifies the voters with these numbers on the roll of `home` at `station`.
+    /// Identifies voters at `station`. `numbers` gives their positions on the roll of their `home` station.
     pub fn admit(&mut self, station: u32, home: u32, numbers: std::ops::Range<u32>) {
         for number in numbers {
             assert_eq!(self.identify(station, home, voter(home, number)), Verdict::Accepted(vec![]));
         }
     }
 
-    /// Closes a station honestly, at the closing hour or later. If it has a working scanner, it first sends its only
-    /// batch with `ballots` for each constituency, all for the first candidate.
+    /// Closes a station with correct counters, advancing the clock to closing time if necessary.
+    ///
+    /// If the station has a working scanner, it first submits a single batch. `ballots` gives the number of ballots for
+    /// each constituency, and all of them are for the first candidate.
     pub fn close_4(&mut self, station: u32, ballots: [u64; 2]) {
         self.time_ms = self.time_ms.max(CLOSES_MS);
         if self.state.has_working_scanner(unit(station)) {
@@ -203,7 +205,7 @@ impl World {
         assert_eq!(self.report(unit(station), Phase::Close, self.true_counters(station)), Verdict::Accepted(vec![]));
     }
 
-    /// Returns the counters that agree with the ledger's figures for a station's first unit.
+    /// Returns correct phase report counters for a station's first unit, computed from the ledger's state.
     pub fn true_counters(&self, station: u32) -> Counters {
         let recorded = self.state.unit(unit(station)).unwrap();
         Counters {
@@ -224,7 +226,8 @@ impl World {
         }
     }
 
-    /// Publishes the admission table and lets the commission seal the voting, after the embargo.
+    /// Advances the clock to the end of the embargo if necessary, publishes the admission table, and submits the
+    /// commission's Voting seal.
     pub fn seal_voting_4(&mut self) -> Verdict {
         self.time_ms = self.time_ms.max(EMBARGO_MS);
         self.publish_admissions();

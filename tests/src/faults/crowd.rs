@@ -318,7 +318,8 @@ impl CrowdState {
     }
 }
 
-/// Picks two of three stations: the voter's own, one in the other constituency, and the one without a constituency.
+/// Picks the two stations that a voter visits. There are three options: the voter's home station, a station in the
+/// other constituency, and the station that serves only remote voters.
 fn stations_of(voter: Voter, draw: usize) -> [u32; 2] {
     let away = if voter.home <= 2 { 3 } else { 1 } + voter.number % 2;
     [[voter.home, away], [away, 5], [voter.home, 5]][(voter.number as usize + draw) % 3]

@@ -18,7 +18,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Creates a directory of a rehearsal's nodes.
+    /// Creates a dialer that can reach each of the rehearsal's nodes by name.
     #[must_use]
     pub fn from_rehearsal(rehearsal: &Rehearsal) -> Self {
         let data = rehearsal.ids().map(|id| (Self::name(id), (id, rehearsal.data(id)))).collect();

@@ -40,7 +40,7 @@ pub struct FaultyGround {
     wires: Wires,
     tuning: CoreTuning,
     pids: Pids,
-    /// The wrapper command under which each node runs from its next start.
+    /// Each node's wrapper command, such as `strace`. A change takes effect when the node next starts.
     tracers: Mutex<BTreeMap<u32, Vec<String>>>,
     disk_mib: Option<u32>,
     disks: Mutex<BTreeMap<u32, SmallDisk>>,
@@ -66,7 +66,8 @@ impl FaultyGround {
         }
     }
 
-    /// Creates an environment on plain loopback. Other faults can still be added.
+    /// Creates an environment in which nodes connect directly over loopback. Disk and system call faults can still be
+    /// injected.
     #[must_use]
     pub fn plain() -> Self {
         Self::new(Wires::Plain)
@@ -101,7 +102,7 @@ impl FaultyGround {
         Ok(Self { pids, ..Self::new(Wires::Proxied { listens, proxies }) })
     }
 
-    /// Sets the tuning of all nodes.
+    /// Sets the tuning parameters for all nodes.
     #[must_use]
     pub fn tuned(mut self, tuning: CoreTuning) -> Self {
         self.tuning = tuning;

@@ -20,7 +20,7 @@ pub struct Link {
     pub reorder: u32,
     /// The base delay of every packet.
     pub delay: Duration,
-    /// The maximum extra delay. A packet that is held back takes twice the sum of `delay` and `jitter`.
+    /// The maximum random delay that is added to `delay`. A reordered packet is delayed by 2 × (`delay` + `jitter`).
     pub jitter: Duration,
 }
 

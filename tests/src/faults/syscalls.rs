@@ -16,7 +16,7 @@ pub struct Failure<'a> {
     pub call: &'a str,
     /// The error that the failing system call returns.
     pub error: &'a str,
-    /// The number of the first invocation of the system call that fails, counting from 1.
+    /// Which invocation of the system call is the first to fail, counting from 1.
     pub from: u32,
     /// Whether all later calls fail too.
     pub lasting: bool,

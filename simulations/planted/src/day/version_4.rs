@@ -18,7 +18,7 @@ use tamga_test_election::remote::{Hidden, holder_key, proposal};
 use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4, transcribed};
 use tamga_test_election::{self as kit, World, record_key, unit};
 
-/// A false record that all organisations sign into a ledger of rules version 4.
+/// A forged record to plant in a ledger under rules version 4. All organisations cosign the resulting ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Forgery {
     HoldersByCommission,
@@ -38,8 +38,8 @@ pub(crate) enum Forgery {
 const REMOTE_STATIONS: [u32; 3] = [4, 5, 6];
 const CONSTITUENCIES: [u32; 2] = [1, 2];
 
-/// The ballots cast at each station that serves only remote voters. In constituency 1 they put candidate 3 ahead of
-/// candidate 1 by four votes, a margin smaller than the number of ballots at any one of these stations.
+/// The ballots cast at each station that serves only remote voters. In constituency 1, they put candidate 3 four votes
+/// ahead of candidate 1. That margin is smaller than the number of ballots at any one such station.
 const REMOTE_CELLS: [Hidden; 2] = [(1, [0, 1, 4, 0, 0]), (2, [2, 1, 0, 1, 0])];
 
 impl Day {
@@ -70,8 +70,8 @@ impl Day {
         day
     }
 
-    /// Returns whether `forgery` is the one to plant and has not been planted yet. If so, notes that the next leaf
-    /// contains it.
+    /// Returns whether to plant `forgery` now, which happens at most once per run. If so, saves the next leaf index as
+    /// its location.
     fn forges(&mut self, forgery: Forgery) -> bool {
         self.begin_lie(Lie::Version4(forgery))
     }
@@ -87,7 +87,7 @@ impl Day {
         self.claim(&Submission::public(signed), Verdict::Accepted(flags));
     }
 
-    /// Appends a station's CellProof with this verdict, whatever the rules say.
+    /// Appends a station's `CellProof` record with the given verdict, bypassing the rules.
     fn force_proof(&mut self, station: u32, proven: &ProvenRecord, verdict: Verdict) {
         let submission = self.world.sign_proof(unit(station), &members(station), proven);
         self.claim(&submission, verdict);
@@ -102,7 +102,8 @@ impl Day {
         assert!(self.world.seal(Stage::Roll).is_accepted());
     }
 
-    /// Opens, runs and closes stations 1 to 6, seals the voting, and returns the counts of stations 1 to 3.
+    /// Simulates voting at stations 1 to 6, up to and including the Voting seal. Returns the vote counts of stations 1
+    /// to 3.
     fn vote_4(&mut self) -> [[u64; 5]; 3] {
         let shown = [(); 3].map(|()| [5, 4, 1, self.random.below(3), self.random.below(3)]);
         for station in 1..=6 {
@@ -182,8 +183,8 @@ impl Day {
         }
     }
 
-    /// Files a protocol with the commitments of the invalid cell proof `forged`, and then appends that proof as
-    /// accepted.
+    /// Files a protocol whose commitments match the invalid cell proof `forged`. Then appends the proof with an
+    /// "accepted" verdict.
     fn count_with_invalid_proof(&mut self, station: u32, forged: &ProvenRecord, forgery: Forgery) {
         let mut protocol = protocol_4(station, &[], &REMOTE_CELLS);
         for (cell, proven) in protocol.cells.iter_mut().zip(&forged.proof.cells) {

@@ -8,8 +8,8 @@ use tamga_ledger::trust::Trust;
 
 use super::{Invariant, InvariantContext};
 
-/// Verifies a checkpoint like a reader who has only the genesis record, and who gets the history of newer keys from the
-/// same node if necessary.
+/// Verifies a checkpoint as a reader would, trusting only the genesis record. If the genesis keys are not enough, it
+/// follows `history` to learn the newer keys.
 fn verify(genesis: &Trust, note: &[u8], history: &[u8]) -> Result<(), String> {
     if genesis.verify_checkpoint(note).is_ok() {
         return Ok(());

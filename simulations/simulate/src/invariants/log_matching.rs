@@ -8,7 +8,7 @@ use tamga_consensus::{EntrySeen, LogPosition};
 
 use super::{Invariant, InvariantContext};
 
-/// Remembers every log entry and its predecessor.
+/// Checks Raft's log matching property. It remembers each observed log entry together with the entry before it.
 #[derive(Debug, Default)]
 pub(super) struct LogMatching {
     entries: BTreeMap<LogPosition, (EntrySeen, Option<LogPosition>)>,

@@ -35,7 +35,7 @@ pub struct InvariantContext<'a> {
     pub model: &'a Model,
     /// Nodes whose disk was damaged. Their stored data is not expected to be intact.
     pub damaged: &'a std::collections::BTreeSet<u32>,
-    /// Nodes whose disk was wiped after they had taken part.
+    /// Nodes whose disks were wiped after the nodes had participated in consensus.
     pub wiped: &'a std::collections::BTreeSet<u32>,
     /// Nodes that join later, each mapped to the node that it replaces.
     pub newcomers: &'a std::collections::BTreeMap<u32, u32>,
