@@ -40,7 +40,7 @@ pub enum IntegrationOutcome {
     Leaf(Box<NewLeaf>),
     /// The record is already in the ledger, so nothing was added.
     Duplicate {
-        /// The index of the existing leaf.
+        /// The leaf index at which the ledger already holds the record.
         leaf: LeafIndex,
     },
     /// The ledger is full (2³² − 1 leaves), so nothing was added.
@@ -65,8 +65,8 @@ pub struct NewLeaf {
 }
 
 impl State {
-    /// Returns a pending checkpoint if a new checkpoint interval has begun between the last leaf's time and `time_ms`.
-    /// Call this with each batch's time before judging the batch's first record.
+    /// Returns a pending checkpoint if `time_ms` falls in a later checkpoint interval than the last leaf. Call this
+    /// with each batch's time before judging the batch's first record.
     pub fn advance_time(&mut self, time_ms: u64) -> Option<CandidateHead> {
         if self.crosses_interval(time_ms) { self.checkpoint_candidate() } else { None }
     }
@@ -79,8 +79,8 @@ impl State {
     /// Saves the current tree size and roots if the next leaf, dated `time_ms`, starts a new checkpoint interval. A
     /// stage seal may later refer to them.
     ///
-    /// This depends only on leaf times. A replay from entries must judge seals identically, and it cannot see
-    /// checkpoints made while idle or batches that produced no leaf.
+    /// Only leaf times are used, so that replaying the entries gives the same verdicts for seals. A replay cannot see
+    /// checkpoints that were made while the node was idle, or batches that produced no leaf.
     fn remember_head(&mut self, time_ms: u64) {
         if !self.crosses_interval(time_ms) {
             return;
@@ -122,8 +122,8 @@ impl State {
     /// duplicate. Does not change the state.
     ///
     /// # Errors
-    /// Returns a [`Rejection`] if these bytes could never become a leaf. Records with a confidential body are also
-    /// rejected, because they are always drafted by their signer.
+    /// Returns a [`Rejection`] if these bytes could never become a leaf, or if the record has a confidential body.
+    /// Records with such a body are always drafted by their own signer.
     pub fn review_draft(&self, time_ms: u64, record: &[u8]) -> Result<Option<Verdict>, Rejection> {
         Ok(self.review(time_ms, &parse_unsigned(record, &self.election_id(), self)?))
     }
@@ -242,8 +242,8 @@ impl State {
         }
     }
 
-    /// Returns whether the rejection stated in an entry depends on which voters were admitted. An auditor without the
-    /// confidential bodies cannot know that, and would wrongly accuse an honest ledger by computing "accepted".
+    /// Returns whether an entry's stated rejection depends on admissions that this auditor cannot see. Without the
+    /// confidential bodies, the auditor could compute a different verdict and wrongly accuse an honest ledger.
     fn is_about_unseen(&self, content: &Content, stated: &Verdict, decision: &Decision) -> bool {
         let possible = match (content, stated) {
             (Content::Seal(seal), Verdict::Refused(Refusal::SealRootMismatch)) => {

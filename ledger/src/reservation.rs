@@ -34,8 +34,8 @@ struct Message {
     numbers: u32,
 }
 
-/// Signs a request to reserve `numbers` sequence numbers, the first of which is for `record`. `now_ms` is the current
-/// time by the caller's clock.
+/// Signs a request to reserve a range of sequence numbers that starts with the one for `record`. `numbers` is the
+/// length of the range, and `now_ms` is the caller's current time.
 ///
 /// # Errors
 /// Returns [`SignerError`] if the signing device fails. An in-memory key never fails.

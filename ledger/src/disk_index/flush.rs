@@ -15,8 +15,8 @@ pub(super) const IDS: &str = "ids";
 pub(super) const MARKS: &str = "marks";
 pub(super) const UNITS: &str = "units";
 pub(super) const ROLLS: &str = "rolls";
-/// The number of voters on rolls that may stay in memory for each entry that the flush threshold allows. It is also the
-/// number of 64-bit words in the Bloom filter for each such entry.
+/// A multiplier for the flush threshold, which is measured in entries. The product is both the number of voters whose
+/// rolls may stay in memory and the size of the Bloom filter in 64-bit words.
 const PER_ENTRY: usize = 4;
 
 /// A copy of the state's data that is not yet in the on-disk index.
@@ -64,9 +64,10 @@ fn complete_roll_in_memory(roll: &StationRoll) -> Option<&[RollLeaf]> {
 }
 
 impl State {
-    /// Copies the data that should be flushed to the on-disk index. Returns `None` until memory holds `entries`
-    /// entries, or rolls with four times that many voters. Any rolls beyond that limit are left for the next flush.
-    /// This reads no files.
+    /// Copies the data to be flushed to the on-disk index, without reading any files.
+    ///
+    /// Returns `None` if no flush is due. A flush is due once memory holds `entries` entries, or rolls with
+    /// `4 * entries` voters. Rolls beyond that voter limit are left for the next flush.
     #[must_use]
     pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
         let first = self.ids.first();
@@ -108,8 +109,8 @@ impl State {
         Some(flush)
     }
 
-    /// Attaches a new index generation and drops its contents from memory. The state may have advanced since it was
-    /// copied. If another generation was attached in the meantime, this does nothing.
+    /// Switches to the newly written generation of the on-disk index, and drops the flushed data from memory. The state
+    /// may have advanced since the flush was prepared. Does nothing if another flush has finished in the meantime.
     pub fn finish_flush(&mut self, completed: CompletedFlush) {
         let CompletedFlush { after, disk_index, rolls } = completed;
         if after != self.index_generation() {

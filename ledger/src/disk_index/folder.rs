@@ -18,7 +18,8 @@ pub struct StateFolder {
 }
 
 impl StateFolder {
-    /// Creates the handle without touching the disk. The folder itself is created on the first write.
+    /// Creates a handle to the state folder at `path`, without touching the disk. The folder is created on the first
+    /// write.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, path: PathBuf) -> Arc<Self> {
         Arc::new(Self { disk, path, failure: OnceLock::new() })
@@ -49,8 +50,8 @@ impl StateFolder {
         self.failure.get().map(String::as_str)
     }
 
-    /// Records a failed read and deletes the saved state's head file, so that a restart does not rely on the damaged
-    /// file.
+    /// Records that an index file could not be read. Also deletes the saved state's head file, so that the damaged
+    /// index is not loaded again after a restart.
     pub(super) fn fail(&self, name: &str, what: &str) {
         if self.failure.set(format!("{} {what}", self.path.join(name).display())).is_ok() {
             // If the removal fails, the same read will fail after the next start and we will try again.
@@ -88,7 +89,7 @@ pub(super) fn table_name(generation: u32, kind: &str) -> String {
     format!("{INDEX_PREFIX}-{generation}-{kind}")
 }
 
-/// Returns the index generation that a file belongs to, or `None` for any other file.
+/// Parses the generation number from the name of a journal or index file. Returns `None` for any other name.
 fn number_in(name: &str) -> Option<u32> {
     let mut words = name.split('-');
     match (words.next()?, words.next()) {

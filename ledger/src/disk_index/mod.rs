@@ -102,8 +102,8 @@ impl DiskIndex {
         self.ids.with_prefix(id).map(|row| number(&row, 16)).max()
     }
 
-    /// Returns the leaf index, plus 1, of the entry that admitted a voter on this station's roll, or `None` if the
-    /// index has no such admission.
+    /// Looks up the entry that admitted a voter from the given station's roll, and returns its leaf index plus 1.
+    /// Returns `None` if the on-disk index has no such admission.
     pub(crate) fn mark_of(&self, station: u32, voter: &RollLeaf) -> Option<u32> {
         if !self.filter.may_have(&voter.0) {
             return None;
@@ -111,7 +111,7 @@ impl DiskIndex {
         self.marks.with_prefix(&voter.0).find(|row| number(row, 20) == station).map(|row| number(&row, 16))
     }
 
-    /// Returns the unit that admitted a voter in the entry at `leaf`.
+    /// Returns the unit at which the identification at `leaf` admitted a voter.
     pub(crate) fn unit_of(&self, leaf: u32) -> Option<UnitId> {
         let row = self.units.with_prefix(&leaf.to_be_bytes()).next()?;
         Some(UnitId { station: number(&row, 4), unit: number(&row, 8) })

@@ -12,8 +12,8 @@ use minicbor::{Decode, Encode};
 
 /// Maximum size of an evidence file, in bytes.
 pub const EVIDENCE_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of receipts in an evidence file. It is enough for every governance decision since the genesis record,
-/// which is where the verifier starts. Version 0.1.0 of the software reads at most 64.
+/// Maximum number of receipts in an evidence file. The verifier starts from the genesis record, so the limit allows a
+/// receipt for every later governance decision. Tamga 0.1.0 reads at most 64 receipts.
 pub const RECEIPTS_MAX: usize = HISTORY_STEPS_MAX;
 /// Maximum total size of the entries embedded in an evidence file, in bytes. If the ledger is larger, the verifier must
 /// supply their own copy of it.
@@ -78,9 +78,9 @@ pub enum Claim {
     Sequence {
         /// The author's key.
         author: PublicKey,
-        /// The first signed record.
+        /// The first of the two signed records that share a sequence number.
         first: Vec<u8>,
-        /// The second signed record.
+        /// The second of the two signed records that share a sequence number.
         second: Vec<u8>,
     },
     /// Kind 7: a signature made for a purpose that the key is not meant for.

@@ -98,8 +98,8 @@ impl KeyHolders {
         Ok(known)
     }
 
-    /// Records the owner of a key, replacing any owner recorded earlier. Owners added later are more specific: for
-    /// example, a node replaces the witness name that the trust policy gives for the same key.
+    /// Records the owner of a key, replacing any owner recorded earlier. Callers add the more specific owners last. For
+    /// example, a key that the trust policy lists as a witness is later attributed to its node.
     fn add(&mut self, key: PublicKey, key_use: KeyUse, organisation: Option<String>, node: Option<u32>, place: String) {
         self.0.insert(key, KeyHolder { key: key.id(), key_use, organisation, node, place });
     }

@@ -76,7 +76,7 @@ enum Purpose {
     Note(KeyRole),
 }
 
-/// The signing domains (purposes) in which a signature made with the wrong kind of key can count as key misuse.
+/// The signature domains that are checked for key misuse. A domain identifies the purpose of a signed message.
 const DOMAINS: [Domain; 8] = [
     Domain::Record,
     Domain::Possession,

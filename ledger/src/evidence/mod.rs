@@ -237,9 +237,9 @@ pub enum EvidenceError {
     /// The receipt is for a different leaf than the one promised.
     #[error("the receipt is of leaf {found}, but leaf {promised} was promised")]
     OtherLeaf {
-        /// The leaf in the receipt.
+        /// The leaf index that the receipt proves.
         found: LeafIndex,
-        /// The leaf in the promise.
+        /// The leaf index that the promise states.
         promised: LeafIndex,
     },
     /// The supplied entries do not match the checkpoint.
@@ -269,7 +269,8 @@ pub enum EvidenceError {
 }
 
 impl EvidenceError {
-    /// Returns whether the claim could not be checked, as opposed to having been checked and found to prove nothing.
+    /// Returns `true` if the check of the claim could not be completed, and `false` if the check showed that the claim
+    /// proves nothing.
     #[must_use]
     pub const fn is_unchecked(&self) -> bool {
         matches!(self, Self::Copy(_) | Self::Undecided(_))

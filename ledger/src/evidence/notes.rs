@@ -99,9 +99,10 @@ pub(super) fn verify(
     Ok(VerifiedEvidence::new(kind, statements, consequence(&first, &second), false))
 }
 
-/// Returns whether the larger tree, truncated to the smaller checkpoint's size, has a different root from that
-/// checkpoint. Fails if the consistency proof is invalid, because only the proof ties the truncated root to the signed
-/// one.
+/// Returns whether two checkpoints conflict. They do if truncating the larger tree to the smaller checkpoint's size
+/// gives a different root.
+///
+/// Fails if the consistency proof is invalid. Without that proof, nothing ties the truncated root to the signed root.
 fn differs<H: TreeHash>(
     link: &Link,
     first: &SignedSide,

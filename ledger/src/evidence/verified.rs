@@ -78,15 +78,17 @@ pub enum Consequence {
         /// The keys that are proven to have misbehaved. The list is empty if an honest signer could have signed the
         /// same thing.
         keys: Vec<KeyHolder>,
-        /// The organisations that own the misbehaving keys, or that signed both conflicting statements with different
-        /// keys.
+        /// The organisations at fault. Each one either owns a misbehaving key, or signed both conflicting statements
+        /// using different keys.
         organisations: Vec<String>,
     },
-    /// These keys signed something that contradicts the published ledger. Either they or a whole quorum are dishonest.
+    /// The listed keys signed something that contradicts the published ledger. Either their owners are dishonest, or a
+    /// whole quorum of organisations is.
     AgainstPublished {
-        /// The keys that signed the contradicting statement.
+        /// The keys that signed the statement that contradicts the published ledger.
         keys: Vec<KeyHolder>,
-        /// The organisations that signed both the contradicting statement and, with other keys, the published ledger.
+        /// The organisations that signed both the contradictory statement and the published ledger, using different
+        /// keys.
         organisations: Vec<String>,
     },
     /// At least one of two conflicting statements is false, but the evidence does not show which.
@@ -118,8 +120,8 @@ pub struct ReplacedKey {
     pub key: KeyId,
     /// The leaf index of the governance decision that replaced the key.
     pub leaf: u64,
-    /// The reason for the replacement, or `None` if the evidence file lacks the governance decision or this software
-    /// version does not know the reason.
+    /// Why the key was replaced. `None` if the evidence file lacks the governance decision, or if this software version
+    /// does not recognise the reason code.
     pub reason: Option<RotationReason>,
 }
 
@@ -162,7 +164,8 @@ impl VerifiedEvidence {
         &self.consequence
     }
 
-    /// Returns the keys that have each, on their own, signed something that no honest holder would sign.
+    /// Returns the keys that are proven to have misbehaved. Each one signed something that an honest owner would never
+    /// sign.
     #[must_use]
     pub fn convicted(&self) -> &[KeyHolder] {
         match &self.consequence {
@@ -171,8 +174,8 @@ impl VerifiedEvidence {
         }
     }
 
-    /// Returns the implicated keys that the evidence shows to have been replaced. Someone other than their owner may
-    /// have had access to them.
+    /// Returns the keys that the evidence implicates and that have since been replaced. Such a key may have been
+    /// compromised.
     #[must_use]
     pub fn replaced(&self) -> &[ReplacedKey] {
         &self.replaced

@@ -56,7 +56,7 @@ pub struct ProvenCells {
     /// The cells, in ascending order of constituency.
     #[n(0)]
     pub cells: Vec<ProvenCell>,
-    /// The single-use key with which the shares are encrypted.
+    /// The ephemeral public key for decrypting the shares. It is used for this record only.
     #[n(1)]
     pub ephemeral_key: EncryptionKey,
     /// The range proofs: first those for cells with fewer than 16 ballots, then those for the others.
@@ -144,8 +144,8 @@ impl ProvenCells {
         self.ephemeral_key.decode().ok_or(Malformed("ephemeral_key"))
     }
 
-    /// Returns the Fiat-Shamir transcript of all fields except the proofs. Each proof continues from its own copy of
-    /// it.
+    /// Returns a Fiat-Shamir transcript of all fields except the proofs. Each proof starts from its own clone of this
+    /// transcript.
     pub(super) fn statement(&self, holders: &HolderSet, unit: UnitId) -> Transcript {
         let mut transcript = holders.start_unit_transcript(b"tamga cell proof v1", unit);
         transcript.append_u64(b"cells", self.cells.len() as u64);

@@ -47,7 +47,7 @@ fn complaint_transcript(holders: &HolderSet, unit: UnitId, record: RecordId, hol
     transcript
 }
 
-/// Takes the result of decrypting a holder's shares, and returns `Ok` only if it is the error for an invalid share.
+/// Succeeds only if decrypting a holder's shares failed because a share was invalid.
 fn require_bad_share<T>(decrypted: Result<T, HiddenError>) -> Result<(), HiddenError> {
     match decrypted {
         Ok(_) => Err(HiddenError::FalseComplaint),

@@ -67,7 +67,7 @@ pub fn prove_counts(
     Prover::new(holders, unit, &openings.iter().collect::<Vec<_>>(), seed, None).finish()
 }
 
-/// Creates a complaint with a correct key and proof, whether or not the share is bad.
+/// Forges a share complaint. Its key and proof are correct, but the share that it complains about may be valid.
 ///
 /// # Errors
 /// [`HiddenError::NotAHolder`], or [`HiddenError::Malformed`] if the record's ephemeral key is invalid.

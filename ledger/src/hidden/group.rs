@@ -96,10 +96,10 @@ pub(super) fn draw_challenge(transcript: &mut Transcript, label: &'static [u8]) 
     Scalar::from_bytes_mod_order_wide(&wide)
 }
 
-/// Creates a prover's random number generator from a secret and a transcript, and zeroes its state on drop.
+/// Derives a prover's random number generator from a secret and a transcript. The generator's state is zeroed on drop.
 ///
-/// The transcript must already contain everything that the prover's challenges depend on. Using the same secret twice
-/// then either repeats the same proof or gives unrelated nonces, and never the same nonce with two challenges.
+/// The transcript must already contain everything that the prover's challenges depend on. That makes it safe to reuse a
+/// secret: the result is either the same proof or unrelated nonces. A nonce is never used with two challenges.
 pub(super) fn derive_rng(transcript: &Transcript, secret: &[u8]) -> impl CryptoRng + use<> {
     // Merlin insists on an external generator. All the entropy is in `secret`, so a constant one will do.
     transcript.build_rng().rekey_with_witness_bytes(b"secret", secret).finalize(&mut ChaCha20Rng::from_seed([0; 32]))

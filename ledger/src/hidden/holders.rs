@@ -11,7 +11,7 @@ use crate::record::UnitId;
 
 /// Maximum number of holders.
 pub const HOLDERS_MAX: usize = 7;
-/// The highest allowed threshold, which is the number of holders needed to open a total.
+/// Maximum value of the threshold (the number of holders needed to open a total).
 pub const THRESHOLD_MAX: u8 = 5;
 
 /// The holders named in one Holders record, numbered from 1. A proof made for one set of holders is invalid for any

@@ -63,11 +63,14 @@ impl fmt::Debug for ProvenRecord {
     }
 }
 
-/// Proves a protocol's hidden cells and encrypts their shares, in as many records as the limits require.
+/// Proves a protocol's hidden cells and encrypts their shares. The cells are split over several records if they do not
+/// fit in one.
 ///
-/// Cells without ballots need no proof and are skipped. Every proof and share is checked before it is returned, so a
-/// fault in this machine does not lead to a complaint. `seed` must be random and secret. The same arguments give the
-/// same records, and reusing a seed with other arguments is safe.
+/// Cells without ballots need no proof and are skipped. Every proof and share is verified before it is returned, so
+/// that a fault on this machine cannot lead to a share complaint.
+///
+/// `seed` must be random and secret. The same arguments give the same records, and it is safe to reuse a seed with
+/// other arguments.
 ///
 /// # Errors
 /// [`HiddenError::Malformed`] if a cell has more than 65,535 ballots or a constituency appears twice.
@@ -90,7 +93,8 @@ pub fn prove(
     split_into_records(cells)?.into_iter().map(prove_and_check).collect()
 }
 
-/// Sorts the non-empty cells by constituency, and fills each record as far as the limits allow.
+/// Splits the non-empty cells into groups, one for each cell proof record. Cells are taken in order of constituency,
+/// and each group is as large as the record limits allow.
 pub(super) fn split_into_records(cells: &[CellOpening]) -> Result<Vec<Vec<&CellOpening>>, HiddenError> {
     let mut cells: Vec<&CellOpening> = cells.iter().filter(|cell| cell.ballots > 0).collect();
     cells.sort_by_key(|cell| cell.constituency);
@@ -114,8 +118,8 @@ pub(super) fn split_into_records(cells: &[CellOpening]) -> Result<Vec<Vec<&CellO
 /// Everything that the prover knows about one cell.
 pub(super) struct CellWitness<'a> {
     pub(super) opening: &'a CellOpening,
-    /// The values that the per-count commitments commit to. They equal the cell's counts, provided that those add up to
-    /// the cell's number of ballots.
+    /// The values in the per-count commitments. They equal the cell's counts, unless the counts do not add up to the
+    /// cell's number of ballots.
     pub(super) values: Zeroizing<Vec<i64>>,
     /// The blinding factors of the per-count commitments. They add up to zero, because the last commitment is derived
     /// from the others.

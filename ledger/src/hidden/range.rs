@@ -29,7 +29,8 @@ use crate::commitment::h;
 const BIT_LENGTHS: [usize; 2] = [4, 16];
 /// The total number of bits that one full-size range proof covers.
 const PROOF_BITS: usize = 512;
-/// Range proofs that cover at most this many bits use smaller generator tables, which are quicker to build.
+/// The size limit of a short range proof, in bits. Short proofs use smaller generator tables, which are quicker to
+/// build.
 const SHORT_PROOF_BITS: usize = 128;
 
 const fn bit_length(ballots: u32) -> usize {
@@ -88,7 +89,8 @@ fn pad_statement(
     RangeStatement::init(parameters.clone(), commitments, vec![None; padded], None).map_err(|_| RangeProof)
 }
 
-/// Creates the range proofs. The library's prover is not constant-time, so it must only run at the station.
+/// Creates the range proofs for the cells. The range proof library does not prove in constant time, so only run this on
+/// the station's own machine.
 pub(super) fn prove(
     statement: &Transcript,
     cells: &[CellWitness<'_>],

@@ -50,10 +50,10 @@ impl Share {
         Self { counts: Zeroizing::new(vec![Scalar::ZERO; positions]), blinding: Zeroizing::new(Scalar::ZERO) }
     }
 
-    /// Adds a share of another cell of the same constituency.
+    /// Adds another cell's share to this one. Both cells must belong to the same constituency.
     ///
     /// # Errors
-    /// [`HiddenError::Malformed`] if the numbers of positions differ. The sum is then unchanged.
+    /// [`HiddenError::Malformed`] if the two shares differ in length. This share is then unchanged.
     pub fn add(&mut self, other: &Self) -> Result<(), HiddenError> {
         ensure(self.counts.len() == other.counts.len(), Malformed("positions"))?;
         for (sum, count) in self.counts.iter_mut().zip(other.counts.iter()) {
@@ -77,7 +77,7 @@ impl Share {
         bytes.extend_from_slice(self.blinding.as_bytes());
     }
 
-    /// Decodes a share for a ballot with 1 to 64 positions.
+    /// Decodes a holder's share. Returns `None` if it is malformed or does not have 1 to 64 ballot positions.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         let mut counts = decode_scalars(bytes)?;
         let blinding = Zeroizing::new(counts.pop()?);
@@ -108,7 +108,8 @@ impl fmt::Debug for Share {
     }
 }
 
-/// Omits the summed share, which is secret until the ledger accepts it. A rejected sum must not be logged.
+/// Prints only the length of the summed share. The value is secret until the ledger accepts it, so a rejected sum must
+/// not appear in logs.
 impl fmt::Debug for SummedShare {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "SummedShare({} bytes)", self.0.len())
@@ -153,8 +154,9 @@ impl Polynomials {
 
 /// Checks a holder's shares of all cells in a cell proof record at once, by verifying a weighted sum of them.
 ///
-/// The weights come from the record's statement. It contains the digest of the ciphertext, so the station fixed the
-/// shares before it could know the weights, and cannot make errors in two cells cancel out.
+/// The weights are derived from the transcript `statement`, which includes the digest of the encrypted shares. The
+/// station therefore cannot know the weights when it chooses the shares, so it cannot make errors in two cells cancel
+/// out.
 pub(super) fn check_shares(
     mut statement: Transcript,
     holder: u8,
@@ -175,10 +177,11 @@ pub(super) fn check_shares(
 }
 
 impl ShareCommitments {
-    /// Adds the commitments of several cells. An empty sum is valid, and opens to zeros.
+    /// Adds the share commitments of several cells. An empty sum is valid, and commits to all zeros.
     ///
     /// # Errors
-    /// [`HiddenError::Malformed`] if a part is not `threshold` valid points. That never applies to a verified cell.
+    /// [`HiddenError::Malformed`] unless each element of `parts` consists of `threshold` valid points. Verified cells
+    /// never cause this error.
     pub fn sum<'a>(threshold: u8, parts: impl IntoIterator<Item = &'a Self>) -> Result<Self, HiddenError> {
         let mut sums = vec![RistrettoPoint::identity(); threshold.into()];
         for part in parts {

@@ -41,8 +41,8 @@ pub struct LegalAct {
     /// The act's issuer: an [`Issuer`], as a number.
     #[n(2)]
     pub issuer: u8,
-    /// The number of the issuing constituency, station or court if there are several issuers of the same kind,
-    /// otherwise 0.
+    /// Identifies the issuer among others of the same kind, by constituency, station or court number. It is 0 if there
+    /// is only one such issuer.
     #[n(3)]
     pub issuer_number: u32,
     /// The act's effect.
@@ -223,7 +223,7 @@ pub struct RecordedAct {
     /// The part of the election that the act applies to, such as a constituency or a station.
     #[n(3)]
     pub scope: Scope,
-    /// The act's body.
+    /// The body of the legal act's record.
     #[n(4)]
     pub act: LegalAct,
 }
@@ -280,9 +280,9 @@ impl Legal {
 
 /// Returns the acts in force at `time_ms`, in the order they were recorded.
 ///
-/// An act can only refer to earlier acts, so its status depends only on later ones, and a single pass from newest to
-/// oldest is enough. An act is set aside as long as *at least one* act in force sets it aside. Likewise, a place stays
-/// annulled as long as at least one act in force annuls it.
+/// An act can only be set aside by a later act, so a single pass from newest to oldest is enough. An act stays set
+/// aside as long as *at least one* act in force cancels or suspends it. Likewise, a unit or constituency stays annulled
+/// as long as at least one act in force annuls it.
 #[must_use]
 pub fn in_force(acts: &[RecordedAct], time_ms: u64) -> Vec<&RecordedAct> {
     let mut set_aside = BTreeSet::new();

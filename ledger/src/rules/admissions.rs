@@ -16,8 +16,8 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use minicbor::{Decode, Encode};
 
-/// The size, in bytes, at which a draft admission table record is considered full. It leaves room for one more row with
-/// 512 constituencies.
+/// The size, in bytes, at which no more rows are added to a draft admission table record. It is low enough that the
+/// last row still fits, even in an election with 512 constituencies.
 const ROWS_BYTES_TARGET: usize = 48_000;
 
 /// A part of the admission table. Scope: the election; signed by one node or one organisation.
@@ -158,9 +158,10 @@ pub(super) fn decide(
     })
 }
 
-/// Returns whether a row of the admission table adds up to the unit's public count of visitors, and includes every
-/// visitor whose constituency is known. With all confidential bodies, only the true row passes. Without them, only the
-/// sum is checked.
+/// Returns whether a row of the admission table matches the unit's identifications.
+///
+/// The row must add up to the unit's public visitor count, and include every visitor whose constituency is known. If
+/// all confidential bodies are available, this check is exact. If none are, it only covers the sum.
 fn matches_identifications(state: &State, row: &AdmissionRow) -> bool {
     let visitors = state.units.get(&row.unit).map_or(0, |unit| unit.identified_remote);
     let mut pairs = row.visitors.iter().zip(state.known_visitors(row.unit));

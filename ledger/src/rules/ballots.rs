@@ -140,8 +140,8 @@ pub struct RemoteOpening {
     /// The units that were annulled when the total was opened, in ascending order. Their cells are excluded.
     #[n(2)]
     pub without: Vec<UnitId>,
-    /// The number of ballots that each of the constituency's own units contributed to the total because its hand
-    /// protocol hid their counts. This only applies to the hand count, since rules version 3.
+    /// The number of ballots that each of the constituency's own units added to the total. A unit adds its ballots if
+    /// its hand protocol hides their counts. Only used for the hand count, since rules version 3.
     #[n(3)]
     pub own: BTreeMap<UnitId, u64>,
 }
@@ -171,7 +171,8 @@ impl State {
         Ok((u64::from(cell.papers), cell.commitment))
     }
 
-    /// Returns the cells of a constituency's nationwide total, if the commission may open it under the acts in `legal`.
+    /// Returns the hidden cells that make up a constituency's nationwide total, if the commission may open that total.
+    /// `legal` gives the legal acts in force.
     ///
     /// # Errors
     /// Returns the code with which an opening would be rejected. The signer and the opening's contents are not checked.
@@ -211,8 +212,8 @@ impl State {
         changes
     }
 
-    /// Returns whether this many ballots are enough for their vote counts to be published without endangering ballot
-    /// secrecy.
+    /// Returns whether a group of `papers` ballots is large enough to publish its vote counts without endangering
+    /// ballot secrecy.
     #[must_use]
     pub fn may_show(&self, papers: u64) -> bool {
         papers >= self.election.as_ref().map_or(u64::MAX, |election| u64::from(election.cell_papers_min))
@@ -238,8 +239,8 @@ impl State {
         Some(covered)
     }
 
-    /// Returns whether all [`covered_cells`](Self::covered_cells) are recorded and empty. The tally calls this for
-    /// every constituency at every checkpoint, so it stops at the first ballot.
+    /// Returns whether all [`covered_cells`](Self::covered_cells) are recorded and empty. It stops at the first
+    /// non-empty cell for speed, because the tally calls it for every constituency at every checkpoint.
     pub(crate) fn covers_no_ballot(&self, basis: Basis, constituency: u32, legal: &Legal) -> bool {
         let is_empty = |id| matches!(self.hidden_cell(basis, id, constituency), Some(None | Some((0, _))));
         self.units_covered(basis, legal).all(is_empty)
@@ -270,8 +271,8 @@ impl State {
         Some((!(own && self.may_show(papers))).then_some((papers, cell.commitment)))
     }
 
-    /// Returns how many hidden ballots each of the constituency's own units contributes to the nationwide total of the
-    /// hand count.
+    /// Returns the number of hidden ballots in each of the constituency's own units. These ballots go into the
+    /// constituency's nationwide total for the hand count.
     fn own_ballots_covered(&self, constituency: u32, legal: &Legal) -> BTreeMap<UnitId, u64> {
         let own = |id: &UnitId| {
             self.definition.station(id.station).is_some_and(|station| station.constituency == constituency)
@@ -349,7 +350,7 @@ pub(super) fn decide_opening(
 }
 
 /// Judges a record that opens a unit's machine count for its own constituency. The hand count needs no opening, because
-/// the protocol states it openly.
+/// the protocol lists it in the clear.
 fn decide_own_opening(state: &State, body: &TotalOpening, record: &Record, basis: Basis, unit_id: UnitId) -> Decision {
     state.check_member_quorum(record)?;
     let home = state.definition.shown_constituency(unit_id.station);
@@ -386,9 +387,10 @@ fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, ba
     })
 }
 
-/// Checks that a total may be opened again. This requires units to have been annulled or reinstated, and the difference
-/// from *each* earlier total must cover enough cells and ballots. Subtracting two totals reveals that difference, so it
-/// is effectively an opening too (docs/design/how-it-works.md).
+/// Checks that a total of hidden cells may be opened again, after units have been annulled or reinstated.
+///
+/// The new total must differ from *each* earlier one by enough cells and ballots. Otherwise, subtracting one total from
+/// another would reveal the votes of a small group (docs/design/how-it-works.md).
 fn check_reopening(
     state: &State,
     earlier: &[RemoteOpening],
@@ -420,7 +422,7 @@ pub const REMOTE_OPENINGS_MAX: usize = 8;
 /// How much an opened total has changed because units were later annulled or reinstated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RemoteChanges {
-    /// The number of non-empty cells that were added to or removed from the total since it was opened.
+    /// The number of non-empty cells that have been added to or removed from the total since the total was opened.
     pub cells: u64,
     /// The number of ballots in the cells that were added to or removed from the total.
     pub papers: u64,
@@ -431,7 +433,7 @@ pub struct RemoteChanges {
 pub struct RemoteCells {
     /// The total number of ballots in the cells.
     pub papers: u64,
-    /// The cells' commitments.
+    /// The commitment to each hidden cell's counts.
     pub commitments: Vec<Commitment>,
 }
 

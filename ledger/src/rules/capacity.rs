@@ -135,8 +135,8 @@ impl State {
         flags
     }
 
-    /// Returns the flags for hand protocols that were accepted before the admitted voters and capacities were known.
-    /// These flags are attached to the Voting seal.
+    /// Returns the flags that the Voting seal gets for hand protocols with too many ballots. Such protocols were
+    /// accepted before the units' admission counts and capacities were known.
     pub(super) fn early_protocol_flags(&self) -> Vec<Flag> {
         let mut above_admitted = 0;
         let mut above_capacity = 0;
@@ -151,7 +151,8 @@ impl State {
         figures.into_iter().filter(|(_, units)| *units > 0).map(|(code, units)| Flag::with(code, units)).collect()
     }
 
-    /// Updates whether the unit's hand protocol is blocked. Call this whenever the protocol or a capacity changes.
+    /// Recomputes the `blocked` field of the unit's hand protocol. Call this whenever the protocol or a capacity
+    /// changes.
     pub(super) fn update_blocked(&mut self, unit: UnitId) {
         let breaks_hard_relation = self.details(unit).is_some_and(|details| details.breaks_hard_relation);
         let blocked = breaks_hard_relation || self.reconcile(unit).iter().any(|row| row.excess().is_some());
@@ -189,8 +190,8 @@ impl State {
         computed.max(u64::from(raised.unwrap_or(0)))
     }
 
-    /// Returns by how much the unit's ballots for `constituency` may exceed the number of voters whom it admitted from
-    /// that constituency.
+    /// Returns how many extra ballots the unit may count for `constituency`, beyond the number of voters whom it
+    /// admitted from that constituency.
     fn allowance(&self, unit: UnitId, constituency: u32) -> u64 {
         if self.is_unused(unit) {
             return 0;
@@ -204,8 +205,8 @@ impl State {
         if closed_by_members { offline } else { offline.max(self.voters_not_seen_at(unit.station)) }
     }
 
-    /// Returns how many voters on a station's roll were not admitted by any of that station's units. This includes
-    /// those who voted elsewhere, because a visitor's home station is confidential.
+    /// Returns how many voters on a station's roll were not admitted by any of that station's units. Voters who voted
+    /// at another station are included: their home station is confidential, so they cannot be subtracted.
     fn voters_not_seen_at(&self, station: u32) -> u64 {
         let roll = self.rolls.get(&station).map_or(0, |roll| u64::from(roll.total));
         let units = self.units.range(UnitId { station, unit: 0 }..=UnitId { station, unit: u32::MAX });

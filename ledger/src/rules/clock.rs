@@ -8,9 +8,10 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 
 impl State {
-    /// Returns the time to compare with the voting hours when judging an entry dated `time_ms`. This is later than
-    /// `time_ms` if the ledger's time has jumped backwards and no quorum has confirmed the correction. Before version 4
-    /// of the rules, it is always `time_ms`.
+    /// Returns the time that is checked against the voting hours for an entry dated `time_ms`.
+    ///
+    /// Normally this is `time_ms`. If the ledger's time has jumped backwards and no quorum has confirmed the jump, it
+    /// is the highest time seen so far. Before rules version 4, it is always `time_ms`.
     #[must_use]
     pub fn highest_time_ms(&self, time_ms: u64) -> u64 {
         if !self.has_rules_4() {
@@ -25,8 +26,8 @@ impl State {
         (self.has_rules_4() && time_ms < self.time_ms).then(|| Flag::with(FlagCode::TimeSteppedBack, self.time_ms))
     }
 
-    /// Sets the ledger's time to the next leaf's time, whatever that leaf's verdict, and remembers the latest time seen
-    /// so far.
+    /// Sets the ledger's time to `time_ms`, the time of the next leaf, regardless of that leaf's verdict. If the time
+    /// jumps backwards, the highest time so far is remembered.
     pub(crate) fn move_clock(&mut self, time_ms: u64) {
         if self.step_back_flag(time_ms).is_some() {
             let highest_ms = self.highest_time_ms(time_ms);

@@ -6,10 +6,12 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 
 impl State {
-    /// Returns the time from which a quorum of organisations can seal `stage` without the commission, under the acts
-    /// in force at `time_ms`. The time for [`Stage::Voting`] also applies to closing units.
+    /// Returns the commission's deadline for sealing `stage`, under the legal acts in force at `time_ms`. From then on,
+    /// a quorum of organisations can seal the stage without the commission. The deadline for [`Stage::Voting`] also
+    /// applies to closing units.
     ///
-    /// Returns `u64::MAX` for the Roll seal and before version 4 of the rules, where only the commission can seal.
+    /// Returns `u64::MAX` if only the commission can seal. This is the case for the Roll seal, and for every seal
+    /// before rules version 4.
     #[must_use]
     pub fn commission_deadline_ms(&self, stage: Stage, time_ms: u64) -> u64 {
         if !self.has_rules_4() {

@@ -24,7 +24,8 @@ const COUNTERSIGNS_OF_A_STATION_KEY_MAX: usize = 16;
 
 /// A report on a unit's protocol, signed by one observer, organisation or member. Scope: the unit.
 ///
-/// The author never states whether their copy matches the protocol. The ledger computes that from the figures.
+/// If the report includes the figures from a paper copy, the ledger compares them with the protocol. It does not rely
+/// on the author to say whether they match.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Countersign {

@@ -57,8 +57,8 @@ pub struct Custody {
     /// The name of the site where the equipment is stored. May be empty.
     #[n(7)]
     pub place: String,
-    /// The id of the signing key held by the identification device or scanner. It is given in the `Enter` event, which
-    /// adds the equipment to the inventory.
+    /// The id of the equipment's signing key, if it is an identification device or a scanner. Set in the `Enter` event,
+    /// which adds the equipment to the inventory.
     #[n(8)]
     pub key: Maybe<KeyId>,
 }
@@ -244,8 +244,8 @@ impl State {
         key.is_some_and(|key| record.signers.contains(&key.id()))
     }
 
-    /// Counts the serial numbers that the inventory does not list as deployed in this unit. Returns 0 if the inventory
-    /// is empty.
+    /// Returns how many of `serials` are not listed in the equipment inventory as deployed at this unit. Returns 0 if
+    /// the inventory is empty.
     pub(super) fn not_deployed<'a>(&self, unit: UnitId, serials: impl Iterator<Item = &'a String>) -> u64 {
         if self.pieces.is_empty() {
             return 0;

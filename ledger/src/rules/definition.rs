@@ -143,7 +143,7 @@ pub struct Form {
     pub relations: Vec<Relation>,
 }
 
-/// A line of a form.
+/// One line of a protocol form.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct FormLine {

@@ -62,7 +62,7 @@ impl State {
         units.flat_map(|(unit, details)| details.notices.iter().map(|(protocol, leaf)| (*unit, *protocol, *leaf)))
     }
 
-    /// Returns when the last station closes, including extensions.
+    /// Returns the closing time of the last station to close, including any extension of voting hours.
     pub(super) fn last_closing_hour_ms(&self, time_ms: u64) -> u64 {
         self.definition.last_closing_ms().max(self.extended_until_ms(None, time_ms))
     }

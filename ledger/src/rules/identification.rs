@@ -48,7 +48,7 @@ pub struct IdentificationVoid {
     /// The record id of the identification.
     #[n(0)]
     pub target: RecordId,
-    /// The fate of the voter's ballot: a [`VoidedBallot`], as a number.
+    /// The state of the ballot that the voter did not receive: a [`VoidedBallot`], as a number.
     #[n(1)]
     pub ballot: u8,
 }
@@ -56,7 +56,7 @@ pub struct IdentificationVoid {
 body!(IdentificationVoid, IdentificationVoid);
 
 tamga_proof::numbered! {
-    /// Says what happened to the ballot of a voter who was admitted but did not receive it.
+    /// The state of a ballot that an admitted voter did not receive.
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum VoidedBallot: u8 {
@@ -148,7 +148,8 @@ pub(crate) struct UsedAttestations {
     set: HashSet<Nonce>,
 }
 
-/// Omits the hash set of nonces, whose order varies, so that equal states print identically.
+/// Prints the nonces in order of arrival, so that equal states print identically. The hash set is omitted because its
+/// order varies.
 impl std::fmt::Debug for UsedAttestations {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_list().entries(&self.recent).finish()
@@ -205,9 +206,9 @@ pub enum Secret {
 /// The result of verifying an attestation's signature.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AttestationCheck {
-    /// There is no attestation.
+    /// The identification contains no attestation.
     Absent,
-    /// The signature by this registry key is valid.
+    /// The attestation is validly signed by the given registry key.
     Valid(KeyId),
     /// The attestation is invalid.
     Invalid,
@@ -429,7 +430,8 @@ fn check_attestation(
     Ok((attestation.nonce, until_ms))
 }
 
-/// Returns the voter's position on their station's roll, and the leaf that admitted them, if any.
+/// Looks up a voter on their station's roll. Returns their position on the roll and, if they have been admitted, the
+/// leaf index of the admission.
 fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
     let voters = &state.rolls.get(&secret.home_station)?.voters;
     let leaf = secret.tag.roll_leaf();
@@ -437,8 +439,8 @@ fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Optio
     Some((position, voters.admission(position, &leaf)))
 }
 
-/// Returns whether a voter from station `home` is a remote voter at `unit`. If the definition does not allow the voter
-/// to vote there, the identification is rejected and they must go to their own station.
+/// Returns whether a voter from station `home` is a remote voter at `unit`. Fails if the election's definition does not
+/// allow them to vote at `unit`; they must then go to their own station.
 fn serves(state: &State, unit: UnitId, home: u32) -> Result<bool, Refusal> {
     if home == unit.station {
         return Ok(false);
@@ -491,8 +493,8 @@ pub(crate) struct IdentificationEffect {
     pub(crate) unit: UnitId,
     pub(crate) remote: bool,
     pub(crate) online: bool,
-    /// The roll entry to mark as admitted, as (home station, position on its roll). `None` if the voter was already
-    /// admitted, or if the entry is unknown.
+    /// The voter to mark as admitted, as (home station, position on that station's roll). `None` if the voter was
+    /// already admitted, or if their identity is unknown.
     pub(crate) mark: Option<(u32, usize)>,
     /// For a voter who was already admitted, the leaf of the first admission.
     pub(crate) collision: Option<u64>,

@@ -38,11 +38,10 @@ body!(KeyRegistration, Key);
 /// The maximum number of keys in one registration.
 pub const GRANTS_MAX: usize = 64;
 
-/// A record that revokes keys. They can sign nothing from this record's leaf onwards, but earlier signatures stay
-/// valid.
+/// A record that revokes keys. A revoked key cannot sign any later record, but its earlier signatures stay valid.
 ///
-/// It is signed by the commission, which registered them, or by a quorum of organisations under the trust policy.
-/// Only a quorum can revoke the key of a holder of shares.
+/// The commission, which registered the keys, may sign the revocation. So may a quorum of organisations. Only a quorum
+/// can revoke a share holder's key.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct KeyRevocation {
@@ -86,8 +85,9 @@ tamga_proof::numbered! {
 
 /// Returns the scope of a territorial commission's key.
 ///
-/// A [`Scope`] has no level for territories, so the territory's number is stored in place of a constituency's number.
-/// This way the proof of possession covers the territory. Such a key has no rights in the constituency of that number.
+/// A [`Scope`] cannot name a territory, so the territory's number is stored as if it were a constituency's. The key's
+/// proof of possession signs the scope, and therefore also covers the territory. The key gains no rights in the
+/// constituency that has the same number.
 #[must_use]
 pub const fn territory_scope(territory: u32) -> Scope {
     Scope::Constituency(territory)
@@ -170,7 +170,7 @@ pub struct KeyEntry {
     /// The latest ledger time at which the key is valid, in milliseconds.
     #[n(5)]
     pub valid_until_ms: u64,
-    /// The leaf that registered the key.
+    /// The leaf index of the record that registered the key.
     #[n(6)]
     pub leaf: u64,
     /// The leaf at which the key was revoked, if it was.
@@ -374,11 +374,11 @@ impl State {
         if classes.all(|class| class == first) { Ok(first) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
-    /// Returns whether an author may add an item to a list of limited size, given that they already have `own` items in
-    /// it and that `left` slots are free.
+    /// Returns whether an author may add an item to a size-limited list. The author already has `own` items in the
+    /// list, and `left` slots are free.
     ///
-    /// From version 3 of the rules, this keeps one author from crowding out the others. An election-wide key represents
-    /// many people, so it may use half of the capacity. A key for a station or a unit is limited to `few` items.
+    /// Since rules version 3, this quota keeps one author from crowding out the others. An election-wide key represents
+    /// many people, so it may fill half of the list. A key for a station or a unit is limited to `few` items.
     pub(super) fn has_quota(&self, author: &KeyId, own: usize, left: usize, few: usize) -> bool {
         let for_all = self.keys.get(author).is_some_and(|key| key.scope == Scope::Election);
         let most = if for_all { left } else { few };

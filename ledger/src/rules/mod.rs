@@ -118,19 +118,19 @@ enum SignerRole {
     Commission,
     /// Any organisation.
     Organisation,
-    /// Any organisation may sign, but only since rules version 4.
+    /// Any organisation, but only under rules version 4 or later.
     Second,
     Holder(HolderClass),
 }
 
-/// An optional property of a record kind.
+/// A special rule that applies only to some record kinds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Special {
     /// The record may be submitted before all parts of the election's definition have been recorded.
     Early,
     /// The record may correct an earlier one of its kind.
     Corrects,
-    /// Other records depend on this kind of record, so it may appear in a court bundle about another subject.
+    /// A court bundle may include this kind of record as context, because other records depend on it.
     Background,
     /// A record about a constituency also applies to each of its stations.
     ReachesStations,
@@ -178,8 +178,8 @@ const ROLL_LATE: [Option<Stage>; 2] = [Some(Stage::Roll), Some(Stage::Voting)];
 const VOTING: [Option<Stage>; 2] = [Some(Stage::Voting); 2];
 const RESULTS: [Option<Stage>; 2] = [Some(Stage::Results); 2];
 const ARCHIVE: [Option<Stage>; 2] = [Some(Stage::Archive); 2];
-/// The cut-off for records about nodes and keys. They are accepted after every stage seal, except that rules version 1
-/// rejects them after the Archive seal.
+/// The submission cut-off for records about nodes and keys. Rules version 1 rejects them after the Archive seal. Later
+/// versions have no cut-off.
 const NEVER: [Option<Stage>; 2] = [Some(Stage::Archive), None];
 
 /// Generates [`Content`], [`read`], [`decide`] and [`row`] from the table of kinds.
@@ -232,8 +232,8 @@ macro_rules! kinds {
     };
 }
 
-/// Selects the body parser for a row of the table of record kinds: plain decoding, or the function that the row names
-/// after `read`.
+/// Selects the body parser for one row of the `kinds!` table. If the row names a function after `read`, that function
+/// is used. Otherwise the body is simply decoded.
 macro_rules! reader {
     ($variant:ident) => {
         |record: &Record, _: u32| Body::from_bytes(&record.body).map(Content::$variant)

@@ -34,7 +34,7 @@ tamga_proof::numbered! {
         Close = 7,
         /// The mobile box leaves the station with the physical seals listed in the report.
         BoxOut = 8,
-        /// The mobile box returns with the physical seals listed in the report.
+        /// The mobile box has returned to the station. The report lists its physical seals.
         BoxIn = 9,
         /// A device, scanner or box is replaced. `equipment` lists the old serial number and then the new one.
         Replace = 10,
@@ -107,7 +107,7 @@ pub struct Counters {
 /// The names of member roles 1, 2 and 3.
 pub const MEMBER_ROLES: [&str; 3] = ["chair", "secretary", "member"];
 
-/// A member on duty.
+/// A member of the precinct commission who is on duty, and their role.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct MemberRole {
@@ -148,7 +148,7 @@ tamga_proof::numbered! {
         Danger = 4,
         /// A commission or a court ordered the unit to end voting.
         Decision = 5,
-        /// Another reason.
+        /// The unit was closed for some other reason.
         Other = 6,
     }
 }
@@ -157,7 +157,7 @@ tamga_proof::numbered! {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ClosedByCommission {
-    /// The leaf of the closure.
+    /// The leaf index of the record that closed the unit.
     #[n(0)]
     pub leaf: u64,
     /// A [`crate::kinds::ClosureReason`], as a number.

@@ -48,7 +48,7 @@ pub enum EpochObjection {
         /// The witness's name in the policy.
         witness: String,
     },
-    /// The quorums overlap too little, so two conflicting histories could be signed.
+    /// The policy's quorums do not overlap enough, so two conflicting histories could each get a quorum.
     #[error(transparent)]
     Splits(#[from] IntersectionError),
     /// The signing organisations do not form a quorum under the new policy.

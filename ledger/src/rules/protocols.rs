@@ -61,7 +61,8 @@ pub struct Protocol {
     /// The BLAKE3 digest of the scanned paper protocol, if there is one.
     #[n(10)]
     pub scan: Maybe<Digest>,
-    /// In a machine protocol, the salt for the digest with which the unit's final report committed to this protocol.
+    /// The salt for this protocol's closing digest, which the unit's final report contains. Only machine protocols have
+    /// one.
     #[n(11)]
     pub closing_salt: Maybe<Nonce>,
 }
@@ -98,8 +99,8 @@ tamga_proof::numbered! {
         Hand = 1,
         /// A recount of the ballots.
         Recount = 2,
-        /// A paper protocol that a higher commission typed in, instead of the unit's members. It must include the
-        /// digest of the scanned paper.
+        /// A protocol that a higher commission transcribed from paper, on behalf of the unit's members. It must include
+        /// the digest of a scan of the paper.
         Transcribed = 3,
     }
 }
@@ -207,8 +208,10 @@ impl State {
         legal.recounts.get(&unit).is_some_and(|ordered| newest.is_none_or(|leaf| leaf < *ordered))
     }
 
-    /// Checks that the line values are in range and that the counts may be published. Counts must either be absent, or
-    /// have one value for each ballot position of constituency `home` and cover enough ballots to keep votes secret.
+    /// Checks that a form's line values are in range and that its vote counts may be published.
+    ///
+    /// `counts` may be empty. Otherwise it needs one value for each ballot position of constituency `home`, and must
+    /// cover enough ballots to keep votes secret.
     pub(super) fn check_shown(
         &self,
         lines: &[LineValue],
@@ -277,9 +280,8 @@ pub(super) fn decide(state: &State, body: &Protocol, &Context { record, id, time
     accept(flags, move |state, leaf| put_in_force(state, unit_id, ProtocolInForce { leaf, ..protocol }))
 }
 
-/// Checks who signed a protocol. Normally a quorum of the unit's members must sign. If only a paper protocol is
-/// available, the higher commission may type it in and sign it instead. From version 4 of the rules, that takes two
-/// organisations.
+/// Checks who signed a protocol. Normally a quorum of the unit's members must sign. A protocol that was transcribed
+/// from paper may be signed by the commission instead. Since rules version 4, it needs two organisations.
 fn check_signers(state: &State, record: &Record, stated: ProtocolBasis) -> Result<(), Refusal> {
     match stated {
         ProtocolBasis::Transcribed if state.has_rules_4() => state.check_two_organisations(record),
@@ -315,8 +317,8 @@ fn check_body<'a>(
     Ok(form)
 }
 
-/// Applies the limits that rules version 4 sets on protocols. They ensure that every hidden cell can be proven, and cap
-/// the number of cell proofs that one unit can cause.
+/// Checks a protocol against the limits of rules version 4. The limits ensure that every hidden cell can be proven.
+/// They also cap the number of protocols per unit, and therefore the number of cell proofs.
 fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: UnitId) -> Result<(), Denial> {
     if stated == ProtocolBasis::Machine {
         return Ok(state.check_working_scanner(unit)?);
@@ -334,8 +336,8 @@ fn check_limits(state: &State, body: &Protocol, stated: ProtocolBasis, unit: Uni
     if filed < HAND_PROTOCOLS_MAX + orders { Ok(()) } else { Err(Refusal::TooManyProtocols.into()) }
 }
 
-/// Returns the flags of a protocol that do not depend on the unit's ballots, such as those for broken control
-/// relations.
+/// Returns the protocol's general flags, such as those for broken control relations. These flags do not depend on the
+/// unit's ballots.
 fn general_flags(protocol: &ProtocolInForce, broken: &[(u64, bool)], replaced: Option<u64>) -> Vec<Flag> {
     let mut flags = Vec::new();
     for (number, hard) in broken {
@@ -378,24 +380,24 @@ fn put_in_force(state: &mut State, unit: UnitId, protocol: ProtocolInForce) {
     }
 }
 
-/// Returns whether this protocol has ballots for a total that was already opened without them.
+/// Returns whether this protocol arrives too late: it has ballots that belong in a total that is already open.
 ///
-/// This can happen because totals do not wait for a unit that never opened. Reopening the total for one unit would
-/// reveal how that unit voted.
+/// This can happen if the unit never reported that polls were open, because totals do not wait for such a unit.
+/// Reopening the total to add one unit would reveal that unit's votes.
 fn comes_after_total(state: &State, unit: UnitId, body: &Protocol) -> bool {
     let opened = |constituency| !state.remote_openings(Basis::Hand, constituency).is_empty();
     !state.is_due(unit, Basis::Hand) && body.cells.iter().any(|cell| cell.papers > 0 && opened(cell.constituency))
 }
 
-/// Returns whether this protocol would move the unit's local ballots into or out of a nationwide total of hidden cells
-/// that is already open.
+/// Returns whether this protocol would move the unit's local ballots into or out of a total of hidden cells that is
+/// already open. This check applies since rules version 3.
 ///
-/// Local ballots must count exactly once: either the unit publishes them or they are in that total. Once it is open,
-/// publishing ballots that it includes would count them twice, and hiding ballots that it lacks would lose them
-/// (version 3 of the rules).
+/// Local ballots must be counted exactly once: either in the unit's published counts or in the nationwide total. Once
+/// the total is open, publishing ballots that it includes would count them twice, and hiding ballots that it lacks
+/// would lose them.
 ///
-/// This only applies if there are enough ballots to publish. An honest recount may cross that threshold in either
-/// direction, and is recorded.
+/// The check only applies if the unit has enough ballots to publish. An honest recount may take the unit above or below
+/// that minimum, and such a recount is still recorded.
 pub(super) fn moves_own_ballots(state: &State, unit: UnitId, home: u32, body: &Protocol) -> bool {
     let total = state.remote_openings(Basis::Hand, home).last().filter(|_| state.has_rules_3());
     let Some(total) = total else { return false };
@@ -441,8 +443,9 @@ fn check_cells(state: &State, body: &Protocol, basis: Basis, home: u32) -> Resul
     if body.cells.iter().map(|cell| cell.constituency).eq(due) { Ok(()) } else { Err(Refusal::CellsInvalid) }
 }
 
-/// Checks that a protocol which replaces `in_force` refers to it by id and does not have a lower rank. The required
-/// rank is capped at `rank_max`. Returns the leaf index of the replaced protocol, if any.
+/// Checks that a new protocol may replace the protocol `in_force`. It must name that protocol's id and have at least
+/// the same rank, though a rank of `rank_max` is always enough. Returns the leaf index of the replaced protocol, if
+/// any.
 fn check_supersedes(
     record: &Record,
     in_force: Option<&ProtocolInForce>,
@@ -484,12 +487,12 @@ pub enum Disclosure {
     Shown {
         /// The number of valid ballots, for candidates or against all.
         valid: u64,
-        /// The number of valid ballots that are against all.
+        /// The number of valid ballots that are marked "against all".
         against_all: u64,
         /// The number of invalid ballots.
         invalid: u64,
     },
-    /// The counts are hidden, so the form's control relations that need them are not checked.
+    /// The vote counts are hidden. Control relations that depend on them are not checked.
     Hidden,
 }
 
@@ -524,8 +527,8 @@ impl Disclosure {
     }
 }
 
-/// Returns the number of each broken control relation (arithmetic check) of `form`, and whether it is a hard one, which
-/// blocks the protocol. Devices call this before signing, the ledger when judging, and auditors afterwards.
+/// Returns the control relations of `form` that the figures break, as (relation index, whether it is hard). A broken
+/// hard relation blocks the protocol. Devices, nodes and auditors all use this check.
 #[must_use]
 pub fn broken_relations(form: &Form, lines: &[LineValue], shown: &Disclosure) -> Vec<(u64, bool)> {
     let discloses =

@@ -23,7 +23,7 @@ pub struct RollChunk {
     /// How many chunks the station's roll has.
     #[n(2)]
     pub chunks: u32,
-    /// Voters on the station's whole roll.
+    /// The total number of voters on the station's roll, across all chunks.
     #[n(3)]
     pub total: u32,
     /// The chunk's roll leaves (one 16-byte hash per voter), concatenated. They are in ascending order across all of
@@ -67,7 +67,7 @@ tamga_proof::numbered! {
         Struck = 3,
         /// A court ordered the change.
         Court = 4,
-        /// The population register contained some other error.
+        /// The amendment corrects some other error in the population register.
         Corrected = 5,
     }
 }
@@ -146,13 +146,13 @@ pub struct StationRoll {
 }
 
 impl StationRoll {
-    /// Voters on the roll.
+    /// Returns the number of voters on the roll.
     #[must_use]
     pub fn total(&self) -> u32 {
         self.total
     }
 
-    /// Returns whether all chunks have been recorded.
+    /// Returns whether every chunk of the station's roll has been recorded.
     #[must_use]
     pub fn is_complete(&self) -> bool {
         self.received > 0 && self.received == self.chunks
@@ -197,7 +197,7 @@ pub struct OnTwoRolls {
 }
 
 impl State {
-    /// Returns up to `most` voters who are on more than one roll, sorted by leaf.
+    /// Returns the voters who are on more than one roll, sorted by roll leaf. The list is limited to `most` voters.
     ///
     /// Scans the rolls in sixteen passes, so that only a sixteenth of the leaves is copied at a time. This takes half a
     /// second for four million voters and runs once, at the Roll seal.
@@ -221,7 +221,8 @@ impl State {
         found
     }
 
-    /// Returns whether the voter at this position on the station's roll is also on an earlier station's roll.
+    /// Returns whether the voter at this position on the station's roll is also on the roll of a lower-numbered
+    /// station.
     pub(crate) fn is_repeated(&self, station: u32, roll: &StationRoll, position: usize) -> bool {
         if self.on_several.is_empty() {
             return false;

@@ -115,7 +115,7 @@ impl VotingSeal {
 /// suggests a wrong input file rather than errors in the population register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
 
-/// Judges a version 2 Voting seal, which lists the units that never opened.
+/// Judges a Voting seal with body version 2. That version lists the units that never opened.
 pub(super) fn decide_voting(state: &State, body: &VotingSeal, context: &Context<'_>) -> Decision {
     state.check_stage_signers(context.record, Stage::Voting, context.time_ms)?;
     require(body.seal.stage == Stage::Voting as u8, "stage")?;
@@ -127,7 +127,8 @@ pub(super) fn decide(state: &State, seal: &Seal, context: &Context<'_>) -> Decis
     decide_stage(state, seal, &[], context)
 }
 
-/// Judges a seal of any stage. `never_opened` holds the units that it lists, and is empty for body version 1.
+/// Judges a stage seal. `never_opened` is the seal's list of units that never opened, which is empty for body version
+/// 1.
 fn decide_stage(
     state: &State,
     seal: &Seal,
@@ -185,9 +186,10 @@ fn decide_stage(
     })
 }
 
-/// Checks that the size and roots in a stage seal match a checkpoint. The ledger's current size and roots are also
-/// accepted if they are about to become a checkpoint, because the seal's author is given them before the seal is
-/// appended.
+/// Checks that the size and roots in a stage seal match a checkpoint.
+///
+/// The current size and roots of the ledger also count if they are about to become a checkpoint. This is needed because
+/// the author receives them before the seal is appended.
 fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
     let next = state.crosses_interval(time_ms).then(|| state.head());
     let named = |head: &&crate::tree::TreeHead| {
@@ -198,10 +200,11 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
     next.iter().chain(state.checkpoint_candidates.iter().rev()).find(named).map(drop).ok_or(Refusal::SealHeadUnknown)
 }
 
-/// Checks that every roll is complete, and returns the voters who are on several rolls. That set cannot grow later.
+/// Checks that every roll is complete, as the Roll seal requires. Returns the voters who are on several rolls; no more
+/// such voters can be added later.
 ///
-/// Rules version 1 rejects the seal if there is even one such voter. Version 2 admits each of them once, on any of
-/// their rolls.
+/// Under rules version 1, a single such voter causes the seal to be rejected. Since version 2, each of them may be
+/// admitted once, on any of their rolls.
 fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
     if !state.rolls.values().all(StationRoll::is_complete) {
         return Err(Refusal::SealPremature);

@@ -21,7 +21,8 @@ impl Content {
         can_be_stub(self.kind())
     }
 
-    /// Returns the lines and counts of a record that consists of a form's figures.
+    /// Returns the form line values and vote counts of a protocol, countersignature or summary table. Returns `None`
+    /// for other records.
     fn figures(&self) -> Option<(&[LineValue], &[u64])> {
         match self {
             Self::Protocol(body) => Some((&body.lines, &body.counts)),
@@ -40,8 +41,8 @@ const fn can_be_stub(kind: Kind) -> bool {
 }
 
 impl State {
-    /// Returns the rejection code if the rules would reject this record now and the record contains counts that must
-    /// not be published. Returns `None` for a record that would be accepted, is a duplicate, or reveals nothing.
+    /// Returns the rejection code if this record would be rejected now and contains counts that must stay secret.
+    /// Returns `None` if it would be accepted, is a duplicate, or has no secret counts.
     #[must_use]
     pub fn exposes_counts(&self, time_ms: u64, authentic: &Authentic) -> Option<Refusal> {
         if !authentic.content().can_show_counts() {
@@ -62,9 +63,9 @@ impl State {
         }
     }
 
-    /// Checks whether a stub with the rejection code `stated` could be the next entry under rules version 4, and
-    /// returns an explanation if it could not. A stub has no scope, so only its kind, signers, sequence number and time
-    /// can be checked.
+    /// Checks whether the next entry could be a stub with the rejection code `stated`, under rules version 4. Returns
+    /// an explanation if not. A stub omits the record's scope, so only the kind, signers, sequence number and time can
+    /// be checked.
     pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
         let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
             return Some(format!("a record of kind {} is never a stub", stub.kind));
@@ -117,8 +118,8 @@ impl State {
         self.has_counts(authentic.content()) && (self.is_embargoed(scope, time_ms) || !is_publishable)
     }
 
-    /// Returns whether the form line with this code may reveal how ballots were marked. Returns `true` for an unknown
-    /// code, because it could be a typo for a line that does.
+    /// Returns whether the form line with this code may reveal how ballots were marked. An unknown code is assumed to,
+    /// because it could be a misspelling of such a line's code.
     fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
         lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)

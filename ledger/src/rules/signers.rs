@@ -32,9 +32,10 @@ impl State {
         if record.signers.len() < 2 { Err(Refusal::SecondSignatureMissing) } else { Ok(()) }
     }
 
-    /// Checks that the record's only signer is the commission or a territorial commission. Use this only for records
-    /// about a station or a unit. For other scopes, the general authority checks do not restrict a territorial
-    /// commission to its own stations.
+    /// Checks that the record's only signer is the commission or a territorial commission.
+    ///
+    /// Only use this for records about a station or a unit. The general authority checks confine a territorial
+    /// commission to its own stations only for those two scopes.
     pub(super) fn check_commission_or_territory(&self, record: &Record) -> Result<(), Refusal> {
         self.check_commission(record).or_else(|_| self.check_single(record, HolderClass::Territorial).map(drop))
     }

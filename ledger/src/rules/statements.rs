@@ -43,8 +43,8 @@ tamga_proof::numbered! {
     pub enum Topic: u8 {
         /// A node reports which program it runs. The subject is the SHA-256 digest of the executable.
         Program = 1,
-        /// A holder confirms that it could decrypt a test value (the probe) with its secret. The subject identifies the
-        /// probe.
+        /// A holder confirms that its secret key can decrypt a test value, called the probe. The statement's `subject`
+        /// field identifies the probe.
         Probe = 2,
     }
 }
@@ -80,7 +80,7 @@ pub struct RecordedStatement {
     /// The statement's scope.
     #[n(2)]
     pub scope: Scope,
-    /// The statement's body.
+    /// The body of the statement record.
     #[n(3)]
     pub statement: Statement,
 }

@@ -50,8 +50,8 @@ pub struct SummaryTable {
     /// The value of every line of the results form, in the form's order.
     #[n(3)]
     pub lines: Vec<LineValue>,
-    /// The sums of the protocols' counts for their own constituency, by ballot position. Empty in an election-wide
-    /// table, or if no counts are shown.
+    /// The constituency's vote counts by ballot position, summed over the protocols. Empty in an election-wide table,
+    /// or if no counts are shown.
     #[n(4)]
     pub counts: Vec<u64>,
     /// Members who recorded a dissenting opinion.
@@ -74,7 +74,7 @@ pub struct TableInForce {
     /// The table's scope, which is a constituency or the whole election.
     #[n(1)]
     pub scope: Scope,
-    /// The table's body.
+    /// The body of the summary table's record.
     #[n(2)]
     pub table: SummaryTable,
 }
@@ -108,8 +108,8 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     })
 }
 
-/// Checks a summary table's results form and list lengths, and that it does not break the embargo. Returns the form.
-/// `constituency` is the constituency whose counts the table may hold, or 0 if there is none.
+/// Checks that a summary table matches its results form, has lists of valid length, and respects the embargo. Returns
+/// the form. `constituency` is the constituency whose counts the table may hold, or 0 if there is none.
 fn check_shape<'a>(
     state: &'a State,
     table: &SummaryTable,
@@ -165,7 +165,7 @@ fn is_disclosing(form: &Form, code: &str) -> bool {
 /// The result of comparing a summary table with the protocols and tables that it adds up.
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize)]
 pub struct TableCheck {
-    /// The listed source records that are not in force, cannot be added up by this table, or are counted twice.
+    /// The table's invalid sources: records that are not in force, cannot be part of this table, or are counted twice.
     pub void_sources: Vec<RecordId>,
     /// The form lines that do not add up, as (line code, value in the table, sum of the source records).
     pub lines: Vec<(String, u64, u64)>,
@@ -173,7 +173,7 @@ pub struct TableCheck {
     pub counts: Vec<(usize, u64, u64)>,
     /// Units that the table should cover and does not.
     pub uncovered: Vec<UnitId>,
-    /// Whether the vote counts are hidden in one of the table's source records, or in a unit that the table omits. If
+    /// Whether the table involves hidden vote counts, either in a source record or in a unit that the table omits. If
     /// so, the table's vote figures must equal the computed sums, because any difference could reveal the hidden votes.
     #[serde(skip)]
     pub hides: bool,
@@ -226,7 +226,7 @@ pub fn paper_address(site: &str, code: &str) -> String {
     format!("{}/p/{code}", site.trim_end_matches('/'))
 }
 
-/// Returns the QR payload that is used on older printouts and when no site is known.
+/// Returns the text for a paper protocol's QR code when no site URL is known. Older printouts also use this format.
 ///
 /// It contains `TAMGA1`, the first 16 hex digits of the election id, the station and unit, the record id and the short
 /// code. It only uses characters from QR's alphanumeric mode.

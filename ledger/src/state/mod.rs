@@ -145,8 +145,8 @@ pub struct State {
     /// record.
     #[n(28)]
     pub(crate) remote: Option<crate::rules::remote::RemoteTotals>,
-    /// Each unit's scanner status, visitors and capacities, and the latest time from which the ledger's clock was set
-    /// back (since rules version 4).
+    /// The state that rules version 4 adds: each unit's scanner status, visitors and capacities, and the highest ledger
+    /// time before any unconfirmed backward clock jump.
     #[n(29)]
     pub(crate) unit_register: Option<unit_details::UnitRegister>,
     /// The territorial commissions' summary tables, and the appeals against their decisions (rules version 4).
@@ -241,8 +241,8 @@ impl State {
         self.frontier.head()
     }
 
-    /// Returns the right edge (frontier) of both Merkle trees. With it, later entries can be verified before they are
-    /// judged.
+    /// Returns the right edge (frontier) of both Merkle trees. Callers can use it to verify later entries before
+    /// judging them.
     #[must_use]
     pub const fn frontier(&self) -> &TwinFrontier {
         &self.frontier
@@ -278,8 +278,8 @@ impl State {
     /// Returns the leaf index of the record whose id has the same first 16 bytes as `id`. The rules treat two such
     /// records as duplicates.
     ///
-    /// One author can find two records that share these bytes with about 2⁶⁴ hashes. Compare the entry's whole id
-    /// before you tell anyone that the record is in the ledger.
+    /// A malicious author could create two records with the same id prefix, at a cost of about 2⁶⁴ hashes. So compare
+    /// the entry's full id before telling anyone that the record is in the ledger.
     #[must_use]
     pub fn leaf_of(&self, id: &RecordId) -> Option<u64> {
         self.leaf_with(&id.short()).map(u64::from)
@@ -407,9 +407,8 @@ impl State {
         &self.counts
     }
 
-    /// Returns the numbers of identified voters. There is one row for the stations of each constituency, and one column
-    /// for each official reporting hour. Row 0 is for stations without a constituency, and the last column is for the
-    /// time after the last hour.
+    /// Returns a table of how many voters were identified, by constituency (rows) and official hour (columns). Row 0
+    /// covers the stations without a constituency. The last column covers the time after the last official hour.
     #[must_use]
     pub fn turnout(&self) -> &[Vec<HourCount>] {
         &self.turnout
@@ -440,8 +439,8 @@ impl State {
 
     /// Iterates over the admissions in ascending order of roll leaf.
     ///
-    /// In-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once takes 40 MB, and
-    /// the Voting seal needs them just when memory use is at its peak.
+    /// To save memory, in-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once
+    /// would take 40 MB at the Voting seal, when memory use is already at its peak.
     pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
         let rolls = || self.rolls.values().map(|roll| &roll.voters);
         let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_memory(part)).sorted_unstable();

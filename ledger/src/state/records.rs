@@ -34,8 +34,8 @@ pub(crate) struct RecordIndex {
     first: u32,
     blocks: Blocks,
     len: u32,
-    /// The hash tables from record id to leaf. There are none until the first record is added, and then 256, selected
-    /// by the id's first byte.
+    /// The 256 hash tables that map record ids to leaf indices. An id's first byte selects its table. The tables are
+    /// allocated when the first record is added.
     tables: Vec<IdTable>,
 }
 
@@ -50,7 +50,7 @@ impl RecordIndex {
         self.first
     }
 
-    /// Returns the total number of leaves, including those before `first`.
+    /// Returns the total number of leaves, including the older ones that have moved to the on-disk index.
     pub(crate) const fn len(&self) -> usize {
         self.first as usize + self.len as usize
     }
@@ -102,8 +102,8 @@ impl RecordIndex {
         self.blocks.range(from as usize, to.max(from) as usize)
     }
 
-    /// Moves all current and future full blocks of record ids to `file`. Clones read from the file too, but keep their
-    /// own additions in memory.
+    /// Stores full blocks of record ids in `file` from now on, including the blocks that are already full. A clone of
+    /// this index also reads from the file, but keeps its own new ids in memory.
     pub(crate) fn spill_to(&mut self, file: Box<dyn DiskFile>) {
         self.blocks.spill_to(file);
     }
@@ -246,8 +246,8 @@ impl IdTable {
         *place = slot;
     }
 
-    /// Returns the slot whose hash matches and whose leaf satisfies `same`, or else the empty slot where it would be
-    /// inserted. Returns `None` if the table has no slots.
+    /// Searches for a slot that has this hash and whose leaf index satisfies `same`. Returns that slot, or the first
+    /// empty slot if there is no match. Returns `None` if the table has no slots.
     fn probe(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<usize> {
         let (before, from) = self.slots.split_at_checked(place(hash, self.slots.len()))?;
         let ends = |slot: &IdSlot| slot.is_empty() || slot.hash == hash && same(slot.leaf);
@@ -256,7 +256,7 @@ impl IdTable {
     }
 }
 
-/// Uses some bytes of the record id as its hash, skipping the first byte because that selects the table.
+/// Uses bytes 1 to 4 of the record id as its hash. Byte 0 is skipped because it selects the hash table.
 fn hash(id: &ShortId) -> u32 {
     u32::from_le_bytes([id[1], id[2], id[3], id[4]])
 }

@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 pub(crate) struct UnitRegister {
     #[n(0)]
     pub(crate) units: BTreeMap<UnitId, UnitRegisterEntry>,
-    /// The latest time that the ledger had reached before its clock was set back. Jumps that a quorum has confirmed as
-    /// corrections are ignored. It is 0 if there is no unconfirmed jump.
+    /// The highest ledger time before the clock jumped backwards, or 0 if there was no such jump. Jumps that a quorum
+    /// has confirmed as corrections are ignored.
     #[n(1)]
     pub(crate) unconfirmed_time_ms: u64,
 }
@@ -22,7 +22,8 @@ pub(crate) struct UnitRegister {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct UnitRegisterEntry {
-    /// Whether the unit has a scanner, if a UnitSetup record overrides the definition.
+    /// Whether the unit has a scanner, according to its `UnitSetup` record. If `None`, the election's definition
+    /// decides.
     #[n(0)]
     pub(crate) scanner: Option<bool>,
     #[n(1)]

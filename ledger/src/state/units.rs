@@ -156,7 +156,7 @@ impl State {
         legal.extended_until_ms.get(&unit).map_or(closes_ms, |until_ms| closes_ms.max(*until_ms))
     }
 
-    /// The closure of a unit by the commission, if it is in force.
+    /// Returns the details of a unit's closure, if the commission closed the unit and it has not resumed voting since.
     #[must_use]
     pub fn closed_by_commission(&self, unit: UnitId) -> Option<&ClosedByCommission> {
         self.closures.get(&unit)
@@ -181,11 +181,13 @@ impl State {
         unit.batches_complete || self.voting_is_over()
     }
 
-    /// Returns whether the machine count or the hand count, as selected by `basis`, must wait for a unit's results.
+    /// Returns whether the count selected by `basis` (machine or hand) must wait for a unit's results.
     ///
-    /// Since rules version 2, a unit that had not opened by the Voting seal is left out of the machine count. It is
-    /// included in the hand count only if it has a hand protocol. Since version 4, the same holds for an unused mobile
-    /// box before the seal, and a unit without a working scanner has no machine count.
+    /// Since rules version 2, the machine count does not wait for a unit that had not opened by the Voting seal. The
+    /// hand count includes such a unit only if it has a hand protocol.
+    ///
+    /// Since version 4, a mobile box that was declared unused is treated the same way, even before the seal. Also, the
+    /// machine count does not wait for a unit without a working scanner.
     #[must_use]
     pub fn is_due(&self, unit: UnitId, basis: Basis) -> bool {
         let has_protocol = || self.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());
@@ -196,14 +198,15 @@ impl State {
         }
     }
 
-    /// Returns whether the Voting seal is recorded. Always false under rules version 1, where that seal says nothing
-    /// about units that never opened.
+    /// Returns whether the Voting seal has been recorded. Always `false` under rules version 1, because that version's
+    /// seal does not account for units that never opened.
     fn voting_is_over(&self) -> bool {
         self.has_rules_2() && self.seals.contains_key(&Stage::Voting)
     }
 }
 
-/// How much earlier than its station a mobile box may open. Home voting takes place on the day before the election.
+/// How long before its station's opening time a mobile box may open. It is one day, because home voting takes place on
+/// the day before the election.
 const MOBILE_BEFORE_MS: u64 = 86_400_000;
 
 impl State {

@@ -27,8 +27,8 @@ pub(crate) struct Voters {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum RollStorage {
-    /// The roll is in memory: its sorted roll leaves, each with a mark that records the voter's admission. A mark of 0
-    /// means that no admission is held in memory.
+    /// The roll is held in memory, as sorted roll leaves with one admission mark each. A mark of 0 means that the voter
+    /// has not been admitted, or that the admission is stored on disk.
     InMemory {
         leaves: Vec<RollLeaf>,
         marks: Vec<u32>,
@@ -155,8 +155,8 @@ impl Voters {
         }
     }
 
-    /// Returns the admissions in one sixteenth ([`part`](Self::part)) of the roll, as (voter's roll leaf, leaf index
-    /// plus 1). Returns nothing if the roll is on disk.
+    /// Returns the admitted voters in one of the roll's sixteen parts ([`part`](Self::part)), as (roll leaf, leaf index
+    /// of the admission plus 1). The iterator is empty if the roll is on disk.
     pub(crate) fn marked_in_memory(&self, part: u8) -> impl Iterator<Item = (RollLeaf, u32)> + '_ {
         let RollStorage::InMemory { leaves, marks } = &self.storage else { return marked(&[], &[]) };
         let places = places_of(leaves, part);
@@ -171,8 +171,10 @@ impl Voters {
         self.storage = RollStorage::InMemory { leaves, marks };
     }
 
-    /// Removes and adds voters, leaving the roll in memory. Both lists must be sorted. Removed voters must be on the
-    /// roll and not admitted; added voters must not be on it.
+    /// Removes voters from the roll and adds others. The amended roll is held in memory, even if it was on disk before.
+    ///
+    /// Both lists must be sorted. Each voter to remove must be on the roll and not yet admitted. No voter to add may be
+    /// on the roll already.
     pub(crate) fn amend(&mut self, removed: &[RollLeaf], added: &[RollLeaf]) {
         let (leaves, marks) = self.take_storage();
         let old = leaves.into_iter().zip(marks).filter(|(leaf, _)| removed.binary_search(leaf).is_err());

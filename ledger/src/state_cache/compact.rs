@@ -115,7 +115,7 @@ pub(crate) mod cells {
     }
 }
 
-/// Encodes the right edge of both trees in its canonical form.
+/// Encodes the frontier (right edge) of the two Merkle trees in its canonical form.
 pub(crate) mod frontier {
     use super::*;
     use crate::tree::TwinFrontier;

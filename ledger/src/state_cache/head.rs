@@ -79,8 +79,8 @@ pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     bytes
 }
 
-/// Decodes a head file. The checks run in the order that gives the most useful error: different software, damage,
-/// different rules, different election.
+/// Decodes a saved state's head file. To give the most useful error, it checks the format version first, then the
+/// file's integrity, then the rules version, and finally the election id.
 pub(super) fn open(bytes: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedError> {
     let (magic, rest) = bytes.split_first_chunk::<8>().ok_or(SavedError::Head("cut off"))?;
     if magic != MAGIC {

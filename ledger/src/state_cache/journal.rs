@@ -14,8 +14,8 @@ const LEAVES: u32 = u32::from_le_bytes(*b"TSL1");
 const BLOCK_HEADER: usize = 8;
 /// Maximum number of record ids in a journal block. The same limit applies to the voter admissions in a block.
 const BLOCK_LEAVES: u32 = 1 << 16;
-/// Maximum payload size of a journal block. It is reached by a full block of record ids in which each one admits a
-/// voter at a different station.
+/// Maximum payload size of a journal block, in bytes. The worst case is a full block in which every record admits a
+/// voter from a different station.
 const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
 /// Maximum number of roll leaves in a block.
 const BLOCK_ROLL: usize = 1 << 16;
@@ -23,8 +23,8 @@ const BLOCK_ROLL: usize = 1 << 16;
 /// threads wait for the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// Limits preallocation during loading to this multiple of the leaves read so far, because the ledger size stated in
-/// the head file has not been verified yet.
+/// While loading, capacity is reserved for at most this many times the number of leaves read so far. The ledger size in
+/// the head file cannot be used directly, because it has not been verified yet.
 const RESERVE_FACTOR_MAX: u32 = 8;
 
 /// Returns whether the save progress in `mark` could come from an earlier save of this state.
@@ -119,11 +119,11 @@ fn append_leaves(state: &State, out: &mut JournalWriter) {
 /// A station's number and its admitted voters, as (position on the roll, leaf index of the admission).
 type StationAdmissions = (u32, Vec<(u32, u32)>);
 
-/// Collects the voters admitted by the leaves `from..to`, grouped by block and then by ascending station. A voter who
-/// is on several rolls is listed only for the first.
+/// Collects the voters whom the entries `from..to` admitted, grouped by journal block and then by station. A voter who
+/// is on several rolls is listed only under the lowest station number.
 ///
-/// This scans all rolls. That takes a few milliseconds for four million voters, and avoids tracking anything between
-/// saves.
+/// This scans all rolls, so that no changes have to be tracked between saves. The scan takes a few milliseconds for
+/// four million voters.
 fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<StationAdmissions>> {
     let blocks = (to - from).div_ceil(BLOCK_LEAVES) as usize;
     let mut found: Vec<Vec<StationAdmissions>> = vec![Vec::new(); blocks];
@@ -263,7 +263,7 @@ fn number(bytes: &[u8]) -> Option<(u32, &[u8])> {
     Some((u32::from_le_bytes(*number), rest))
 }
 
-/// A reader that reads a saved state's journal one block at a time, reusing a single buffer.
+/// Reads a saved state's journal one block at a time, reusing a single buffer.
 struct Blocks<'a> {
     journal: &'a mut dyn Read,
     at: u64,
@@ -299,7 +299,7 @@ impl Blocks<'_> {
         Ok(Some((at, tag)))
     }
 
-    /// The payload of the block read last.
+    /// Returns the payload of the most recently read block.
     fn payload(&self) -> &[u8] {
         self.buffer.get(BLOCK_HEADER..).unwrap_or_default()
     }

@@ -70,7 +70,7 @@ use tamga_platform::disk::{DiskFile, Open};
 /// The version of a saved state, covering both its format *and* its contents. Increase it whenever a rule's effect on
 /// the state changes.
 const VERSION: u32 = 13;
-/// The read-ahead size for the journal.
+/// The size of the read buffer for a saved state's journal, in bytes.
 const READ_BYTES: usize = 1 << 20;
 
 /// The progress of saving a state: how much has been written to its journal file, so that the next save can continue
@@ -84,8 +84,8 @@ pub struct Mark {
     leaves: u32,
     /// The number of roll leaves in the journal, by station.
     rolls: BTreeMap<u32, u32>,
-    /// The number of roll amendments so far. An amendment shifts roll positions, so the journal must be restarted. That
-    /// is affordable: the journal is short before voting, and few voters are added after the Roll seal.
+    /// The number of roll amendments at the time of the save. A new amendment shifts roll positions, so it forces a new
+    /// journal. This costs little: before voting the journal is short, and after the Roll seal amendments are rare.
     amendments: u64,
     /// The generation of the on-disk index that the journal's changes apply on top of, or 0 if there is no index.
     disk_index: u32,
@@ -117,24 +117,25 @@ impl Mark {
 /// file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SaveStep {
-    /// The journal offset at which to write `append`. It is always the end of the valid part.
+    /// The offset at which to write `append` in the journal file. This is always where the journal's valid data ends.
     pub at: u64,
     /// The bytes to write to the journal, at most about 16 MB.
     pub append: Vec<u8>,
     /// The contents of the new head file, to be installed once the journal is durable. `None` means that another step
     /// is needed first.
     pub head: Option<Vec<u8>>,
-    /// The save progress to continue from once this step has been written.
+    /// The progress marker to pass to the next save, once this step has been written.
     pub mark: Mark,
 }
 
 impl State {
-    /// Returns the next step of saving this state, continuing from `mark`. `position` is the store's log position,
-    /// which is recorded in the head file. If `mark` belongs to a larger state than this one, a new journal is started.
+    /// Returns the data to write in the next step of saving this state. `mark` tells how far earlier saves got. If it
+    /// is ahead of this state, a new journal is started. `position` is the store's Raft log position, which is recorded
+    /// in the head file.
     ///
-    /// This modifies nothing and reads no files, so it only borrows the state for as long as it takes to copy the new
-    /// data. That is milliseconds for an intermediate step, and tens of milliseconds for a step with a national
-    /// election's head (measured in `state_cache/tests.rs`).
+    /// This modifies nothing and reads no files, so the state is only borrowed while the new data is copied. An
+    /// intermediate step takes milliseconds. The final step also encodes the head file, which takes tens of
+    /// milliseconds for a national election (measured in `state_cache/tests.rs`).
     #[must_use]
     pub fn save(&self, mark: &Mark, position: Option<LogPosition>) -> SaveStep {
         let fresh = journal::empty_mark(self);
@@ -163,7 +164,7 @@ impl State {
 pub struct LoadedState {
     /// The loaded state. Before relying on it, compare its roots with the store's roots at the same size.
     pub state: State,
-    /// The save progress from which the next save continues.
+    /// The progress marker to pass to the next save, so that it appends to the loaded journal.
     pub mark: Mark,
     /// The store's position in the replicated log when the state was saved.
     pub position: Option<LogPosition>,
@@ -281,10 +282,10 @@ pub enum SavedError {
         /// The format version in the file.
         found: u32,
     },
-    /// The state was judged under an unsupported rules version.
+    /// The saved state uses a rules version that this software does not support.
     #[error("the saved state was judged by rules version {found}; this software has versions 1 to {RULES_VERSION}")]
     Rules {
-        /// The rules version in the file.
+        /// The rules version that the saved state uses.
         found: u32,
     },
     /// The state belongs to another election.

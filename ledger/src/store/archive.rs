@@ -84,7 +84,7 @@ pub(super) struct ArchiveScan {
     pub(super) torn: u64,
 }
 
-/// Scans the archive; damage to durable records is an error.
+/// Scans the checkpoint archive. Fails if a record that had been synced to disk is damaged.
 pub(super) fn scan_archive(file: &dyn DiskFile, path: &Path) -> Result<ArchiveScan, StoreError> {
     let length = file.len().map_err(StoreError::io("read", path))?;
     let mut header = [0; ARCHIVE_HEADER_BYTES as usize];
@@ -152,8 +152,8 @@ fn read_record(file: &dyn DiskFile, path: &Path, offset: u64) -> Result<Option<(
     }
 }
 
-/// Returns whether the damaged bytes at offset `bad` had been synced to disk, as shown by an intact record later in the
-/// archive.
+/// Returns whether the damaged bytes at offset `bad` had been synced to disk. It looks for a later, intact archive
+/// record that says so.
 fn durable_beyond(file: &dyn DiskFile, path: &Path, bad: u64, length: u64) -> Result<bool, StoreError> {
     const STEP: u64 = 1 << 20;
     let mut at = bad + 1;
@@ -200,8 +200,8 @@ impl Index {
     }
 }
 
-/// How many bytes at the end of the archive are rewritten when it is opened. This is more than a single sync ever
-/// writes.
+/// The number of bytes at the end of the checkpoint archive that are rewritten on opening. It exceeds the most that a
+/// single sync can write.
 const REWRITE_BYTES: u64 = 1 << 20;
 
 /// The open checkpoint archive. Checkpoints are never deleted; if several have the same tree size, the last one wins.
@@ -307,13 +307,13 @@ impl Archive {
         self.read(found)
     }
 
-    /// Returns the checkpoint with exactly this size.
+    /// Returns the archived checkpoint whose tree size is exactly `size`.
     pub(super) fn at(&self, size: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = self.index().by_size.get(&size.get()).map(|slot| (size.get(), slot.clone()));
         self.read(found)
     }
 
-    /// Returns the last checkpoint at or before `time_ms`.
+    /// Returns the latest archived checkpoint that is dated `time_ms` or earlier.
     pub(super) fn before(&self, time_ms: u64) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = {
             let index = self.index();
@@ -323,13 +323,13 @@ impl Archive {
         self.read(found)
     }
 
-    /// Returns the smallest checkpoint whose size is at least `size`.
+    /// Returns the first archived checkpoint whose tree size is at least `size`.
     pub(super) fn from(&self, size: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
         let found = self.index().by_size.range(size.get()..).next().map(|(size, slot)| (*size, slot.clone()));
         self.read(found)
     }
 
-    /// Returns up to `max` checkpoints whose sizes are in the range.
+    /// Returns up to `max` archived checkpoints whose tree sizes are in `sizes`.
     pub(super) fn range(&self, sizes: Range<TreeSize>, max: usize) -> Result<Vec<ArchivedCheckpoint>, StoreError> {
         if sizes.is_empty() {
             return Ok(Vec::new());

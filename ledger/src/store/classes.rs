@@ -8,8 +8,8 @@ use crate::submission::record_of;
 /// Returns the class and digest of the confidential body that nodes store with this entry, or `None` if they store
 /// none.
 ///
-/// The code that applies batches, catches up with other nodes and repairs the store must agree on this, because a frame
-/// records which of its entries have a body. The shares of a rejected record are never stored.
+/// A frame records which of its entries have a body, so applying batches, catching up and repairing the store must all
+/// use this same rule. The shares of a rejected record are never stored.
 #[must_use]
 pub fn stored_body(entry: &Entry) -> Option<(ConfidentialClass, Digest)> {
     let record = record_of(entry)?;

@@ -40,7 +40,7 @@ impl ClosedIndexes {
         cache.truncate(CACHE_CAPACITY);
     }
 
-    /// The index of this segment, if it is in memory.
+    /// Returns the index of segment `number`, if it is cached.
     pub(super) fn get(&self, number: u32) -> Option<Arc<SegmentIndex>> {
         let mut cache = self.cache();
         let place = cache.iter().position(|index| index.number == number)?;

@@ -49,7 +49,8 @@ impl BodyHeader {
     }
 }
 
-/// Returns the body at the start of `bytes` if its leaf, class and checksum are correct.
+/// Returns the confidential body at the start of `bytes`, if its header has the expected leaf index and class and a
+/// valid checksum.
 pub(super) fn whole_body(bytes: &[u8], leaf: u64, class: u8) -> Option<&[u8]> {
     let (header, rest) = bytes.split_at_checked(BODY_HEADER_BYTES as usize)?;
     let header = BodyHeader::parse(header)?;
@@ -284,7 +285,8 @@ pub(super) fn erased_mark(below: u32) -> Vec<u8> {
     seal(below.to_le_bytes().to_vec())
 }
 
-/// Durably records that a confidentiality class's bodies have been erased from every segment before `below`.
+/// Durably records that the confidential bodies of `class` have been erased from all segments numbered less than
+/// `below`.
 pub(super) fn write_erased(disk: &Arc<dyn Disk>, folders: &Folders, class: u8, below: u32) -> Result<(), StoreError> {
     let folder = folders.confidential();
     let path = folders.erased(class);
@@ -303,7 +305,7 @@ pub(super) fn class_segments(disk: &Arc<dyn Disk>, folders: &Folders, class: u8)
     }
 }
 
-/// Durably removes one class's files of confidential bodies from the segments whose number satisfies `which`.
+/// Durably deletes the confidential body files of `class`, for every segment whose number satisfies `which`.
 pub(super) fn remove_bodies(
     disk: &Arc<dyn Disk>,
     folders: &Folders,

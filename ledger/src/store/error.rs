@@ -16,7 +16,7 @@ pub enum StoreError {
     Io {
         /// The operation, such as "read", "write", "sync" or "open".
         action: &'static str,
-        /// The file or folder.
+        /// The path of the file or folder on which the operation failed.
         path: PathBuf,
         /// The underlying error.
         source: io::Error,
@@ -71,7 +71,7 @@ pub enum StoreError {
     /// The requested tree size is larger than the ledger.
     #[error("size {asked} is beyond this ledger of size {size}")]
     NoSuchSize {
-        /// The requested size.
+        /// The requested tree size.
         asked: TreeSize,
         /// The ledger's size.
         size: TreeSize,

@@ -24,8 +24,10 @@ pub(super) struct FrameHeader {
     pub(super) count: u32,
     /// Size of the frame's section that locates its confidential bodies, or 0 if no entry has one.
     pub(super) section_bytes: u32,
-    /// How many bytes of the segment were known to be durable when this frame was written. An invalid frame below a
-    /// later frame's `synced` offset is damage. An invalid frame beyond all such offsets was never acknowledged.
+    /// The number of bytes of the segment that had been synced to disk when this frame was written.
+    ///
+    /// It distinguishes corruption from a torn write. An invalid frame is corrupt if a later frame's `synced` covers
+    /// it. Otherwise the invalid frame was never acknowledged.
     pub(super) synced: u32,
     pub(super) segment: u32,
     /// The frame's own offset in the segment, which detects misdirected reads and writes.
@@ -123,7 +125,8 @@ impl<'a> EntryFrame<'a> {
         (entries.len() == self.header.count as usize && bytes == self.payload.len()).then_some(entries)
     }
 
-    /// Iterates over the entries for as long as the payload parses, yielding each with the offset of its length prefix.
+    /// Iterates over the frame's entries, yielding each with the offset of its length prefix. Stops at the first
+    /// malformed entry.
     pub(super) fn walk(&self) -> impl Iterator<Item = (u32, &'a [u8])> + use<'a> {
         let payload = self.payload;
         let start = self.header.offset.saturating_add(FRAME_HEADER_BYTES as u32);

@@ -254,8 +254,8 @@ impl Fsck {
         }
     }
 
-    /// Checks a frame's bodies and adds its entries to the trees. Returns `false` for an append that was never durable
-    /// and whose bodies did not reach the disk; recovery will truncate it.
+    /// Checks a frame's confidential bodies and adds its entries to the Merkle trees. Returns `false` if the frame was
+    /// never synced and its bodies did not reach the disk. Recovery truncates such a frame.
     fn frame(
         &mut self,
         number: u32,
@@ -291,8 +291,8 @@ impl Fsck {
         Ok(true)
     }
 
-    /// Checks the headers of the files of confidential bodies that the scanned frames refer to. `first_leaf` is the
-    /// segment's first leaf, which differs from that of `index` if the scan resumed after a damaged frame.
+    /// Checks the header of each confidential body file that the scanned frames refer to. `first_leaf` is the segment's
+    /// first leaf. `index` may start later than that, if the scan resumed after a damaged frame.
     fn body_headers(&mut self, index: &SegmentIndex, first_leaf: u64) -> Result<(), StoreError> {
         let kept = |class: &&u8| self.erased.get(*class).is_none_or(|below| index.number >= *below);
         for class in index.bodies.keys().filter(kept).copied().collect::<Vec<_>>() {
@@ -322,8 +322,8 @@ impl Fsck {
         Ok(())
     }
 
-    /// Checks the Merkle tiles that come after a fault in the entries. They cannot be recomputed, so only their
-    /// checksums are verified.
+    /// Verifies the checksums of the Merkle tiles beyond the first damaged entry. Those tiles cannot be recomputed, so
+    /// no other check is possible.
     fn tile_checksums(&mut self) -> Result<(), StoreError> {
         let size = self.frontier.size();
         let mut faults = Vec::new();
@@ -359,8 +359,8 @@ impl Fsck {
         Ok(())
     }
 
-    /// Compares computed tiles with those on disk. Tiles of the last segment may be missing, because the next open
-    /// recomputes them anyway.
+    /// Compares the recomputed Merkle tiles with those on disk. A missing tile in the last segment is not a fault,
+    /// because it is recomputed when the store is next opened.
     fn compare(&self, files: &TileFiles, tiles: &[CompleteTile]) -> Result<Vec<Fault>, StoreError> {
         let mut faults = Vec::new();
         for tile in tiles {

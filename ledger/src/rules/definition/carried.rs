@@ -71,7 +71,8 @@ pub struct CarriedKeys {
 }
 
 impl CarriedKeys {
-    /// Creates an empty list of carried keys for this checkpoint of the first round. Keys added to it never expire.
+    /// Creates an empty list of carried keys for the given first-round checkpoint. By default, carried keys never
+    /// expire.
     #[must_use]
     pub const fn new(election: ElectionId, size: u64, blake3_root: Digest) -> Self {
         Self {

@@ -78,8 +78,8 @@ choice! {
 }
 
 choice! {
-    /// Whether the votes for a disqualified candidate count as cancelled votes, too many of which make the election
-    /// fail.
+    /// Whether the votes for a disqualified candidate count as cancelled votes. The election fails if too many votes
+    /// are cancelled.
     StruckVotes {
         /// Only the votes of annulled units count as cancelled. Votes for disqualified candidates do not.
         #[default]
@@ -103,7 +103,8 @@ choice! {
 choice! {
     /// The rule for a constituency whose candidates are all of the same sex, if the seat rule has a gender quota.
     OneSexRule {
-        /// The constituency still votes, and any seats that cannot be filled under the gender quota stay vacant.
+        /// The vote is held even though all candidates are of the same sex. Any seats that the gender quota prevents
+        /// from being filled stay vacant.
         #[default]
         Votes = 1,
         /// No vote is held in the constituency.
@@ -150,7 +151,7 @@ choice! {
         /// No lawyer has checked the choice.
         #[default]
         Unconfirmed = 0,
-        /// The organisations that created the election state that a lawyer has checked the choice.
+        /// A lawyer has checked the choice, according to the election's founding organisations.
         Confirmed = 1,
     }
 }
@@ -196,11 +197,11 @@ pub enum Base {
     ValidBallots,
     /// The base is the number of all ballots counted, including invalid ones.
     AllBallots,
-    /// The base is the sum of this form line over all protocols, such as the number of voters who signed for a ballot.
-    /// This requires an election with a single constituency.
+    /// The base is the value of the given form line, summed over all protocols. For example, the line may count the
+    /// voters who signed for a ballot. Only an election with a single constituency can use this base.
     Line(String),
-    /// The base is the number of voters on the roll. This is not allowed for turnout, where the roll is always the
-    /// denominator.
+    /// The base is the number of voters on the roll. Turnout cannot use this base, because it would divide the roll by
+    /// itself.
     Roll,
     /// The base is the number of voters whom the ledger admitted. This is only allowed for turnout.
     IdentifiedVoters,
@@ -236,8 +237,8 @@ impl<'b, C> Decode<'b, C> for Base {
     }
 }
 
-/// The maximum share of cancelled votes, such as those of annulled units. If it is exceeded, the election fails.
-/// According to press reports, the legal limit is one third.
+/// The maximum fraction of votes that may be cancelled, for example by annulling units. If more are cancelled, the
+/// election fails. According to press reports, the legal limit is one third.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 #[non_exhaustive]
@@ -315,7 +316,7 @@ pub struct ChoiceSource {
     /// The article of law on which the choice is based, or empty if none is known.
     #[n(1)]
     pub article: String,
-    /// The document in which the legal rule was found.
+    /// The document that this legal choice was taken from.
     #[n(2)]
     pub source: String,
     /// Whether a lawyer has checked the choice.
@@ -373,8 +374,8 @@ pub struct LegalChoices {
     /// Legal deadlines.
     #[n(13)]
     pub deadlines: Deadlines,
-    /// The allowance for wrongly issued ballots: by how much a unit's ballots for another constituency may exceed the
-    /// number of voters whom it admitted from that constituency.
+    /// The allowance for wrongly issued ballots. For each constituency other than its own, a unit may count this many
+    /// more ballots than it admitted voters.
     #[n(14)]
     pub wrong_ballots_max: u32,
     /// How long a quorum of organisations must wait after the last station's closing time before it may act without the

@@ -52,7 +52,7 @@ impl ExtraParts {
     }
 }
 
-/// Splits a list into the fewest pieces that each fit in a part.
+/// Splits a list into as few chunks as possible, each small enough for one definition part.
 fn split<T: Encode<()> + Clone>(items: &[T]) -> Vec<Vec<T>> {
     let mut pieces: Vec<Vec<T>> = Vec::new();
     let mut bytes = 0;

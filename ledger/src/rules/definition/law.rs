@@ -49,8 +49,8 @@ impl Definition {
         self.choices().registration_order.get((constituency as usize).checked_sub(1)?).map(Vec::as_slice)
     }
 
-    /// Returns whether a vote is held in this constituency. A legal choice can cancel the vote if all its candidates
-    /// are of the same sex.
+    /// Returns whether a vote is held in this constituency. Depending on a legal choice, there may be no vote in a
+    /// constituency whose candidates are all of the same sex.
     #[must_use]
     pub fn holds_vote(&self, constituency: u32) -> bool {
         let Some(constituency) = self.constituency(constituency) else { return false };
@@ -72,7 +72,7 @@ impl Definition {
         !self.is_second_round() || self.choices().second_round.against_all == AgainstAllOption::OnBallot
     }
 
-    /// Returns the last scheduled closing hour of any station, in Unix milliseconds. Extensions are not included.
+    /// Returns the latest scheduled closing time of any station, in Unix milliseconds. Extensions are not included.
     #[must_use]
     pub fn last_closing_ms(&self) -> u64 {
         self.stations().values().map(|station| station.closes_ms).max().unwrap_or(0)

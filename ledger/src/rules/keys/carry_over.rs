@@ -36,10 +36,10 @@ impl State {
         }
     }
 
-    /// Returns the keys that a second round with this definition takes over from this ledger at its current size.
+    /// Returns the keys to carry over from this ledger, at its current size, into the election `second_round`.
     ///
-    /// These are the keys that a Key record registered, that are valid now, and whose scope exists in the second round.
-    /// A constituency or territory only counts as the same if it has kept both its number and its name.
+    /// A key is carried over if a Key record registered it, it is currently valid, and its scope exists in the second
+    /// round. A constituency or territory must have the same number and name in both rounds.
     #[must_use]
     pub fn keys_to_carry(&self, second_round: &Definition) -> CarriedKeys {
         let root = Digest(*self.head().roots.blake3.as_bytes());

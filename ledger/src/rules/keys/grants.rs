@@ -40,8 +40,9 @@ pub(in crate::rules) fn decide(
 /// Checks who signed a key registration under rules version 4: the commission or one territorial commission, and
 /// usually a second organisation.
 ///
-/// If the commission could grant members' keys alone, it could sign any protocol as the station. Its territorial
-/// commissions count as the same organisation, so the two cannot serve as each other's second signature.
+/// The second organisation matters because a commission that could register members' keys alone could forge any
+/// station's protocol. The commission and its territorial commissions count as one organisation, so neither can supply
+/// the second signature for the other.
 fn check_signers(state: &State, record: &Record, grants: &[KeyGrant]) -> Result<(), Refusal> {
     // Otherwise a key could be registered before the part that lists it as revoked in the first round.
     if !state.is_defined() {

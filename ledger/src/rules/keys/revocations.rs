@@ -23,8 +23,8 @@ use tamga_proof::governance::RotationReason;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CarriedRevocation {
-    /// The keys to revoke in the second round, and the reason. The first round's record must revoke all of these keys
-    /// and give the same reason.
+    /// The keys to revoke in the second round, and the reason. The original revocation in the first round must list all
+    /// of these keys and give the same reason.
     #[n(0)]
     pub revocation: KeyRevocation,
     /// The encoded ledger entry that holds the first round's genesis record.

@@ -14,10 +14,11 @@ use crate::state::State;
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
-/// Shows that a CellProof gave a holder a bad share. Scope: the proof's unit; signed by that holder.
+/// A record that proves that a cell proof gave a holder an invalid share. Scope: the unit that made the cell proof;
+/// signed by the holder.
 ///
-/// It publishes that holder's shares of the record. Once it is accepted, the record's cells are unproven for all
-/// holders until the station proves them again.
+/// The complaint reveals all of that holder's shares in the cell proof. Once the complaint is accepted, those cells
+/// count as unproven for all holders until the station proves them again.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct ShareComplaint {

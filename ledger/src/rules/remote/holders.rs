@@ -84,8 +84,8 @@ impl Holder {
 #[cbor(array)]
 #[non_exhaustive]
 pub struct RecordedHolders {
-    /// The id of the last Holders record before the Roll seal. Proofs are bound to it, so replacing a signing key after
-    /// that seal does not change it.
+    /// The id of the last Holders record before the Roll seal. Proofs are bound to this id, so it stays the same even
+    /// if a later Holders record replaces a signing key.
     #[n(0)]
     pub id: RecordId,
     /// The leaf index of the last Holders record before the Roll seal.
@@ -155,10 +155,11 @@ impl State {
         numbered.filter(|(holder, number)| !has_passed(holder, *number)).map(|(_, number)| number).collect()
     }
 
-    /// Checks that the holders are named and have all passed the key test, as the Roll seal requires.
+    /// Checks that holders have been appointed and that all of them have passed the key test. The Roll seal requires
+    /// both.
     ///
     /// # Errors
-    /// [`Refusal::HoldersMissing`] if they have not.
+    /// [`Refusal::HoldersMissing`] if either condition is not met.
     pub fn check_holders_ready(&self) -> Result<(), Refusal> {
         let is_ready = self.holders().is_some() && self.untested_holders().is_empty();
         if is_ready { Ok(()) } else { Err(Refusal::HoldersMissing) }

@@ -48,8 +48,8 @@ pub(crate) struct RemoteTotals {
     totals: BTreeMap<u32, CopyOnWrite<releases::ReleaseHistory>>,
 }
 
-/// A copy-on-write value that is shared between clones of the ledger state. It avoids copying the 80,000 proven cells
-/// of a national election.
+/// A copy-on-write value that clones of the ledger state share. Without it, each clone would copy every proven cell
+/// (80,000 in a national election).
 #[derive(Debug, Clone, Default)]
 struct CopyOnWrite<T>(Arc<T>);
 

@@ -26,9 +26,10 @@ use std::sync::{Arc, OnceLock};
 /// invalid share.
 pub const CELL_PROOFS_MAX: usize = 3;
 
-/// Proves hidden cells of a unit's hand protocol. Scope: the unit; signed by a quorum of its members, or by two
-/// organisations if the protocol is transcribed. Its confidential body (class S, for shares) has each holder's
-/// encrypted shares.
+/// A record that proves that hidden cells of a unit's hand protocol are well-formed. Its confidential body (class S,
+/// for shares) contains each holder's encrypted shares.
+///
+/// Scope: the unit. A quorum of the unit's members signs it, or two organisations if the protocol is transcribed.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct CellProof {
@@ -86,8 +87,8 @@ impl ProofCheck {
         *self.0.get_or_init(|| body.is_valid(record))
     }
 
-    /// Returns a copy of this cached result in which a proof that has not been verified yet counts as valid. A record
-    /// checked this way must never be added to the ledger.
+    /// Returns a copy of this cached verification result that treats an unverified proof as valid. A record that is
+    /// checked with the copy must never be added to the ledger.
     pub(crate) fn assume_valid(&self) -> Self {
         Self(Arc::new(OnceLock::from(self.0.get().copied().unwrap_or(true))))
     }
@@ -188,8 +189,8 @@ impl State {
         self.cell_proofs(unit).find(|proof| proof.leaf == leaf)
     }
 
-    /// Returns the unit's hidden cell for a constituency, or `None` if its hand protocol is missing, shows the cell or
-    /// has no ballots in it. The unit may be blocked or annulled.
+    /// Returns the unit's hidden cell for a constituency, even if the unit is blocked or annulled. Returns `None` if
+    /// the unit has no hand protocol, or if the cell is empty or not hidden.
     #[must_use]
     pub fn hidden_cell_in_force(&self, unit: UnitId, constituency: u32) -> Option<HiddenCell> {
         let cell = self.hand_protocol(unit)?.cells.get(&constituency);
@@ -215,9 +216,8 @@ impl State {
         hidden.filter(is_unproven).collect()
     }
 
-    /// Returns whether this record is a cell proof from signers who are allowed to submit one. Nodes run this cheap
-    /// check before verifying a proof in advance, so that a single key cannot make them waste time on expensive
-    /// verification.
+    /// Returns whether this record is a cell proof with authorised signers. Nodes run this cheap check before they
+    /// start the expensive verification of a proof. It stops a single key from wasting their CPU time.
     #[must_use]
     pub fn is_proof_worth_verifying(&self, time_ms: u64, authentic: &Authentic) -> bool {
         matches!(authentic.content(), Content::CellProof(..))

@@ -254,8 +254,10 @@ fn check_shape(state: &State, body: &Release) -> Result<ReleaseStep, Denial> {
     Ok(step)
 }
 
-/// Judges a holder's proposals to release hidden cells. Their number must stay unlimited: holders propose again
-/// whenever the set changes, so one station or the commission could use up any limit and block the total for good.
+/// Judges a holder's proposals to release hidden cells.
+///
+/// The number of proposals must not be limited. Holders propose again whenever the set of cells changes. By changing it
+/// repeatedly, one station or the commission could exhaust any limit and block the total forever.
 fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u64) -> Decision {
     let legal = state.legal_at(time_ms);
     let mut frozen = Vec::with_capacity(items.len());
@@ -347,7 +349,8 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> D
     })
 }
 
-/// Opens the total and returns its counts, if `sum` is the last sum of shares that was still needed.
+/// Opens a release's total and returns its counts, if `sum` brings the number of holders' sums up to the threshold.
+/// Otherwise returns `None`.
 fn complete_total(
     release: &TotalRelease,
     sum: &SummedShare,

@@ -17,8 +17,8 @@ use minicbor::{Decode, Encode};
 /// The maximum number of releases of one constituency's total.
 pub const RELEASES_MAX: usize = 2;
 
-/// The minimum number of stations whose cells a second release must add, if it adds any. The same minimum applies to
-/// the cells that it removes.
+/// If a second release adds cells, they must come from at least this many stations. The same minimum applies if it
+/// removes cells.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
 /// A hidden cell as it was when its release was proposed.
@@ -35,7 +35,7 @@ pub struct ReleasedCell {
     /// The encoded commitment to the counts.
     #[n(2)]
     pub commitment: Digest,
-    /// The leaf of the CellProof whose shares are summed.
+    /// The leaf index of the cell proof that supplies this cell's shares.
     #[n(3)]
     pub proof_leaf: u64,
 }
@@ -91,7 +91,7 @@ impl ReleaseSet {
         self.cells.get(self.cells.binary_search_by_key(&unit, |cell| cell.unit).ok()?)
     }
 
-    /// Pairs this set's cells with those of `later` by unit.
+    /// Joins this set's cells with the cells of the set `later`, matching them by unit.
     fn pair_with<'s>(&'s self, later: &'s Self) -> impl Iterator<Item = EitherOrBoth<&'s ReleasedCell>> {
         self.cells.iter().merge_join_by(&later.cells, |old, new| old.unit.cmp(&new.unit))
     }
@@ -102,8 +102,8 @@ impl ReleaseSet {
 struct SetDifference {
     added: Vec<ReleasedCell>,
     removed: Vec<ReleasedCell>,
-    /// Whether any unit's cell has different counts in the two sets. The old and new counts may differ by a single
-    /// ballot, so such a cell does not protect ballot secrecy and is treated as neither added nor removed.
+    /// Whether any unit's cell has different counts in the two sets. Such a corrected cell counts as neither added nor
+    /// removed. The correction may be as small as one ballot, so it does nothing to protect ballot secrecy.
     has_corrections: bool,
 }
 
@@ -147,9 +147,11 @@ impl State {
         Ok(set)
     }
 
-    /// Checks that a holder may publish its sum for the cells in `next`, given the sets that it has already summed
-    /// according to its own journal. Sets of other constituencies are ignored. A holder cannot rely on the ledger for
-    /// this, because re-forming the cluster in a new epoch may have dropped an earlier release.
+    /// Checks that a holder may publish its sum of shares for the cells in `next`. `journal` is the holder's own list
+    /// of the sets that it has already summed. Sets for other constituencies are ignored.
+    ///
+    /// The holder cannot get this list from the ledger, because an earlier release may have been lost when the cluster
+    /// was restarted in a new epoch.
     ///
     /// # Errors
     /// [`Refusal::ReleaseTooSmall`] or [`Refusal::ReleasesExhausted`].
@@ -202,8 +204,8 @@ impl State {
         ReleaseSet { constituency, cells }
     }
 
-    /// Returns the cells for a second release. It starts from the first release's cells, and applies only those
-    /// differences from `countable` that cannot disclose any cell's counts.
+    /// Builds the set of cells for a second release. Starts with the cells in `first` and updates them to match
+    /// `countable`, but skips any change that could reveal a cell's counts.
     fn apply_safe_changes(&self, first: &ReleaseSet, countable: &ReleaseSet) -> Result<ReleaseSet, Refusal> {
         let difference = SetDifference::new(first, countable);
         let may_add = self.is_large_group(first.constituency, &difference.added);
@@ -226,8 +228,8 @@ impl State {
         if ballots > 0 && self.may_show(ballots) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
-    /// Returns whether these cells cover enough stations and ballots for their sum to become public as the difference
-    /// between two releases. They must be in ascending order of unit.
+    /// Returns whether `cells` cover enough stations and ballots to be added or removed between two releases.
+    /// Subtracting one release from the other reveals their sum. `cells` must be sorted by unit.
     fn is_large_group(&self, constituency: u32, cells: &[ReleasedCell]) -> bool {
         let unknown = || self.unknown_cells(constituency, cells);
         unknown().map(|cell| cell.unit.station).dedup().count() >= CHANGED_STATIONS_MIN

@@ -85,8 +85,8 @@ impl<'a> Sources<'a> {
         sources
     }
 
-    /// Returns the units that a summary table covers, directly or through territorial tables. Only protocols that are
-    /// still in force count. A protocol that was corrected later is reported when the table that lists it is checked.
+    /// Returns the units that a summary table covers, directly or through territorial tables. Protocols that are no
+    /// longer in force are ignored here. They are reported by the check of the table that lists them.
     fn units_covered_by(&self, area: Area, table: &SummaryTable) -> BTreeSet<UnitId> {
         let mut units = BTreeSet::new();
         for id in table.sources.iter().collect::<BTreeSet<_>>() {
@@ -175,7 +175,8 @@ fn shows_counts(state: &State, unit: UnitId) -> bool {
     protocol.is_some_and(|protocol| !protocol.counts.is_empty())
 }
 
-/// Returns an area's hand protocols in force, ascending by unit, without blocked protocols and annulled units.
+/// Returns the current hand protocols of the units in `area`, sorted by unit. Blocked protocols and annulled units are
+/// skipped.
 pub(super) fn protocols_in<'a>(state: &'a State, area: Area, legal: &Legal) -> Vec<(UnitId, &'a ProtocolInForce)> {
     let is_summed = |id: UnitId| area.contains(state.definition(), id) && !legal.is_annulled(id);
     let units = state.units().iter().filter(|(id, _)| is_summed(**id));

@@ -17,17 +17,18 @@ use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Version 2 of a summary table: the sums of one territory for one constituency. Scope: the election.
+/// A summary table that adds up one territory's figures for one constituency. It is body version 2 of the summary table
+/// record.
 ///
-/// It is signed by keys of that territory or of its region, or by the commission alone.
+/// Scope: the election. It is signed by keys of the territory or its region, or by the commission alone.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct TerritorialTable {
     /// The territory's number.
     #[n(0)]
     pub territory: u32,
-    /// The constituency whose counts are published by the units in this table, or 0 for a table of the stations that
-    /// publish no counts.
+    /// The constituency whose counts the table adds up. It is 0 if the table covers the stations that publish no
+    /// counts.
     #[n(1)]
     pub constituency: u32,
     /// The table's figures. Its sources are hand protocols and, for a region, the tables of its districts.
@@ -69,7 +70,7 @@ pub(crate) struct TerritorialState {
     /// The tables in force, by territory and constituency.
     #[n(0)]
     tables: BTreeMap<(u32, u32), TerritorialTableInForce>,
-    /// The complaint cases that have been appealed, which only the central commission can decide from then on.
+    /// The cases (complaints) that have been appealed. Only the central commission can decide them.
     #[n(1)]
     pub(crate) appealed: BTreeSet<RecordId>,
 }
@@ -80,7 +81,7 @@ impl State {
         self.territorial.iter().flat_map(|territorial| territorial.tables.values())
     }
 
-    /// Returns a territory's table in force for a constituency.
+    /// Returns the current summary table for the given territory and constituency.
     #[must_use]
     pub fn territorial_table(&self, territory: u32, constituency: u32) -> Option<&TerritorialTableInForce> {
         self.territorial.as_ref()?.tables.get(&(territory, constituency))
