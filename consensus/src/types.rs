@@ -58,7 +58,8 @@ pub struct LogPosition {
     pub term: u64,
     /// The leader that appended the entry.
     pub leader: NodeId,
-    /// The index in the Raft log, consecutive from 0. It is unrelated to any index that the application keeps.
+    /// The entry's index in the Raft log. Indexes start at 0 and have no gaps. They are unrelated to the application's
+    /// own indexes.
     pub index: u64,
 }
 
@@ -117,11 +118,11 @@ pub struct AppliedProposal {
 /// A replica's Raft role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Role {
-    /// Receives the log but does not vote.
+    /// The replica copies the leader's log but does not vote in leader elections.
     Learner,
-    /// Receives the log and votes.
+    /// The replica copies the leader's log and votes in leader elections.
     Follower,
-    /// Asks for votes.
+    /// The replica is asking the others to elect it leader.
     Candidate,
     /// Accepts proposals and decides their order in the log.
     Leader,

@@ -222,8 +222,8 @@ fn commitment(bytes: &[u8]) {
     }
 }
 
-/// Checks that we and `ct-merkle` agree on every inclusion and consistency proof. The input gives a tree size, a leaf
-/// and an older size, then how much of the valid path to keep and what to change in it.
+/// Checks that our inclusion and consistency proofs match those of the `ct-merkle` crate. The input selects a tree
+/// size, a leaf index and an older tree size. It also specifies how to truncate and corrupt the valid proof.
 fn proofs(bytes: &[u8]) {
     let [size, at, old, keep, place, change, rest @ ..] = bytes else { return };
     let size = u64::from(*size) % 64 + 1;
@@ -316,7 +316,7 @@ const STORE: &str = "/ledger";
 const STORE_ENTRIES: u64 = 300;
 const STORE_OPTIONS: Options = Options { segment_bytes: 4 << 10, verify_all: true };
 
-/// Returns the files of a ledger that has 300 entries in several segments, and archived checkpoints.
+/// Returns the files of a sample ledger. It has archived checkpoints and 300 entries, which span several segments.
 ///
 /// # Panics
 /// Never, because the ledger is built in memory.
@@ -427,7 +427,8 @@ fn mapping(bytes: &[u8]) {
     drop(Mapping::parse("mapping", text, &form.form));
 }
 
-/// Fuzzes the table reader. The first byte selects the column mapping, which also sets the encoding.
+/// Fuzzes the reader for tables of protocols. The first byte selects one of several column mappings, each of which also
+/// specifies a text encoding.
 fn table(bytes: &[u8]) {
     let Some((which, bytes)) = bytes.split_first() else { return };
     let Ok(form) = FormFile::parse("form", FORM) else { return };

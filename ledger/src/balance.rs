@@ -26,22 +26,23 @@ pub enum Moment {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BalanceCheck {
-    /// Checks that the number of ballots printed, less spoiled ones, equals the number of identified voters who
-    /// received a ballot. The former is the reported figure, and the latter the expected one.
+    /// Checks the number of ballots issued. `reported` is the number of ballots printed minus those spoiled. `due` is
+    /// the number of identified voters who received a ballot.
     Ballots,
-    /// Checks that the number of paper identification slips that the unit kept (the reported figure) equals the number
-    /// of voters identified (the expected figure). One slip may be missing for each voter who received no ballot.
+    /// Checks that the unit kept one paper identification slip for each identified voter. `reported` is the number of
+    /// slips, and `due` is the number of voters. A slip may be missing if the voter received no ballot.
     Slips,
-    /// Checks that the number of ballots scanned (the reported figure) does not exceed the number of identified voters
-    /// who received a ballot (the expected figure).
+    /// Checks that the unit did not scan too many ballots. `reported` is the number scanned. It must not exceed `due`,
+    /// the number of identified voters who received a ballot.
     Papers,
-    /// Compares the reported number of voters identified for the station's own constituency with the number that the
-    /// ledger admitted (`due`).
+    /// Checks the number of identified voters from the station's own constituency. `reported` is the unit's count, and
+    /// `due` is the ledger's count.
     IdentifiedLocal,
-    /// Compares the reported number of voters identified for other constituencies with the number that the ledger
-    /// admitted (`due`).
+    /// Checks the number of identified voters from other constituencies. `reported` is the unit's count, and `due` is
+    /// the ledger's count.
     IdentifiedRemote,
-    /// Compares the reported number of ballots scanned with the number in the unit's ballot batch records (`due`).
+    /// Checks the number of ballots scanned. `reported` is the unit's count, and `due` is the total from its ballot
+    /// batch records.
     Scanned,
     /// Checks that none of the unit's counters has decreased since its previous report. In a discrepancy, `reported` is
     /// the sum of the counters that decreased, and `due` is their sum in the previous report.
@@ -112,8 +113,8 @@ pub fn discrepancies(counters: &Counters, unit: &UnitState, moment: Moment) -> V
 }
 
 impl UnitState {
-    /// Returns the discrepancies between the ledger's current figures and the counters in the unit's latest interim or
-    /// final report.
+    /// Compares the counters in the unit's latest report with the ledger's current figures, and returns the
+    /// discrepancies.
     #[must_use]
     pub fn reported_discrepancies(&self) -> Vec<Discrepancy> {
         let moment = if self.closing.is_some() { Moment::Close } else { Moment::Running };
@@ -122,11 +123,11 @@ impl UnitState {
 }
 
 impl State {
-    /// Returns the failed checks in a unit's latest report that can be explained by voters who had already been
-    /// identified at another unit. Each check maps to the leaf indices of those voters' second identifications.
+    /// Finds the failed checks in a unit's latest report that duplicate identifications can explain. Maps each such
+    /// check to the leaf indices of those identifications.
     ///
-    /// Such a voter received a ballot here and is included in the station's counters, but the ledger counts them at the
-    /// unit they visited first.
+    /// A voter who was already identified at another unit may still have received a ballot at this one. This unit's
+    /// counters then include the voter, but the ledger counts the voter only at the first unit.
     #[must_use]
     pub fn explained_by_collisions(&self, id: UnitId) -> BTreeMap<BalanceCheck, Vec<u64>> {
         let found = self.unit(id).map_or_else(Vec::new, UnitState::reported_discrepancies);
@@ -144,16 +145,16 @@ impl State {
         explained.collect()
     }
 
-    /// Returns this unit's identifications of voters whom another unit had already admitted. Voters whom this unit
-    /// itself identified twice are excluded: giving them two ballots is the unit's own error, so it does not excuse a
+    /// Returns the cases in which this unit identified a voter who was already admitted at another unit. Voters who
+    /// were identified twice at this unit are excluded. That is the unit's own error, so it does not excuse a
     /// discrepancy.
     fn admitted_elsewhere(&self, id: UnitId) -> impl Iterator<Item = &Collision> {
         let elsewhere = move |one: &&Collision| one.unit == id && one.first_unit.is_some_and(|first| first != id);
         self.collisions().iter().filter(elsewhere)
     }
 
-    /// Returns the leaves of the duplicate identifications that explain why a unit's reports or ballot batches have
-    /// this flag. The result is empty if duplicates do not fully explain the flag.
+    /// Checks whether duplicate identifications fully explain a flag on a unit's reports or ballot batches. Returns
+    /// their leaf indices if so, and an empty list otherwise.
     #[must_use]
     pub fn flag_explained_by_collisions(&self, id: UnitId, code: FlagCode) -> Vec<u64> {
         let Some(unit) = self.unit(id) else { return Vec::new() };
@@ -207,14 +208,15 @@ pub struct Collision {
     /// The unit that made the second identification.
     #[n(1)]
     pub unit: UnitId,
-    /// Whether the voter was given another constituency's ballot at the unit that identified them the second time.
+    /// Whether the second identification was for remote voting, that is, for a ballot from outside the unit's own
+    /// constituency.
     #[n(2)]
     pub remote: bool,
     /// The leaf index of the first identification, which admitted the voter.
     #[n(3)]
     pub first_leaf: u64,
-    /// The unit that first identified the voter. It is `None` if no unit's state lists that admission, which only
-    /// happens in a ledger that contains false statements.
+    /// The unit that first identified the voter, or `None` if no unit has a record of admitting them. `None` is only
+    /// possible if the ledger contains false statements.
     #[n(4)]
     pub first_unit: Option<UnitId>,
 }

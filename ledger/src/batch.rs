@@ -157,8 +157,8 @@ impl SignedBatch {
         &self.batch
     }
 
-    /// Moves the submissions out of the batch so that they can be checked separately. Copying them would cost as much
-    /// as hashing them.
+    /// Moves the submissions out of the batch so that they can be checked separately. This avoids a copy, which would
+    /// take as long as hashing them.
     #[must_use]
     pub fn take_items(&mut self) -> Vec<Item> {
         std::mem::take(&mut self.batch.items)
@@ -212,8 +212,8 @@ pub enum BatchError {
 }
 
 impl BatchError {
-    /// Returns whether this error could go away once the proposing node is registered. If so, verify the batch again
-    /// when applying it.
+    /// Returns whether the batch failed verification only because its proposer is not registered yet. If so, verify the
+    /// batch again when applying it.
     #[must_use]
     pub const fn wants_node(&self) -> bool {
         matches!(self, Self::UnknownProposer(_))

@@ -37,9 +37,9 @@ use std::iter::once;
 /// The source of randomness for batch verification.
 #[derive(Clone, Copy)]
 pub enum RandomnessSource {
-    /// Derived only from the data being verified, so every verifier always gets the same values.
+    /// The random values are derived only from the data being verified, so every verifier gets the same values.
     Public,
-    /// Derived from the data being verified and from random bytes that only this process knows.
+    /// The random values are derived from the data being verified and from a secret that only this process knows.
     Secret([u8; 32]),
 }
 
@@ -170,8 +170,8 @@ impl BatchVerifier {
     }
 }
 
-/// Tests whether the order of every point divides the prime group order ℓ, by checking the sums of random subsets. If
-/// any point has a different order, at least half of all subsets reveal it.
+/// Tests whether all points belong to the prime-order subgroup, by testing the sums of random subsets of them. If any
+/// point is outside the subgroup, each sum detects this with a probability of at least one half.
 fn have_prime_order<'p>(
     points: impl Iterator<Item = &'p EdwardsPoint>,
     choices: usize,
@@ -191,8 +191,8 @@ fn have_prime_order<'p>(
     })
 }
 
-/// Computes the sums of up to eight subsets of `points`. A point belongs to subset n if bit n of its byte in `patterns`
-/// is set.
+/// Computes the sums of up to eight subsets of `points`. `patterns` has one byte per point, and bit n of that byte says
+/// whether the point belongs to subset n.
 fn chosen_sums(points: &[&EdwardsPoint], patterns: &[u8], choices: usize) -> Vec<EdwardsPoint> {
     let add = |sum: &mut Option<EdwardsPoint>, point: &EdwardsPoint| *sum = Some(sum.map_or(*point, |sum| sum + point));
     // Points with the same pattern belong to the same subsets, so sum them only once.

@@ -100,8 +100,8 @@ async fn every_call_checks_the_sender() {
     }
 }
 
-/// A replica with a new log may have forgotten its votes, so it answers no peer. After `take_part` it answers
-/// immediately, and keeps doing so after a restart.
+/// A replica with a new log may have forgotten its votes, so it does not respond to its peers. It starts responding as
+/// soon as `take_part` is called, and still responds after a restart.
 #[tokio::test]
 async fn a_replica_apart_answers_nobody_until_it_takes_part() {
     let disk = Arc::new(MemDisk::default());
@@ -189,8 +189,8 @@ async fn a_leader_whose_proposal_is_refused_is_shunned_and_what_may_be_committed
     service.vote(vote(good(), 2, Some(PEER))).await.unwrap();
 }
 
-/// Reproduces openraft #2245: an append whose commit position comes from a later leader would make a follower apply an
-/// entry which that leader has replaced.
+/// Reproduces openraft #2245. If an append request carries a later leader's commit position, the follower must refuse
+/// it. Otherwise the follower could apply an entry that the later leader has replaced.
 #[tokio::test(start_paused = true)]
 async fn an_append_with_the_commit_of_a_later_leader_is_refused_and_commits_nothing() {
     // Within one term, a higher node id also counts as a later leader.

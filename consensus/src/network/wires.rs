@@ -68,7 +68,7 @@ impl Application for PositionOnly {
     }
 }
 
-/// One direction of the connections that `caller` opens to `callee`.
+/// A direction of traffic on the connections from `caller` to `callee`: either requests or replies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Flow {
     Requests { caller: NodeId, callee: NodeId },
@@ -201,7 +201,7 @@ async fn start(wires: &Arc<Wires>, id: u64) -> Consensus {
     consensus
 }
 
-/// Starts the first `running` replicas of a cluster of three, and waits for a leader.
+/// Creates a three-member cluster, starts only replicas 1 to `running`, and waits for a leader to be elected.
 pub(crate) async fn cluster(wires: &Arc<Wires>, running: u64) -> Vec<Consensus> {
     let mut cluster = Vec::new();
     for id in 1..=running {
@@ -220,7 +220,7 @@ pub(crate) async fn leader(asked: &Consensus) -> usize {
     usize::try_from(leader.id.0).unwrap() - 1
 }
 
-/// Proposes a payload, retrying until a quorum responds to the new leader.
+/// Proposes a payload. Retries for up to ten seconds while the leader cannot reach a quorum.
 pub(crate) async fn propose(leader: &Consensus, what: &'static [u8]) {
     for _ in 0..100 {
         match leader.propose(Bytes::from_static(what)).await {

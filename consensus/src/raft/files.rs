@@ -55,16 +55,18 @@ impl MetadataFiles {
         Self { disk, blocking, folder }
     }
 
-    /// Reads the files that exist. `applied` is the application's position.
+    /// Reads the membership and snapshot files, if they exist. `applied` is the last log position that the application
+    /// has applied.
     pub(super) async fn read(&self, applied: Option<LogPosition>) -> Result<StoredMetadata, Fatal> {
         let membership = self.load("membership", decode_membership).await;
         let snapshot = self.adopt_offer_if_reached(applied).await.map_err(|error| self.fatal("snapshot", &error))?;
         Ok(StoredMetadata { membership, snapshot })
     }
 
-    /// Returns the newest snapshot whose position the application has reached. If another replica offered this
-    /// snapshot, it is saved as the current one, so that its membership is not lost when the next offer overwrites the
-    /// offer file.
+    /// Returns the newest stored snapshot that is not ahead of the application.
+    ///
+    /// If that snapshot comes from the offer file, it is also saved as the current snapshot. Otherwise the leader's
+    /// next offer would overwrite it, and its membership would be lost.
     pub(super) async fn adopt_offer_if_reached(&self, applied: Option<LogPosition>) -> io::Result<Option<Snapshot>> {
         let snapshot = self.load("snapshot", decode_snapshot).await;
         let offer = self.load("snapshot.offer", decode_snapshot).await;
@@ -177,7 +179,8 @@ fn decode_membership(bytes: &[u8]) -> Result<StoredMembership, DecodeError> {
     Ok(StoredMembership::new(position, membership_to_raft(Membership::decode(body.rest())?)?))
 }
 
-/// Encodes `position ‖ position of the membership entry ‖ membership length u32 ‖ membership ‖ metadata`.
+/// Encodes the snapshot file. Its body is
+/// `position ‖ position of the membership entry ‖ membership length u32 ‖ membership ‖ metadata`.
 fn encode_snapshot(snapshot: &Snapshot) -> Vec<u8> {
     let members = membership_from_raft(snapshot.meta.last_membership.membership()).encode();
     let mut body = Vec::new();

@@ -97,8 +97,8 @@ impl Installer {
         }
     }
 
-    /// Handles the state machine stopping during a snapshot installation, because of a shutdown or a panic in the
-    /// application. A panic is reported here because openraft would not notice it until the next entry is applied.
+    /// Called when a shutdown or an application panic stops the state machine during a snapshot installation. Reports a
+    /// panic immediately, because openraft would not notice it until the next entry is applied.
     fn ended(&self, why: &str) -> OfferOutcome {
         let story = Fatal::new(format!("the state machine ended while a snapshot was being installed ({why})"));
         if !*self.signals.stop.borrow() {

@@ -61,8 +61,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
         self.read(plain(&range), usize::MAX).await
     }
 
-    /// Reads entries from `start`, or returns none if `start` has been purged. Otherwise openraft would send later
-    /// entries as if they directly followed entry `start - 1`. `network/pipeline.rs` explains when this happens.
+    /// Reads entries beginning at index `start`. Returns an empty list if that entry has been purged, because openraft
+    /// would mistake the first remaining entry for entry `start`. `network/pipeline.rs` explains when this happens.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
         let entries = self.read(start..end, READ_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })

@@ -54,7 +54,7 @@ pub(crate) type RaftMembership = openraft::Membership<u64, openraft::BasicNode>;
 pub(crate) enum ProposalOutcome {
     /// The application's response.
     Applied(Bytes),
-    /// The entry was covered by an installed snapshot, so the application's response is unknown.
+    /// This replica installed a snapshot instead of applying the entry, so the application's response is unknown.
     Superseded,
 }
 

@@ -13,7 +13,7 @@ use super::files::MetadataFiles;
 use super::state_machine::Writes;
 use super::{Snapshot, TypeConfig};
 
-/// A shared handle to the replica's current snapshot, from which openraft reads it.
+/// A shared handle through which openraft reads the replica's current snapshot.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SnapshotState(Arc<Mutex<Option<Snapshot>>>);
 

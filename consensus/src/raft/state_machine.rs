@@ -67,8 +67,8 @@ impl Default for Signals {
 
 /// Wraps the application with the state that openraft needs.
 pub(crate) struct StateMachine {
-    /// The application. The mutex is never locked, only accessed with `get_mut`, and is there so that the application
-    /// need not be `Sync`.
+    /// The application that committed entries are applied to. The mutex only exists so that the application need not be
+    /// `Sync`. It is accessed with `get_mut` and never locked.
     application: Mutex<Box<dyn Application>>,
     /// The membership history, oldest first. The last one is current; older ones are kept while a snapshot may need
     /// them.
@@ -78,8 +78,8 @@ pub(crate) struct StateMachine {
     applied: Option<LogPosition>,
     /// The last applied log position that openraft has been told about.
     known: Option<LogPosition>,
-    /// The last position that was missing from the log at startup, because it had been purged or the application was
-    /// already past the end of the log. A snapshot must cover at least this position.
+    /// The position that every snapshot must reach, because the log cannot supply the entries up to it. It is set at
+    /// startup to the last purged position, or to the application's position if that is past the end of the log.
     begins: Option<LogPosition>,
     snapshot: SnapshotState,
     files: MetadataFiles,
@@ -87,16 +87,17 @@ pub(crate) struct StateMachine {
     writes: Writes,
 }
 
-/// A guard held by everything that writes for the state machine. openraft does not wait for its state machine on
-/// shutdown, so [`Consensus::shutdown`](crate::Consensus::shutdown) waits until the last guard is dropped.
+/// A guard held by every task that writes the state machine's files.
+/// [`Consensus::shutdown`](crate::Consensus::shutdown) waits until the last guard is dropped, because openraft does not
+/// wait for its state machine on shutdown.
 pub(super) type Writes = watch::Receiver<()>;
 
-/// Drops memberships whose entries lie beyond both the end of the log and the application's applied position, unless
-/// that would leave no membership at all.
+/// Drops any membership whose log entry is neither in the log nor applied yet. If that would leave no membership, keeps
+/// them all.
 ///
-/// openraft applies an entry once a quorum has made it durable, possibly before this node has. The membership file can
-/// then survive a power loss while the entry does not. The entry will be replicated again, and openraft requires its
-/// membership to be newer than the one it knows.
+/// openraft applies an entry once it is durable on a quorum, which may not include this node. After a power loss, the
+/// membership file can therefore describe an entry that this node's log has lost. The leader will send that entry
+/// again, and openraft only accepts its membership if it is newer than the stored one.
 fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
     let is_there = |stored: &StoredMembership| stored.log_id().map(|id| id.index) <= reached;
     if memberships.iter().any(is_there) {
@@ -104,8 +105,8 @@ fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
     }
 }
 
-/// Drops memberships read from the log that cannot have been committed: their index is within the snapshot, yet they
-/// are newer than the snapshot's own membership.
+/// Drops memberships that were read from the log but never committed. A membership is uncommitted if the snapshot
+/// covers its index but contains an older membership.
 ///
 /// If the application has installed a snapshot beyond the end of the log, the log may end with uncommitted entries.
 /// Using an uncommitted membership could let this node elect a second leader.
@@ -116,8 +117,7 @@ fn forget_uncommitted(memberships: &mut Vec<StoredMembership>, snapshot: &Snapsh
 }
 
 impl StateMachine {
-    /// Opens the state machine around the application, and recovers the cluster membership as of its last applied
-    /// entry.
+    /// Creates the state machine for `application`, and recovers the cluster membership as of the last applied entry.
     pub(crate) async fn open(
         application: Box<dyn Application>,
         wal: &Wal,
@@ -228,13 +228,13 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Returns the position of the snapshot that could be built now.
+    /// Returns the last log position that a snapshot would cover if it were built now.
     pub(crate) fn snapshot_position(&mut self) -> Option<LogPosition> {
         self.offerable().and_then(|snapshot| snapshot.meta.last_log_id).map(position_from_raft)
     }
 
-    /// Returns the application's snapshot together with the membership at its position. Returns `None` if the
-    /// application has no snapshot or is ahead of openraft, or if that membership is no longer known.
+    /// Returns the application's snapshot, with the cluster membership at the snapshot's position. Returns `None` if
+    /// there is no snapshot, the membership is no longer known, or the application is ahead of openraft.
     fn offerable(&mut self) -> Option<Snapshot> {
         if self.applied != self.known {
             return None;
@@ -264,7 +264,7 @@ impl StateMachine {
         Builder { snapshot, current, files, _writes: self.writes.clone() }
     }
 
-    /// Installs `offered` in the application. openraft is only told afterwards.
+    /// Installs a snapshot from the leader in the application. This happens before the snapshot is passed to openraft.
     pub(crate) async fn prepare(&mut self, offered: &Snapshot) -> Result<(), InstallError> {
         let Some(position) = offered.meta.last_log_id.map(position_from_raft) else { return Ok(()) };
         if self.applied.is_some_and(|applied| applied.index >= position.index) {
@@ -400,9 +400,9 @@ async fn from_log(wal: &Wal, applied: Option<LogPosition>) -> Result<Vec<StoredM
     Ok(found)
 }
 
-/// Reconciles the log with the application after a snapshot was installed but the process stopped before openraft
-/// recorded it. If the log has a different entry at the application's position, neither that entry nor any later one
-/// was committed.
+/// Drops stale log entries at startup. They can remain if the process stopped after the application installed a
+/// snapshot but before openraft recorded it. If the log's entry at the snapshot's index differs from the snapshot's,
+/// that entry and all later ones were never committed.
 fn drop_uncommitted(wal: &Wal, applied: Option<LogPosition>) -> Result<(), Fatal> {
     let (purged, live, last) = wal.with_view(|view| (view.purged, view.range(), view.last()));
     let here = wal.with_view(|view| view.position(applied?.index));

@@ -32,8 +32,8 @@ impl Local {
 
     /// Returns whether `metrics` still show this replica as the leader even though a newer leader has contacted it.
     ///
-    /// openraft publishes no metrics while it waits for a vote or a purge to reach the disk. With a hung disk, they
-    /// would show a replaced leader as leading for as long as the disk hangs.
+    /// openraft publishes no metrics while it waits for a vote or a purge to reach the disk. If the disk hangs, the
+    /// metrics stay out of date until it recovers.
     pub(crate) fn is_deposed(&self, metrics: &RaftMetrics<TypeConfig>) -> bool {
         let own = (metrics.current_term, NodeId(metrics.id));
         metrics.state == ServerState::Leader && *self.newest_leader.borrow() > Some(own)

@@ -10,8 +10,9 @@ use super::repair::rewrite::write_first;
 use super::segment::{SegmentHeader, io, path_of};
 use crate::types::LogPosition;
 
-/// Durably creates a Raft log that starts after `position`, with all earlier entries marked as committed and purged. It
-/// records a vote by this node for itself in the term of `position`, so any new entries belong to a later term.
+/// Durably creates an empty Raft log that starts after `position`. All entries up to `position` are marked as committed
+/// and purged. The log also records that this node voted for itself in the term of `position`, which forces new entries
+/// into a later term.
 pub(crate) fn begin_log_behind(
     disk: &dyn Disk,
     place: &LogPlace,

@@ -3,7 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
-/// The log cannot be opened, read or written. Each message names the file and what the operator can do.
+/// An error from opening, reading or writing the Raft log. Each message names the file and tells the operator what to
+/// do.
 #[derive(Debug, thiserror::Error)]
 pub enum WalError {
     /// A disk operation failed.

@@ -78,8 +78,8 @@ pub(crate) fn used_bytes(segment: &[u8]) -> usize {
     segment.iter().rposition(|byte| *byte != 0).map_or(0, |at| at + 1)
 }
 
-/// Classifies the data at `offset` in `segment`. `used` comes from [`used_bytes`], and `last` says whether this is the
-/// newest segment.
+/// Determines whether `segment` has a valid frame, damage, an unfinished write or no more data at `offset`. `used` is
+/// the result of [`used_bytes`], and `last` is `true` for the newest segment.
 pub(crate) fn find(seed: u32, segment: &[u8], offset: usize, used: usize, last: bool) -> FrameStatus<'_> {
     if offset >= used {
         return FrameStatus::End;
@@ -147,7 +147,8 @@ fn unfinished(segment: &[u8], offset: usize, used: usize, header: Option<Header>
     used <= end && (used < end || zero_sector(segment, offset, end, offset, end))
 }
 
-/// Returns whether the frame `start..end` contains only zeros in any of the disk sectors that overlap `from..to`.
+/// Returns whether the frame at `start..end` has a sector that contains only zeros. Only sectors that overlap
+/// `from..to` are checked, and bytes outside the frame are ignored.
 fn zero_sector(segment: &[u8], start: usize, end: usize, from: usize, to: usize) -> bool {
     (from / SECTOR_BYTES..to.div_ceil(SECTOR_BYTES)).any(|sector| {
         let piece = (sector * SECTOR_BYTES).max(start)..((sector + 1) * SECTOR_BYTES).min(end);

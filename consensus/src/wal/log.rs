@@ -231,8 +231,8 @@ impl Wal {
         self.wait(wait).await
     }
 
-    /// Records the commit position. The write is deferred until the next log operation or a short idle period, since
-    /// losing it in a crash only slows down the node's restart.
+    /// Records the commit position. It is written with the next log operation, or after the log has been idle briefly.
+    /// The delay is safe, because losing the commit position in a crash only slows down the restart.
     pub(crate) fn save_committed(&self, committed: Option<LogPosition>) -> Result<(), Fatal> {
         self.step(Op::Committed(committed), |view| view.committed = committed)
     }
@@ -247,7 +247,8 @@ impl Wal {
         self.step(Op::Truncate(after), |view| view.truncate(after))
     }
 
-    /// Drops the entries up to and including `upto`. Segments with no other entries are removed shortly afterwards.
+    /// Drops the entries up to and including `upto`. Segments that contain only dropped entries are removed shortly
+    /// afterwards.
     pub(crate) async fn purge(&self, upto: LogPosition) -> Result<(), Fatal> {
         let (done, wait) = waiter();
         self.step(Op::Purge { upto, done }, |view| view.purge(upto))?;

@@ -212,7 +212,8 @@ impl RecoveredLog {
     }
 }
 
-/// Zeroes an unfinished write, so that no stale bytes follow the next frame.
+/// Overwrites the remains of an interrupted write with zeros. Otherwise a shorter frame written in its place would be
+/// followed by stale bytes.
 fn cut(segment: &WalSegment, range: Range<usize>) -> Result<(), WalError> {
     let path = &segment.path;
     tracing::warn!(

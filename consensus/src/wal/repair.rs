@@ -98,18 +98,19 @@ impl fmt::Display for LogDamage {
      anew under a new node id, so that it copies everything from the others"
 )]
 pub struct NewIdentity {
-    /// Why repair is unsafe: a description of the vote or acknowledgement that this node may have sent but has lost.
+    /// Why repair is unsafe. It names the vote or acknowledgement that this node may have sent but no longer has on
+    /// disk.
     pub why: String,
 }
 
-/// The action that repairs a log.
+/// How a Raft log is to be repaired, if it needs repair at all.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum LogRemedy {
     /// The log is undamaged.
     Nothing,
     /// The log can be repaired in place, by fixing this many frames and headers.
     InPlace(usize),
-    /// The log is rewritten without the entries up to and including the position `purge`.
+    /// The log is repaired by rewriting it. Only the entries after position `purge` are kept.
     BeginBehind {
         /// The last position to remove from the log. Everything up to it has been applied.
         purge: LogPosition,
@@ -129,7 +130,7 @@ impl LogReport {
         &self.0.damages
     }
 
-    /// Returns the index of the last entry.
+    /// Returns the index of the last entry in the examined Raft log, or `None` if the log has no entries.
     #[must_use]
     pub fn last_index(&self) -> Option<u64> {
         self.0.slots.last_key_value().map(|(index, _)| *index)
@@ -208,11 +209,12 @@ pub enum LogRepairError {
 pub struct LogRepair<'a> {
     /// The position up to which the application has durably applied the log.
     pub applied: Option<LogPosition>,
-    /// A dedicated folder, on the same file system, that receives the damaged originals.
+    /// The folder in which the original, damaged files are kept after the repair. It must be on the same file system as
+    /// the log, and must not be used for anything else.
     pub quarantine: &'a Path,
     /// The source of random salts for the new segment.
     pub entropy: &'a dyn Entropy,
-    /// The current time in milliseconds. It is only recorded for people who inspect the file.
+    /// The current time, in Unix milliseconds. It is stored in the new segment's header for information only.
     pub now_ms: u64,
 }
 

@@ -65,7 +65,7 @@ impl SegmentHeader {
         [FOLLOWED.as_slice(), &sum.to_le_bytes()].concat()
     }
 
-    /// Returns whether the segment whose contents are `bytes` is marked as having a successor.
+    /// Returns whether a segment is marked as having a successor. `bytes` is the contents of the segment file.
     pub(crate) fn is_followed(&self, bytes: &[u8]) -> bool {
         bytes.get(FOLLOWED_AT..).is_some_and(|rest| rest.starts_with(&self.followed()))
     }
@@ -246,8 +246,8 @@ pub(crate) fn reserve(disk: &dyn Disk, folder: &Path, spare: Spare, unique: [u8;
     Ok(Spare { path, ..spare })
 }
 
-/// Finds and zeroes the reserve file that the previous run set aside for a full disk. Removes extra reserves and those
-/// of the wrong size.
+/// Finds the reserve file left by the previous run, and fills it with zeros. This file sets space aside in case the
+/// disk fills up. Any duplicate or wrongly sized reserve files are deleted.
 pub(crate) fn find_reserve(disk: &dyn Disk, folder: &Path, capacity: u64) -> Result<Option<Spare>, WalError> {
     let mut found = None;
     for name in disk.list(folder).map_err(io("listing", folder))? {

@@ -102,7 +102,7 @@ impl SegmentPool {
         Self { shared, deps, settings, orders, spare, reserve, retired, free: u64::MAX, lacks }
     }
 
-    /// Runs until the writer has ended or the disk has failed.
+    /// Runs the segment pool until the log's writer task exits or the disk fails.
     pub(super) async fn run(mut self) {
         if let Err(error) = self.work().await {
             self.shared.fail(error);
@@ -198,7 +198,8 @@ impl SegmentPool {
         self.deps.blocking.run(prepare).await
     }
 
-    /// Recycles a retired segment, or creates a zero-filled file if that leaves at least `keep` bytes free.
+    /// Prepares a zero-filled file, by recycling a purged segment if possible. A new file is only created if at least
+    /// `keep` bytes of disk space would remain free.
     async fn make(&mut self, purpose: Use, capacity: u64, keep: u64) -> Result<Option<Spare>, WalError> {
         // Retired segments have the standard size. An oversized frame needs a new file, so keep them for later.
         let fits = capacity == self.settings.segment_bytes;
@@ -244,8 +245,8 @@ impl SegmentPool {
         self.measure().await
     }
 
-    /// Takes over the reserve file (kept for a full disk) from the previous run, and zeroes it again in case that run
-    /// stopped while using it.
+    /// Reuses the previous run's reserve file, which sets space aside in case the disk fills up. The file is zeroed
+    /// again, because the previous run may have started writing to it.
     async fn adopt_reserve(&mut self) -> Result<(), WalError> {
         let (disk, folder, _) = self.place();
         let capacity = self.settings.segment_bytes;

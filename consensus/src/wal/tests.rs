@@ -73,7 +73,7 @@ async fn queue(wal: &Wal, entries: Vec<WalEntry>) -> Result<oneshot::Receiver<Re
     wal.append(entries, done).await.map(|()| durable)
 }
 
-/// Appends entries one durable frame at a time.
+/// Appends each entry in a frame of its own, and waits until it is durable before appending the next.
 async fn append(wal: &Wal, term: u64, indexes: impl IntoIterator<Item = u64>) {
     for index in indexes {
         queue(wal, vec![entry(term, index)]).await.unwrap().await.unwrap().unwrap();

@@ -26,7 +26,7 @@ pub(crate) struct Location {
     pub(crate) length: u32,
 }
 
-/// How a log operation changes the entries' disk locations once it is durable.
+/// A change to the entries' locations on disk. It is applied once the corresponding log operation is durable.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum LocationChange {
     Entry { index: u64, location: Location },
@@ -96,7 +96,7 @@ impl View {
         self.first..self.next
     }
 
-    /// Position of the last entry, or of the last purged one when there is none.
+    /// Returns the position of the last entry. If the log is empty, returns the position of the last purged entry.
     pub(crate) fn last(&self) -> Option<LogPosition> {
         if self.is_empty() { self.purged } else { self.position(self.next - 1) }
     }
@@ -111,8 +111,8 @@ impl View {
         Some(LogPosition { term: run.term, leader: run.leader, index })
     }
 
-    /// Returns the last position of each leader's run of entries within `range`. openraft's trait documentation still
-    /// says "first", but its default implementation, its callers and its test suite all expect the last.
+    /// Returns the position of the last entry that each leader appended within `range`. openraft's trait documentation
+    /// asks for the first entry, but its default implementation, its callers and its test suite all expect the last.
     pub(crate) fn key_positions(&self, range: Range<u64>) -> Vec<LogPosition> {
         let start = range.start.max(self.first);
         let end = range.end.min(self.next);

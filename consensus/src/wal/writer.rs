@@ -106,7 +106,8 @@ impl WalWriter {
         let _ = finished.await;
     }
 
-    /// Closes the queue and fails `done` and all queued operations with `fatal`.
+    /// Closes the queue after a fatal error. Passes the error to the callbacks in `done` and to those of all queued
+    /// operations.
     fn refuse(mut self, done: Vec<Done>, fatal: &Fatal) {
         self.shared.queue_permits.close();
         self.steps.close();
@@ -225,7 +226,8 @@ impl WalWriter {
         Ok(())
     }
 
-    /// Updates the log's in-memory state and the durable vote and positions with the records of a durable frame.
+    /// Applies a frame's records to the in-memory state after the frame has been synced. This updates the entries' disk
+    /// locations and the writer's copy of the vote, commit position and purge position.
     fn place(&mut self, records: Vec<WalRecord>, places: Vec<Location>, last_step: u64) {
         let mut highest = None;
         let mut view = self.shared.view();
@@ -253,8 +255,8 @@ impl WalWriter {
         }
     }
 
-    /// Switches to a new segment with space for a body of `body` bytes. The old one needs no sync, since every frame is
-    /// synced.
+    /// Switches to a new segment that can hold a frame with `body` bytes of records. The old segment needs no final
+    /// sync, because each frame was synced when it was written.
     async fn roll(&mut self, body: usize) -> Result<(), WalError> {
         let need = (SEGMENT_HEADER_BYTES + frame_bytes(body + HEAD_BYTES_MAX)) as u64;
         let spare = self.take_spare(need).await?;

@@ -63,7 +63,8 @@ pub struct NodeCard {
     pub batch_key: PublicKey,
     /// The SubjectPublicKeyInfo of the node's TLS key, as hex-encoded DER.
     pub tls_spki: String,
-    /// The `host:port` at which other nodes reach this node. Cards of earlier versions have none.
+    /// The `host:port` at which other nodes reach this node. It is `None` on cards created by earlier versions of
+    /// Tamga.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
     /// Proofs of possession for the cosigner, log, promise and batch keys, in that order.

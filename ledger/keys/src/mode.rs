@@ -22,7 +22,8 @@ pub fn check_mode(path: &Path) -> Result<(), KeyFileError> {
     if others_read { Err(KeyFileError::Mode { path: path.to_owned(), mode }) } else { Ok(()) }
 }
 
-/// Maximum ACL size. A longer one is treated as granting access to others.
+/// The maximum size of a file's access control list (ACL), in bytes. A longer list is assumed to give other users
+/// access.
 const LIST_BYTES_MAX: usize = 4_096;
 
 /// Returns the file's raw Linux ACL, or `None` if it has none or the file system does not support ACLs.
@@ -39,7 +40,8 @@ fn access_list(path: &Path) -> Option<Vec<u8>> {
     }
 }
 
-/// The ACL format version, a little-endian u32. It is followed by entries of tag u16, permissions u16 and id u32.
+/// The version number at the start of an access control list (ACL), as a little-endian `u32`. Each entry after it has a
+/// `u16` tag, `u16` permissions and a `u32` id.
 const LIST_VERSION: [u8; 4] = 2_u32.to_le_bytes();
 const OWNER: u16 = 0x01;
 const USER: u16 = 0x02;

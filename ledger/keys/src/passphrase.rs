@@ -68,9 +68,10 @@ impl Passphrase {
         self.0.trim_start_matches('\u{feff}')
     }
 
-    /// Returns the passphrase including its leading byte order mark, or `None` if its file did not start with one.
+    /// Returns the passphrase including its leading byte order mark, or `None` if it has no such mark.
     ///
-    /// Earlier versions treated the mark as part of the passphrase, and keys that they encrypted must still decrypt.
+    /// Earlier versions of Tamga treated the mark as part of the passphrase. Keys encrypted by those versions must
+    /// remain readable.
     pub(crate) fn with_byte_order_mark(&self) -> Option<&str> {
         self.0.starts_with('\u{feff}').then_some(self.0.as_str())
     }
@@ -147,7 +148,7 @@ impl Passphrases {
         }
     }
 
-    /// Returns whether there is anywhere to read a passphrase from.
+    /// Returns whether a passphrase source is configured.
     #[must_use]
     pub const fn are_somewhere(&self) -> bool {
         !matches!(self.source, PassphraseSource::Nowhere)

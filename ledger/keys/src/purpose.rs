@@ -13,7 +13,7 @@ pub enum Purpose {
     Batch,
     /// The key signs an organisation's records.
     Record,
-    /// The key cosigns for an organisation if a node's own key is lost.
+    /// The key is an organisation's spare cosigner key, for use if a node's cosigner key is lost.
     Standby,
 }
 

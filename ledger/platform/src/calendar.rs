@@ -18,7 +18,7 @@ pub struct BishkekTime {
 }
 
 impl BishkekTime {
-    /// Converts Unix milliseconds to Bishkek time.
+    /// Converts a Unix timestamp in milliseconds to Bishkek time.
     #[must_use]
     pub fn new(unix_ms: u64) -> Self {
         Self { iso: iso_utc(unix_ms.saturating_add(BISHKEK_OFFSET_MS)) }
@@ -97,8 +97,8 @@ fn number(text: &str, digits: usize) -> Option<u16> {
     if fits { text.parse().ok() } else { None }
 }
 
-/// Converts a local (year, month, day, hour, minute, second) to Unix milliseconds, for a time zone `offset_minutes`
-/// ahead of UTC. Returns `None` if the date or time is invalid or before 1970.
+/// Converts a local date and time to Unix milliseconds. `at` is (year, month, day, hour, minute, second), and the time
+/// zone is `offset_minutes` ahead of UTC. Returns `None` if the date or time is invalid or before 1970.
 #[must_use]
 pub fn instant(at: (u16, u16, u16, u16, u16, u16), offset_minutes: i64) -> Option<u64> {
     let (year, month, day, hour, minute, second) = at;

@@ -17,11 +17,11 @@ use std::path::{Path, PathBuf};
 /// The access mode for [`Disk::open`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Open {
-    /// Read an existing file.
+    /// Opens an existing file for reading.
     Read,
-    /// Read and write; create the file if it is absent.
+    /// Opens a file for reading and writing, and creates it if it does not exist.
     ReadWrite,
-    /// Read and write a file that must not exist yet.
+    /// Creates a file for reading and writing. Fails if the file already exists.
     CreateNew,
 }
 
@@ -315,8 +315,8 @@ fn is_missing(path: &Path) -> bool {
         && fs::symlink_metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
-/// Makes a folder's entry in its parent folder durable. Does nothing if the parent is unreadable, because this process
-/// did not change it in that case.
+/// Syncs the parent of `folder`, so that the folder's own directory entry is durable. An unreadable parent is skipped,
+/// on the assumption that this process did not create the folder there.
 fn sync_name(folder: &Path) -> io::Result<()> {
     let Some(parent) = folder.parent() else { return Ok(()) };
     let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };

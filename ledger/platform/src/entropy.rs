@@ -20,7 +20,7 @@ pub fn random_bytes<const N: usize>(source: &dyn Entropy) -> [u8; N] {
     out
 }
 
-/// The operating system's generator.
+/// The operating system's random number generator.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct OsEntropy;
 

@@ -13,7 +13,8 @@ use minicbor::{Decode, Encode};
 
 /// Maximum nesting depth of arrays.
 pub const NESTING_MAX: usize = 8;
-/// Maximum integer. An IEEE double represents it exactly, so a verifier in any language can read it.
+/// The largest integer that the encoding allows. It fits exactly in an IEEE double, so a verifier written in any
+/// language can read it.
 pub const INTEGER_MAX: u64 = (1 << 53) - 1;
 
 /// The reason why bytes are not canonical. Offsets point to the start of the offending item.
@@ -35,13 +36,13 @@ pub enum CodecError {
     /// A length or integer not in its shortest form, or an indefinite length.
     #[error("the length or integer at offset {0} is not in its shortest definite form")]
     NotShortest(usize),
-    /// An integer above 2⁵³−1.
+    /// An integer is greater than 2⁵³ − 1.
     #[error("the integer at offset {0} is above 2^53-1")]
     IntegerTooLarge(usize),
-    /// Nesting deeper than [`NESTING_MAX`].
+    /// Arrays are nested more than [`NESTING_MAX`] levels deep.
     #[error("arrays are nested deeper than {NESTING_MAX} at offset {0}")]
     TooDeep(usize),
-    /// Text that is not UTF-8.
+    /// A text string is not valid UTF-8.
     #[error("the text at offset {0} is not UTF-8")]
     NotUtf8(usize),
     /// The input is canonical CBOR but does not match the expected type.
@@ -68,7 +69,7 @@ pub fn encode<T: Encode<()>>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// A writer that compares its input with the remaining expected bytes instead of storing it.
+/// A writer that stores nothing. It only checks that the bytes written to it match the expected bytes.
 struct ComparingWriter<'a>(&'a [u8]);
 
 impl minicbor::encode::Write for ComparingWriter<'_> {

@@ -165,7 +165,7 @@ pub struct NodeKeys {
     pub tls_spki_sha256: Digest,
 }
 
-/// A node with the organisation it belongs to.
+/// A node's public keys and the name of the organisation that runs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeRegistration {
     /// The name of the node's organisation.

@@ -26,7 +26,8 @@ pub enum Governance {
         /// The [`NodeRole`], as a number.
         #[n(1)]
         role: u8,
-        /// The node's keys. The id must never have been used, and no key may have another role or holder.
+        /// The new node's id and public keys. The id must never have been used before. None of the keys may already be
+        /// registered, for any owner or role.
         #[n(2)]
         keys: NodeKeys,
     },
@@ -79,8 +80,9 @@ pub enum Governance {
         /// a new trust policy lists it.
         #[n(2)]
         standby_cosigner_key: PublicKey,
-        /// Proof that the organisation holds the record key: that key's signature over
-        /// `tamga_ledger::kinds::KeyGrant::possession_message`, with the organisation role and election-wide scope.
+        /// Proof that the organisation holds the record key. It is that key's signature over
+        /// `tamga_ledger::kinds::KeyGrant::possession_message`. The signed message states the organisation role and the
+        /// whole election as its scope.
         #[n(3)]
         possession: Signature,
         /// The [`RotationReason`], as a number.
@@ -99,12 +101,12 @@ pub enum Governance {
         #[n(1)]
         policy: String,
     },
-    /// Restarts the cluster from its last published checkpoint, because the nodes have lost or disagree about later
-    /// entries.
+    /// Restarts the cluster from its last published checkpoint. This is needed if the nodes have lost the entries after
+    /// that checkpoint, or disagree about them.
     ///
     /// This record's leaf index must equal the checkpoint's size, so a recovery can neither roll back published entries
-    /// nor skip any. Nodes that are not listed are removed permanently: either their disks are lost, or they might
-    /// continue on their own with the abandoned entries.
+    /// nor skip any. Nodes that the record does not list are removed permanently. Such a node has either lost its disk
+    /// or might keep extending the abandoned history on its own.
     #[n(18)]
     #[cbor(array)]
     ClusterEpoch {
@@ -127,8 +129,8 @@ pub enum Governance {
         #[n(5)]
         learners: Vec<u32>,
     },
-    /// Names the software release that nodes should run. The software that each node reports running is compared with
-    /// this release. Requires rules version 2.
+    /// Names the software release that nodes should run. Each node reports which software it is running, and that
+    /// report is compared with this release. Requires rules version 2.
     #[n(19)]
     #[cbor(array)]
     Release {
@@ -156,8 +158,8 @@ impl Body for Governance {
 }
 
 impl Governance {
-    /// Returns this decision if it exists in the given rules version. Otherwise it is treated as a malformed body, as
-    /// an older program would treat it.
+    /// Returns this decision unchanged if rules version `rules` supports its type. A newer type of decision is reported
+    /// as a malformed body, which matches the behaviour of older software.
     ///
     /// # Errors
     /// [`CodecError::Shape`] if the decision was introduced in a later version.
@@ -195,7 +197,7 @@ crate::numbered! {
         Lost = 2,
         /// One of the node's keys may be compromised.
         KeyCompromised = 3,
-        /// The node's organisation withdraws it.
+        /// The organisation that runs the node has chosen to take it out of the cluster.
         Withdrawn = 4,
         /// The node signed contradictory statements or broke promises.
         Misbehaved = 5,
@@ -207,8 +209,8 @@ crate::numbered! {
     #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
     #[serde(rename_all = "kebab-case")]
     pub enum RotationReason: u8 {
-        /// A planned rotation. A node's old TLS key is accepted until the next rotation, so the node can restart at any
-        /// time.
+        /// The keys are replaced as part of a planned rotation. A node's old TLS key stays valid until the next
+        /// rotation, so the node does not have to restart immediately.
         Routine = 1,
         /// The secret key was lost, or a cosigner lost its record of the last checkpoint that it signed.
         Lost = 2,

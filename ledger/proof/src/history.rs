@@ -46,8 +46,8 @@ struct StepBytes(
 /// An unverified list of receipts for governance decisions, in ascending leaf order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
-    /// One receipt per governance decision. Each uses the first published checkpoint that covers its decision, or a
-    /// later checkpoint with no further decision in between.
+    /// One receipt for each governance decision. A receipt normally uses the first published checkpoint that covers the
+    /// decision. It may use a later checkpoint, provided that no other decision lies between the two.
     pub steps: Vec<Receipt>,
 }
 
@@ -71,13 +71,14 @@ pub enum HistoryError {
         /// The leaf index of the offending receipt.
         leaf: u64,
     },
-    /// The checkpoint in a decision's receipt does not satisfy the trust policy before or after the decision.
+    /// The checkpoint in a decision's receipt must satisfy both the old and the new trust policy, but fails one of
+    /// them.
     #[error("the checkpoint that covers the decision at leaf {leaf}, by the policy {which}: {error}")]
     Checkpoint {
         /// The leaf index of the governance decision.
         leaf: u64,
-        /// Which trust policy was not satisfied, worded for the error message: `before it` for the policy before the
-        /// decision, or `that it puts in force` for the new one.
+        /// The phrase that identifies the failed trust policy in the error message. It is `before it` for the old
+        /// policy and `that it puts in force` for the new one.
         which: &'static str,
         /// Why verification failed.
         error: CheckpointVerifyError,
@@ -112,11 +113,12 @@ pub enum HistoryError {
 }
 
 impl History {
-    /// Builds a governance history from the receipts, in ascending leaf order, of the decisions that produced a node
-    /// registry ([`Nodes::leaves`]).
+    /// Builds a governance history. `receipts` must hold one receipt for each decision listed by [`Nodes::leaves`], in
+    /// ascending leaf order.
     ///
-    /// The registry only remembers a node's last role change. If that change restores the node's original role, it has
-    /// no effect on replay. Such a step would make the history invalid (FORMAT.md §8), so it is omitted.
+    /// That list includes only the last role change of each node. If this change restores the node's original role,
+    /// replaying it has no effect. A step with no effect would make the history invalid (FORMAT.md §8), so it is
+    /// omitted.
     #[must_use]
     pub fn of_decisions(mut receipts: Vec<Receipt>, trust: &Trust) -> Self {
         let mut registry = Nodes::of_genesis(trust.election());
@@ -223,12 +225,12 @@ impl Nodes {
     /// Applies a published governance record and returns whether anything changed. This is for verifiers that do not
     /// read the whole ledger.
     ///
-    /// Pass receipts in ledger order. If a node's keys were replaced twice and the later change is applied first, the
-    /// intermediate keys are never learned and their signatures will not verify.
+    /// Pass receipts in ledger order. If two key rotations for one node are applied out of order, the keys from the
+    /// earlier rotation are never registered, and their signatures will not verify.
     ///
     /// The receipt must have been verified under the pinned election's policy, which means that a quorum cosigned the
-    /// entry's verdict. Policy epochs are ignored here, because they need a checkpoint that satisfies both policies;
-    /// use [`Trust::follow`] for those.
+    /// entry's verdict. Changes of trust policy are ignored here, because they need a checkpoint that satisfies both
+    /// the old and the new policy. Use [`Trust::follow`] to apply them.
     pub fn learn(&mut self, receipt: &VerifiedReceipt, trust: &Trust) -> bool {
         match decision(receipt.entry(), trust.election_id()) {
             Some(Governance::PolicyEpoch { .. }) | None => false,

@@ -116,8 +116,8 @@ byte_id!(
     /// A 32-byte digest. The hash function and context are documented wherever it is used.
     Digest, 32);
 byte_id!(
-    /// A voter tag: a keyed hash of the voter's personal number (docs/design/how-it-works.md). It is opaque to this
-    /// crate and is confidential until the Voting seal (class V).
+    /// A voter's tag: a keyed hash of their personal number (see docs/design/how-it-works.md). This crate treats it as
+    /// opaque bytes. Tags are confidential until the Voting seal (confidentiality class V).
     Tag, 32);
 byte_id!(
     /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag, with context
@@ -157,7 +157,8 @@ impl RecordId {
         Self(derive(RECORD_ID, record))
     }
 
-    /// Returns the first 16 bytes of the record id. A node keeps only these in memory for judging records.
+    /// Returns the first 16 bytes of the record id. Nodes keep this prefix in memory instead of the full id when
+    /// judging records.
     #[must_use]
     pub fn short(&self) -> [u8; 16] {
         let mut short = [0; 16];
@@ -175,7 +176,7 @@ impl PublicKey {
 }
 
 impl Tag {
-    /// Computes the value that represents this tag's voter on the roll.
+    /// Derives the roll leaf from this tag. The roll leaf represents the voter on the roll.
     #[must_use]
     pub fn roll_leaf(&self) -> RollLeaf {
         RollLeaf(derive(ROLL_LEAF, &self.0))

@@ -101,7 +101,8 @@ pub struct OrganisationEntry {
     /// A spare cosigner key, for use if a node's own key is lost.
     #[n(1)]
     pub standby_cosigner_key: PublicKey,
-    /// Previous keys, oldest first, as (record key, standby key, leaf that replaced them).
+    /// The organisation's previous keys, oldest first. Each tuple holds a record key, a standby key and the leaf index
+    /// of the decision that replaced them.
     #[n(2)]
     pub retired: Vec<(PublicKey, PublicKey, u64)>,
 }
@@ -226,7 +227,7 @@ impl Nodes {
         self.organisations.iter().map(|(name, organisation)| (name.as_str(), organisation))
     }
 
-    /// Returns the trust policy changes in order. The first is epoch 1.
+    /// Returns the changes of trust policy, oldest first. They are numbered from 1.
     #[must_use]
     pub fn epochs(&self) -> &[PolicyEpoch] {
         &self.epochs
@@ -250,9 +251,8 @@ impl Nodes {
         self.epochs.last().map_or(&election.trust_policy, |epoch| &epoch.policy)
     }
 
-    /// Returns the key with which a node signs batches, which never changes. Removed nodes are included: whether the
-    /// proposer was a member at the batch's position is checked separately, by
-    /// `tamga_ledger::batch::SignedBatch::check_member`.
+    /// Returns a node's batch signing key. This key is never rotated. It is returned even if the node has been removed,
+    /// because `tamga_ledger::batch::SignedBatch::check_member` checks cluster membership separately.
     #[must_use]
     pub fn batch_key(&self, id: u32) -> Option<PublicKey> {
         self.get(id).map(|node| node.keys.batch_key)
@@ -328,14 +328,15 @@ impl Nodes {
         self.nodes.values().flat_map(NodeEntry::all_keys).any(|keys| keys.tls_spki_sha256 == *digest)
     }
 
-    /// Returns the leaf of the last record that changed this node registry, or 0 for genesis. Of two registries for the
-    /// same ledger, the one with the larger value is more recent.
+    /// Returns the leaf index of the last record that changed this node registry, or 0 if it is unchanged since
+    /// genesis. Use it to tell which of two registries for the same ledger is newer.
     #[must_use]
     pub fn last_leaf(&self) -> u64 {
         self.leaves().last().copied().unwrap_or(0)
     }
 
-    /// Returns the leaves of the records that produced this node registry, in ascending order and excluding genesis.
+    /// Returns the leaf indices of the governance decisions that are needed to rebuild this node registry from the
+    /// genesis record, in ascending order.
     #[must_use]
     pub fn leaves(&self) -> Vec<u64> {
         let nodes = self.nodes.values().flat_map(|node| {

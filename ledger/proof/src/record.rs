@@ -16,8 +16,9 @@ use minicbor::{Decode, Encode};
 
 /// The header version that this code reads and writes.
 pub const RECORD_FORMAT: u64 = 1;
-/// Maximum size of a record. With 32 signatures and the entry's own fields, it still fits the 65,535-byte limit of the
-/// length prefix in a C2SP entry bundle (57,344 + 32 × 66 + 9, plus 900 for the time, verdict and flags).
+/// The maximum size of a record, in bytes. It is chosen so that a whole entry fits in the 65,535 bytes that a C2SP
+/// entry bundle allows. The record takes 57,344 bytes, 32 signatures take 32 × 66, the framing takes 9, and 900 are
+/// allowed for the time, verdict and flags.
 pub const RECORD_BYTES_MAX: usize = 56 * 1024;
 /// Maximum number of signers of one record.
 pub const SIGNERS_MAX: usize = 32;
@@ -329,7 +330,8 @@ impl SignedRecord {
     }
 }
 
-/// The reason why bytes are not an authentic record. Such bytes never become a leaf.
+/// An error from decoding a record or verifying its signatures. A record that fails these checks never enters the
+/// ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("record")]
 #[non_exhaustive]

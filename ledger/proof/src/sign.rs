@@ -33,7 +33,7 @@ pub enum Domain {
     Refusal,
     /// A batch of submissions, signed by the node that proposes it.
     Batch,
-    /// An inquiry that asks a node whether a voter has already been admitted to vote.
+    /// A request that asks a node whether a voter has already been admitted.
     Inquiry,
     /// A node's answer to an inquiry about a voter.
     Answer,
@@ -77,7 +77,8 @@ pub trait Signer: Send + Sync + std::fmt::Debug {
     /// [`SignerError`] if the device fails to sign.
     fn sign_bytes(&self, message: &[u8]) -> Result<Signature, SignerError>;
 
-    /// Returns whether signing needs no I/O. Otherwise it may block, so async code must sign on a blocking thread.
+    /// Returns `true` if signing needs no I/O. If it returns `false`, signing may block, and async code must move it to
+    /// a blocking thread.
     fn is_instant(&self) -> bool {
         false
     }
@@ -305,8 +306,8 @@ pub fn is_acceptable(key: &PublicKey) -> bool {
     acceptable_point(key).is_some()
 }
 
-/// Decompresses a key if it is canonical, on the curve and not of small order. The library also accepts unreduced field
-/// elements and hands back the original bytes, so the only way to detect them is to re-encode the point.
+/// Decompresses a key if it is canonical, on the curve and not of small order. `ed25519-dalek` accepts non-canonical
+/// encodings and preserves their bytes. The only way to detect one is to re-encode the point and compare the result.
 fn acceptable_point(key: &PublicKey) -> Option<VerifyingKey> {
     let point = VerifyingKey::from_bytes(&key.0).ok()?;
     let canonical = point.to_edwards().compress().to_bytes() == key.0;
@@ -336,7 +337,8 @@ mod tests {
         assert_eq!(known, EIGHT_TORSION.iter().map(|point| point.compress().to_bytes()).collect());
     }
 
-    /// Uses signatures that only the holder of the secret scalar can craft, by choosing R freely and solving for S.
+    /// Checks that our verification agrees with `verify_strict` on crafted signatures. The test knows the secret
+    /// scalar, so it can choose any R and solve for S.
     #[test]
     fn made_up_signatures_are_judged_as_by_the_librarys_strict_rule() {
         let secret = Scalar::from_bytes_mod_order([7; 32]);

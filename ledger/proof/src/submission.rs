@@ -76,7 +76,7 @@ pub fn submission_digest(bytes: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key("tamga 2025 submission v1").update(bytes).finalize().as_bytes())
 }
 
-/// The reason why a submission was rejected without becoming a leaf.
+/// The reason why a node refused a submission. A refused submission never enters the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("rejection")]
 #[non_exhaustive]
@@ -116,7 +116,7 @@ pub enum Rejection {
 }
 
 impl Rejection {
-    /// Returns whether the submission was rejected for an unknown key, and so might succeed once that key is
+    /// Returns whether the submission was refused because a signer's key is unknown. It might succeed once that key is
     /// registered.
     #[must_use]
     pub const fn wants_key(&self) -> bool {

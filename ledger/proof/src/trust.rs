@@ -18,7 +18,8 @@ pub struct Trust {
     id: ElectionId,
     election: Election,
     origin: KeyName,
-    /// Each policy with the leaf that introduced it (0 for genesis), in ascending order. Never empty.
+    /// All trust policies, oldest first. Each is paired with the leaf index of the record that introduced it, which is
+    /// 0 for the genesis policy. The list is never empty.
     policies: Vec<(u64, Policy)>,
     registry: Nodes,
     nodes: Vec<NodeRegistration>,
@@ -101,10 +102,11 @@ impl Trust {
         Ok(Self { id, election, origin, policies, registry, nodes })
     }
 
-    /// Returns a copy of this `Trust` that uses a different node registry. Nodes added by governance records become
-    /// known, along with their log keys, and each change of trust policy applies from its leaf. The registry can come
-    /// from the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or from a history
-    /// ([`Trust::follow`]).
+    /// Returns a copy of this `Trust` that uses a different node registry. The copy recognises all nodes and log keys
+    /// in that registry. Each change of trust policy takes effect at the leaf that recorded it.
+    ///
+    /// The registry can come from the ledger (`tamga_ledger::state::State::nodes`), from receipts ([`Nodes::learn`]) or
+    /// from a history ([`Trust::follow`]).
     ///
     /// # Errors
     /// [`TrustError::Invalid`] if the log keys do not form a valid policy. This cannot happen with a registry that the
@@ -143,8 +145,8 @@ impl Trust {
         self.policy_of(self.policies.len())
     }
 
-    /// Returns the trust policy for a checkpoint of the given size. This is the latest policy whose record the
-    /// checkpoint covers.
+    /// Returns the trust policy that a checkpoint of the given size must satisfy. It is the last policy set within the
+    /// first `size` entries.
     #[must_use]
     pub fn policy_at(&self, size: TreeSize) -> &Policy {
         self.policy_of(self.epoch_at(size))
@@ -175,9 +177,8 @@ impl Trust {
         keys
     }
 
-    /// Returns the log-signing key of each current node, omitting keys that were not yet registered at the given size.
-    /// When all nodes are up, each of them signs every checkpoint, so a client that knows any one of these keys can
-    /// verify it.
+    /// Returns the log keys of the current nodes. Keys that were registered after the first `size` entries are omitted.
+    /// While all nodes are up, every node signs every checkpoint, so a client needs only one of these keys.
     #[must_use]
     pub fn log_keys_at(&self, size: TreeSize) -> Vec<VerifierKey> {
         let known = |key: &PublicKey| self.registry.log_key_since(key).is_some_and(|leaf| leaf < size.get());
@@ -190,8 +191,9 @@ impl Trust {
         self.policies.iter().map(|(_, policy)| policy)
     }
 
-    /// Returns the policies that a checkpoint of `size` must satisfy when the previous published checkpoint has size
-    /// `before`: every policy in force from `before` to `size`, inclusive.
+    /// Returns all trust policies that a checkpoint must satisfy. `size` is its size, and `before` is the size of the
+    /// previous published checkpoint. The result includes every policy that was in force between those two sizes,
+    /// inclusive.
     pub fn policies_due(&self, before: TreeSize, size: TreeSize) -> impl Iterator<Item = &Policy> {
         let last = self.epoch_at(size);
         let first = self.epoch_at(before).min(last);
@@ -233,9 +235,10 @@ impl Trust {
         self.verify_by(self.policy_at(unverified.claimed().size), unverified)
     }
 
-    /// Verifies a signed checkpoint under `policy`, ignoring invalid signatures that name a log key registered after
-    /// the checkpoint. Such signatures were ignored while the key was unknown, and registering it must not invalidate
-    /// the checkpoint retroactively.
+    /// Verifies a signed checkpoint under `policy`.
+    ///
+    /// An invalid signature is ignored if its log key was registered after the checkpoint. Verifiers skipped that
+    /// signature while the key was unknown, and registering the key must not make an old checkpoint invalid.
     fn verify_by(
         &self,
         policy: &Policy,

@@ -250,7 +250,7 @@ impl Flag {
 /// The outcome of judging a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
-    /// The record takes effect. The flags list the rules that it breaks, if any, in ascending order.
+    /// The record is accepted and takes effect. It has one flag for each irregularity, sorted in ascending order.
     Accepted(Vec<Flag>),
     /// The record is stored in the ledger but has no effect.
     Refused(Refusal),

@@ -34,7 +34,8 @@ pub enum Check {
     Duplicate = 104,
     /// 105: an entry's verdict or bytes differ from what the rules produce.
     VerdictDiffers = 105,
-    /// 106: an entry is backdated. It is dated well before the time at which a checkpoint without it was cosigned.
+    /// 106: an entry is backdated. It was added after a checkpoint was cosigned, but its timestamp is much earlier than
+    /// the cosignatures.
     Backdated = 106,
     /// 201: a checkpoint does not satisfy the trust policy.
     CheckpointInvalid = 201,
@@ -91,8 +92,8 @@ impl Check {
         self as u16
     }
 
-    /// Returns whether a failure of this check contradicts something that was signed. The other checks report missing
-    /// data, or extra data that nobody has signed.
+    /// Returns `true` if a failure of this check proves that the audited data is false. Returns `false` for checks that
+    /// only report missing data or extra, unsigned data.
     #[must_use]
     pub const fn refutes(self) -> bool {
         !matches!(
@@ -174,7 +175,7 @@ pub enum NotProven {
     Papers,
     /// The audit cannot prove that the devices and the population register reported truthfully.
     Devices,
-    /// The audit cannot prove that no unopened cell contains a negative count.
+    /// The audit cannot rule out negative counts in hidden cells, because only their sums are opened.
     ClosedCells,
     /// The audit cannot rule out collusion by a whole quorum of organisations.
     Collusion,
@@ -192,7 +193,7 @@ pub enum NotProven {
     EarlierRun,
     /// The audit proves nothing about the entries after the last published checkpoint.
     Unpublished,
-    /// The audit cannot prove that the ledger's time was set back only to correct a wrong clock.
+    /// Ledger time moved backwards, and the audit cannot prove that the reason was a genuine clock correction.
     TimeSetBack,
 }
 

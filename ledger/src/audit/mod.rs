@@ -59,8 +59,8 @@ pub struct Auditor {
     confirmed_time: ConfirmedTime,
     bodies: BodyCount,
     progress: Progress,
-    /// Findings about archived checkpoints, by checkpoint size. They are reported once the audit reaches that size, so
-    /// that each checkpoint is counted exactly once across resumed runs.
+    /// Findings about archived checkpoints that have not been reported yet, keyed by checkpoint size. Each is held
+    /// until the audit has read that many entries. This keeps a resumed audit from counting a checkpoint twice.
     pending: BTreeMap<u64, Vec<Finding>>,
     keep_at: Option<u64>,
     kept: Option<Box<State>>,
@@ -84,7 +84,7 @@ pub struct Chunk {
     pub entries: Vec<Vec<u8>>,
     /// The confidential body of each entry, empty if it has none or it is withheld. May be shorter than `entries`.
     pub confidential: Vec<Vec<u8>>,
-    /// The leaf hashes from the audited copy's Merkle tree tiles, as far as the tiles are intact. May be shorter than
+    /// The entries' leaf hashes, read from the audited copy's intact Merkle tree tiles. The list may be shorter than
     /// `entries`.
     pub hashes: Vec<LeafHashes>,
 }
@@ -145,9 +145,9 @@ struct CheckedEntry {
 }
 
 impl CheckedEntry {
-    /// Returns the record if it is a cell proof that can be verified in advance, because the entry's verdict depends on
-    /// the proof. This is only an optimisation: if that verdict is wrong, the proof is verified when the record is
-    /// judged.
+    /// Returns the record if it is a cell proof that should be verified ahead of judging. That is the case if the
+    /// entry's stated verdict depends on the proof. This is only an optimisation: a proof that is skipped here is still
+    /// verified during judging if needed.
     fn proof_to_verify(&self) -> Option<&Authentic> {
         let authentic = self.authentic.as_ref()?.as_ref().ok()?;
         let stated = &self.entry.as_ref().ok()?.verdict;
@@ -157,7 +157,7 @@ impl CheckedEntry {
 }
 
 impl Auditor {
-    /// Starts an audit of the election that `trust` is pinned to.
+    /// Starts a new audit of the election that `trust` describes.
     #[must_use]
     pub fn new(trust: Trust) -> Self {
         Self {
@@ -175,10 +175,10 @@ impl Auditor {
         }
     }
 
-    /// Resumes an earlier audit from its state and progress.
+    /// Resumes an earlier audit from its saved state and progress.
     ///
-    /// Neither is verified again, so both must come from the caller's own earlier run. Do not add checkpoints that are
-    /// smaller than the state's size.
+    /// `state` and `progress` are trusted without verification, so they must come from the caller's own earlier run. Do
+    /// not add a checkpoint that covers fewer entries than `state` does.
     #[must_use]
     pub fn resumed(trust: Trust, state: State, mut progress: Progress) -> Self {
         progress.resumed_from = state.size().get();
@@ -192,8 +192,8 @@ impl Auditor {
         self.confirmed_time
     }
 
-    /// Restores the latest ledger time that cosigners had confirmed in an earlier audit run, so that a backdated entry
-    /// at the start of this run is detected.
+    /// Restores the latest ledger time that cosigners had confirmed when the previous audit run ended. Without it, this
+    /// run could miss a backdated entry near its start.
     #[must_use]
     pub const fn with_confirmed_time(mut self, time: ConfirmedTime) -> Self {
         self.confirmed_time = time;
@@ -205,7 +205,7 @@ impl Auditor {
         self.state.keep_ids_aside(file);
     }
 
-    /// Returns the progress, which must be saved along with [`state`](Self::state) to resume later.
+    /// Returns the audit's results so far. To resume the audit later, save them along with [`state`](Self::state).
     #[must_use]
     pub const fn progress(&self) -> &Progress {
         &self.progress
@@ -218,7 +218,8 @@ impl Auditor {
         self.keep();
     }
 
-    /// Takes the snapshot that `keep_state_at` requested, once the audit has reached its size.
+    /// Takes the state snapshot requested with `keep_state_at`. Returns `None` if the audit has not read enough entries
+    /// yet.
     pub fn take_kept(&mut self) -> Option<State> {
         self.kept.take().map(|state| *state)
     }
@@ -259,10 +260,11 @@ impl Auditor {
         tally(&self.state)
     }
 
-    /// Verifies and adds an untrusted checkpoint.
+    /// Verifies an untrusted checkpoint and adds it to the audit. If verification fails, the checkpoint is not used and
+    /// a finding is reported.
     ///
-    /// Call this before adding the entries that it covers. A checkpoint added later is only compared if its size equals
-    /// the number of entries added so far. One that fails verification becomes a finding and is not used.
+    /// Call this before adding the entries that the checkpoint covers. Otherwise its roots are only checked if its size
+    /// equals the number of entries added so far.
     pub fn checkpoint(&mut self, note: &[u8]) -> Option<VerifiedCheckpoint> {
         self.record_verification(self.trust.verify_checkpoint(note))
     }
@@ -274,11 +276,12 @@ impl Auditor {
         self.record_verification(self.trust.verify_due(before, note))
     }
 
-    /// Adds the next checkpoints of an archive, in ascending order of size, and verifies them in parallel.
+    /// Verifies archived checkpoints in parallel and adds them to the audit. They must be in ascending order of size.
+    /// Each invalid checkpoint produces a finding that states its size.
     ///
-    /// As in [`add_archived`](Self::add_archived), the first checkpoint that covers a policy epoch must satisfy both
-    /// the old and the new policy. Checkpoints added earlier also count as published. Each one that fails verification
-    /// becomes a finding that states its size.
+    /// As in [`add_archived`](Self::add_archived), the first checkpoint after a change of trust policy must satisfy
+    /// both the old and the new policy. Checkpoints that were already added to the audit are taken into account when
+    /// deciding which one is first.
     pub fn archive(&mut self, notes: &[(TreeSize, Vec<u8>)]) {
         let known = |size: TreeSize| self.checkpoints.range(..size.get()).next_back().map(|(known, _)| *known);
         let mut last = self.progress.confirmed;
@@ -322,7 +325,7 @@ impl Auditor {
         self.pending.entry(size.get()).or_default().push(finding);
     }
 
-    /// Reports the pending findings about archived checkpoints up to `size`.
+    /// Reports the deferred findings for all archived checkpoints whose size is at most `size`.
     fn report_missing_up_to(&mut self, size: u64) {
         while let Some(first) = self.pending.first_entry().filter(|first| *first.key() <= size) {
             self.progress.archived += 1;
@@ -362,7 +365,7 @@ impl Auditor {
         }
     }
 
-    /// Adds a finding from a check made outside this crate, such as on tiles or an archive.
+    /// Adds a finding from a check that the caller performed, such as a check of the tiles or the checkpoint archive.
     pub fn report(&mut self, finding: Finding) {
         self.progress.add(finding);
     }
@@ -514,9 +517,11 @@ impl Auditor {
         }
     }
 
-    /// Adds a finding if the audited copy has some confidential bodies but not all. Bodies become public together at
-    /// the Voting seal, and may be erased after the Archive seal. Between those seals, omitting a body could hide a
-    /// false admission of a voter, and prevents checking the root hash of admitted voters.
+    /// Adds a finding if the audited copy has some confidential bodies but not all.
+    ///
+    /// This only applies between the Voting seal, which makes all bodies public, and the Archive seal, after which they
+    /// may be erased. A missing body could hide a fraudulent admission. It also makes it impossible to check the root
+    /// hash of the admitted voters.
     fn check_bodies_complete(&mut self) {
         let BodyCount { present, missing, first_missing } = self.bodies;
         let are_due = self.state.seal(Stage::Voting).is_some() && self.state.seal(Stage::Archive).is_none();
@@ -527,8 +532,8 @@ impl Auditor {
         }
     }
 
-    /// If the entry just added moves ledger time backwards, compares its time with the cosigning times of the
-    /// surrounding checkpoints to detect backdating.
+    /// Checks whether the latest entry is backdated. This only applies if its time is earlier than the previous
+    /// entry's. Its time is then compared with the times at which the surrounding checkpoints were cosigned.
     fn check_step_back(&mut self, bytes: &[u8]) {
         let size = self.state.size().get();
         let Some(step) = self.state.steps_back().last().copied().filter(|step| step.leaf + 1 == size) else { return };
@@ -570,7 +575,8 @@ impl Auditor {
         }
     }
 
-    /// Compares the roots with the published checkpoint of the current size, if there is one.
+    /// Checks the computed root hashes against the published checkpoint that covers exactly the entries read so far.
+    /// Skips the check if there is no such checkpoint.
     fn confirm(&mut self) {
         self.report_missing_up_to(self.state.size().get());
         let Some(published) = self.checkpoints.get(&self.state.size().get()).copied() else { return };

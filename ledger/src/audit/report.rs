@@ -6,11 +6,11 @@ use crate::tree::TreeHead;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The results of an audit so far. Save it with the state so that a later audit can resume.
+/// The results of an audit so far. Save this value with the judging state so that a later run can resume the audit.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Progress {
-    /// The tree size at which this run started, or 0 if it started from the first entry.
+    /// The number of entries that earlier runs had already audited when this run started. It is 0 for a new audit.
     pub resumed_from: u64,
     /// The size of the largest published checkpoint whose roots matched those computed from the audited entries.
     pub confirmed: u64,
@@ -18,15 +18,15 @@ pub struct Progress {
     pub checkpoints: u64,
     /// The number of archived checkpoints that were examined.
     pub archived: u64,
-    /// The number of identifications whose stated verdict was taken on trust because their confidential body is
-    /// withheld.
+    /// The number of identifications whose confidential body is withheld. The audit had to take their verdicts on
+    /// trust.
     pub withheld: u64,
     /// The number of rejected records of which only a stub is public.
     pub stubs: u64,
     /// The findings in order of discovery. At most [`FINDINGS_MAX`] are kept, except that the first finding of each
     /// check is always kept.
     pub findings: Vec<Finding>,
-    /// The number of findings for each check number.
+    /// The number of findings that each check has produced, keyed by the check's numeric code.
     pub counts: BTreeMap<u16, u64>,
 }
 
@@ -50,8 +50,8 @@ impl Progress {
         self.counts.values().sum()
     }
 
-    /// Returns a copy without the findings that concern only the files of the audited copy of the ledger. Those
-    /// findings say nothing about the ledger itself, and the next run may read a different copy.
+    /// Returns a copy of these results without the findings that are specific to the files being audited. Such findings
+    /// say nothing about the ledger itself, and the next run may read the ledger from another source.
     #[must_use]
     pub fn of_ledger(&self) -> Self {
         let mut kept = self.clone();
@@ -66,7 +66,7 @@ impl Progress {
 /// One check and how often it failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct CheckCount {
-    /// The check's number.
+    /// The numeric code that identifies the audit check.
     pub number: u16,
     /// The audit check whose failures are counted.
     pub check: Check,
@@ -85,17 +85,17 @@ pub struct Report {
     pub entries: u64,
     /// The number of entries that were skipped because an earlier audit run had already read them.
     pub entries_before: u64,
-    /// The size and roots computed from the entries.
+    /// The tree size and root hashes that the audit computed from the entries.
     pub head: TreeHead,
     /// The number of checkpoints that were verified and matched the entries.
     pub checkpoints_confirmed: u64,
-    /// The number of archived checkpoints examined, each under the policy in force at its size. It is 0 if the copy has
-    /// no archive.
+    /// The number of archived checkpoints that the audit examined, or 0 if the audited copy has no archive. Each was
+    /// checked against the trust policy that applied to it.
     pub checkpoints_archived: u64,
     /// The number of entries after the last confirmed checkpoint. They were read but are not published yet.
     pub entries_unconfirmed: u64,
-    /// The number of identifications whose stated verdict was taken on trust because their confidential body is not
-    /// yet, or no longer, public.
+    /// The number of identifications whose verdicts the audit had to take on trust. Their confidential bodies are
+    /// either not public yet or no longer public.
     pub verdicts_not_rederived: u64,
     /// The number of rejected records of which only a stub is public.
     pub stubs: u64,
@@ -111,10 +111,10 @@ pub struct Report {
 }
 
 impl Report {
-    /// Returns whether any finding contradicts what was signed.
+    /// Returns whether any finding proves that the audited data is false.
     ///
-    /// Apart from a split view, findings at or after the first missing entry are ignored, because the gap itself may
-    /// have caused them.
+    /// If entries are missing, findings from the first missing entry onwards are ignored, because the gap may have
+    /// caused them. A split view always counts.
     #[must_use]
     pub fn refutes(&self) -> bool {
         let missing = self.findings.iter().filter(|finding| finding.check == Check::EntriesMissing);

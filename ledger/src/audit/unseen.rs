@@ -9,7 +9,7 @@ use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
 
-/// The rejection codes for an online identification that cannot be checked without its confidential body.
+/// The rejection codes that an auditor can only confirm by reading an online identification's confidential body.
 const ONLINE_REFUSALS: [Refusal; 8] = [
     Refusal::AttestationMissing,
     Refusal::AttestationInvalid,
@@ -21,7 +21,7 @@ const ONLINE_REFUSALS: [Refusal; 8] = [
     Refusal::ModeMismatch,
 ];
 
-/// The flags on an offline identification that cannot be checked without its confidential body.
+/// The flags that an auditor can only confirm by reading an offline identification's confidential body.
 const OFFLINE_FLAGS: [u16; 2] = [FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16];
 
 /// Explains why the rules cannot have produced this stub as the next entry. Returns `None` if they could have.
@@ -50,8 +50,8 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
     })
 }
 
-/// Explains why the entry's verdict on this identification is impossible, whatever the withheld confidential body
-/// contains. Returns `None` if the verdict is possible.
+/// Checks the stated verdict of an identification whose confidential body is withheld. Returns an explanation if no
+/// body could have produced that verdict, and `None` otherwise.
 pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Authentic) -> Option<String> {
     let Content::Identification(public, _) = authentic.content() else { return None };
     let time_ms = state.sequenced_ms(entry.time_ms);
@@ -78,8 +78,9 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
     }
 }
 
-/// Returns whether an identification's verdict depends on an earlier admission of the voter. An auditor who has not
-/// seen that admission's confidential body would compute a different verdict and accuse an honest ledger.
+/// Returns whether an identification's verdict depends on the voter having been admitted before. An auditor can only
+/// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, it would wrongly
+/// report an honest ledger as incorrect.
 pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
     matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
         || verdict.flags().iter().any(|flag| flag.code == FlagCode::OfflineCollision as u16)

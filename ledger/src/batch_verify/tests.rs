@@ -38,7 +38,7 @@ impl SignedSample {
     }
 }
 
-/// Returns enough valid signatures for batch verification, made with a few keys.
+/// Returns just enough valid signatures to trigger batch verification. They are made with five different keys.
 fn honest() -> Vec<SignedSample> {
     let keys: Vec<SigningKey> = (1..=5).map(|seed| SigningKey::from_bytes(&[seed; 32])).collect();
     let sign = |number: usize| {
@@ -86,7 +86,8 @@ fn an_altered_signature_never_holds_among_honest_ones() {
     }
 }
 
-/// In other libraries, batch and individual verification disagree on points with a torsion component.
+/// Checks that a batch never accepts a signature that fails individual verification. In other libraries, this can
+/// happen when a point has a torsion component.
 #[test]
 fn no_part_of_small_order_holds_that_is_refused_alone() {
     let honest = honest();
@@ -106,7 +107,8 @@ fn no_part_of_small_order_holds_that_is_refused_alone() {
     assert!(refused >= 7 && accepted == 1, "{refused} refused alone, {accepted} accepted together");
 }
 
-/// Two errors of order two cancel out in half of all sums, so the prime-order test has to catch them.
+/// Uses two invalid signatures that are each off by the point of order two. Their errors cancel out in half of all
+/// random combinations, so the batch must rely on the prime-order test to reject them.
 #[test]
 fn errors_of_small_order_that_cancel_out_are_seen() {
     let honest = honest();

@@ -11,18 +11,20 @@ const CONTEXT: &str = "tamga 2025 commitment blinding v1";
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("blinding")]
 pub enum BlindingError {
-    /// The value is not less than the group order.
+    /// The encoded scalar is greater than or equal to the group order.
     #[error("the 32 bytes are not a canonical scalar of ristretto255")]
     NotCanonical,
 }
 
-/// The purpose of a blinding factor derived from a unit's seed. Two commitments must never share a blinding factor, or
-/// their difference would reveal the difference of their counts. Every new use therefore needs a new variant.
+/// The purpose of a blinding factor. It is one of the inputs when the factor is derived from a unit's seed.
+///
+/// Every new use needs its own variant. If two commitments shared a blinding factor, subtracting one from the other
+/// would reveal the difference between their counts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum BlindingPurpose {
     /// The blinding factor is for a cell of a ballot batch, and is derived from the scanner's batch number.
     BallotBatch,
-    /// The blinding factor is for a hidden cell of a protocol, and is derived from the protocol's own sequence number.
+    /// The blinding factor is for a hidden cell in a protocol. Its derivation includes the protocol's sequence number.
     Protocol,
 }
 

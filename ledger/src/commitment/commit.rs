@@ -33,9 +33,9 @@ pub enum OpeningError {
 
 /// A commitment to a cell's counts: a ristretto255 element in its canonical encoding.
 ///
-/// Invariant: the bytes decode to a valid element. The decoded point is kept too, when it is known, so that addition
-/// does not have to decode again. That makes the value 200 bytes, so store only the encoding. Equality compares the
-/// bytes, since every element has exactly one encoding.
+/// Invariant: the bytes decode to a valid element. The decoded point is cached when it is known, which speeds up
+/// addition. The cache makes this type 200 bytes long, so store only the encoding. Equality compares the bytes, since
+/// every element has exactly one encoding.
 #[derive(Clone, Copy)]
 pub struct Commitment {
     encoded: [u8; 32],
@@ -70,9 +70,9 @@ impl Commitment {
         Self { encoded: point.compress().to_bytes(), point: Some(point) }
     }
 
-    /// Restores a commitment from the checksummed output of [`to_bytes`](Self::to_bytes), without decoding it until it
-    /// is needed. Each decoding takes a square root, and decoding every cell of a national election would delay
-    /// start-up by most of a second.
+    /// Restores a commitment that was saved with [`to_bytes`](Self::to_bytes) and protected by a checksum. The point is
+    /// decoded lazily, because decoding requires computing a square root. Decoding every cell of a national election up
+    /// front would add almost a second to start-up.
     pub(crate) const fn from_trusted_bytes(encoded: [u8; 32]) -> Self {
         Self { encoded, point: None }
     }

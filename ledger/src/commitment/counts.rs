@@ -30,8 +30,8 @@ pub enum CountsError {
     },
 }
 
-/// Vote counts by ballot position. A commitment does not bind the number of positions, because trailing zeros do not
-/// change it, so callers must check the length against the constituency.
+/// Vote counts, indexed by position on the ballot. Callers must check that the length matches the constituency's
+/// ballot. A commitment does not guarantee this, because appending zero counts leaves the commitment unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Default)]
 pub struct Counts(Vec<u64>);
 

@@ -50,7 +50,7 @@ fn aside(disk: &dyn Disk, quarantine: &Path, path: &Path) -> Result<std::path::P
     Ok(folder.join(path.file_name().unwrap_or_default()))
 }
 
-/// Writes all entries after `purge` to one new segment, makes it the newest, and quarantines the other segments.
+/// Copies all entries after `purge` to a new segment, and moves the old segments to the quarantine folder.
 pub(super) fn begin_behind(
     disk: &dyn Disk,
     place: &LogPlace,

@@ -17,7 +17,8 @@ pub(super) enum SalvagedRecord {
     /// A record with a valid checksum, and its location in the body. `put_right` is set if a flipped bit in its header
     /// had to be corrected.
     Sound { record: WalRecord, at: usize, length: usize, put_right: bool },
-    /// A corrupt record that is certainly a log entry. `stated` is the log index that it contains, which may be wrong.
+    /// The record is corrupt, but it can still be recognised as a log entry. `stated` is the log index read from it,
+    /// which may itself be corrupt.
     Entry { stated: u64 },
     /// A corrupt record that holds a commit position, a purge position or an entry without a payload.
     Small,
@@ -32,9 +33,9 @@ pub(super) struct SalvagedFrame {
 
 /// Splits a corrupt frame into records. Returns `None` if the record boundaries cannot be determined with certainty.
 ///
-/// - `region` runs from the start of the frame to the next valid frame, or to the last used byte.
-/// - `header` is the body length, if the frame's header is valid.
-/// - `closed` says whether `region` ends at a valid frame.
+/// - `region` runs from the start of the frame to the next valid frame, or to the segment's last non-zero byte.
+/// - `header` is the body length from the frame's header, or `None` if the header is corrupt.
+/// - `closed` is `true` if a valid frame follows `region`.
 pub(super) fn salvage(seed: u32, region: &[u8], header: Option<usize>, closed: bool) -> Option<SalvagedFrame> {
     let fits = |body: usize| if closed { frame_bytes(body) == region.len() } else { true };
     let end = match header.filter(|body| fits(*body)) {
@@ -96,8 +97,8 @@ fn sound(seed: u32, bytes: &[u8]) -> Option<(WalRecord, usize, Option<Header>)> 
     None
 }
 
-/// Classifies a corrupt record. Its length must be confirmed by a valid record after it or by the known end of the
-/// body.
+/// Returns the probable type and the length of a corrupt record. The stated length is only trusted if the record then
+/// ends at a valid record or at the known end of the frame's body.
 fn lost(seed: u32, rest: &[u8], end_known: bool) -> Option<(SalvagedRecord, usize)> {
     let header: &Header = rest.first_chunk()?;
     let stated = u32::from_le_bytes(*header.get(4..8)?.first_chunk()?) as usize;

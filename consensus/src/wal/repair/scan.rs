@@ -18,10 +18,10 @@ use crate::types::LogPosition;
 /// earlier entries are trusted.
 const GAP_MAX: u64 = 1 << 24;
 
-/// Where an entry can be read from.
+/// Where the repair can find a log entry: on disk, in memory, or nowhere because it is lost.
 #[derive(Debug, Clone)]
 pub(super) enum EntrySlot {
-    /// The entry is on disk, in a record with this segment, offset and length.
+    /// The entry is on disk. The fields give the location of its record.
     Placed { position: LogPosition, segment: u64, offset: usize, length: usize },
     /// The entry is held in memory, because its record on disk needed a correction.
     Held(WalEntry),
@@ -161,8 +161,9 @@ impl LogScan {
         Ok(())
     }
 
-    /// Reconstructs a damaged segment header from the known cluster, node and sequence number. The header's checksum
-    /// salt must validate the first frame, either as stored or with one bit corrected.
+    /// Reconstructs a damaged segment header from the known cluster, node and sequence number. The checksum salt is
+    /// taken from the damaged header, with at most one bit corrected. A salt is only accepted if it makes the first
+    /// frame's checksum valid.
     fn label(&self, place: &LogPlace, sequence: u64, bytes: &[u8], newest: bool) -> Option<SegmentHeader> {
         const SALT_AT: usize = 72;
         let word = |at: usize| bytes.get(at..).and_then(|rest| rest.first_chunk::<8>()).copied();

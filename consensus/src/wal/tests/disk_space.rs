@@ -84,8 +84,9 @@ struct SmallFile {
 }
 
 impl SmallFile {
-    /// Counts the file's growth to `length` against the disk's capacity. Usage is tracked under the name that the file
-    /// was opened with, which is safe because the log never grows a renamed file.
+    /// Charges the simulated disk for growing this file to `length` bytes, and fails if there is not enough space.
+    /// Usage is tracked under the file's original name. That is safe because the log never grows a file after renaming
+    /// it.
     fn charge(&self, length: u64) -> io::Result<()> {
         let before = self.file.len()?;
         let mut used = self.disk.used();
@@ -155,8 +156,8 @@ async fn purged_segments_are_zeroed_and_written_again() {
     assert_eq!(all(&open_small(&disk, 0).await.unwrap()).await, entries(1, 796..800));
 }
 
-/// A frame longer than a segment needs its own larger file. Segments waiting to be recycled must not leak when that
-/// happens.
+/// A frame that is too long for a normal segment gets a larger file. Checks that creating this file does not leak the
+/// segments that are waiting to be recycled.
 #[tokio::test]
 async fn entries_longer_than_a_segment_leave_no_files_behind() {
     let disk = Small::new(256 * SEGMENT);

@@ -16,8 +16,8 @@ struct LogContents {
     purged: Option<LogPosition>,
 }
 
-/// One step of the test scenario: the log's expected contents, and the disk's operation count at the times the step was
-/// requested and acknowledged.
+/// One step of the test scenario, with the log's expected contents after it. It also records how many disk operations
+/// had been performed when the step was requested, and when it was acknowledged.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,

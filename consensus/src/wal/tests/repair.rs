@@ -78,7 +78,8 @@ async fn a_sound_log_is_left_alone() {
     assert!(report.holds_behind(Some(at(2, 19))).unwrap_err().contains("another entry"));
 }
 
-/// Flips a bit in each byte of the log in turn. Repair must either refuse or keep everything that was acknowledged.
+/// Flips one bit in each byte of the log in turn. The repair must either refuse to proceed or preserve everything that
+/// the log had acknowledged.
 #[tokio::test]
 async fn whatever_bit_flips_no_promise_is_lost_or_guessed() {
     let sound = healthy(8_192).await;

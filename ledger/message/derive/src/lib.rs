@@ -135,8 +135,8 @@ fn bind_fields(tokens: impl IntoIterator<Item = TokenTree>) -> TokenStream {
     output
 }
 
-/// Builds the message for one format string. In its template, `{size:?}` becomes `{size}` and `{}` becomes a numbered
-/// placeholder.
+/// Generates the code that builds a `Message` from one `#[error]` format string. The string is converted to a template:
+/// `{size:?}` becomes `{size}`, and `{}` becomes a numbered placeholder.
 fn coded_message(code: &str, format: &Format) -> syn::Result<TokenStream> {
     let text = format.text.value();
     let invalid = |reason: &str| Error::new_spanned(&format.text, reason);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) const PAGE_BYTES: u64 = 4_096;
-/// The unit that a disk writes atomically.
+/// The size of a disk sector, in bytes. The disk writes each sector atomically.
 pub(super) const SECTOR_BYTES: u64 = 512;
 const PAGE: usize = PAGE_BYTES as usize;
 const SECTOR: usize = SECTOR_BYTES as usize;
@@ -86,7 +86,7 @@ impl FileContent {
         bytes
     }
 
-    /// Flips the bits in `mask` of the byte at `offset`, if it exists.
+    /// XORs the byte at `offset` with `mask`. Does nothing if `offset` is past the end of the file.
     pub(super) fn flip(&mut self, offset: u64, mask: u8) {
         let mut byte = [0];
         if self.read(&mut byte, offset) == 1 {
@@ -95,7 +95,8 @@ impl FileContent {
     }
 }
 
-/// Splits a byte range at page boundaries, yielding (page, offset in the page, range in the caller's buffer).
+/// Splits a byte range at page boundaries. For each piece, yields the page number, the offset within the page, and the
+/// corresponding range in the caller's buffer.
 fn pieces(offset: u64, count: usize) -> impl Iterator<Item = (u64, usize, std::ops::Range<usize>)> {
     let mut done = 0;
     std::iter::from_fn(move || {
@@ -108,7 +109,8 @@ fn pieces(offset: u64, count: usize) -> impl Iterator<Item = (u64, usize, std::o
     })
 }
 
-/// The allocated pages of a file, as ranges `start → end`.
+/// The pages allocated to a file. Each map entry is a range of page numbers, with its start as the key and its end as
+/// the value.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Extents(BTreeMap<u64, u64>);
 

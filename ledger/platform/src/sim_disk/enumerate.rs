@@ -16,8 +16,8 @@ pub struct Plan {
     /// Maximum number of crash points within one write. A short write is cut at every byte, and a longer one at this
     /// many evenly spaced points.
     pub cuts_max: usize,
-    /// If at most this many changes (to sectors, file lengths or names) are unsynced, every combination of them is
-    /// tried.
+    /// The maximum number of unsynced changes (to sectors, file lengths or names) for which crashes are tested
+    /// exhaustively, with every combination of kept and lost changes.
     pub combined_max: u32,
     /// The number of random crash outcomes to try when there are too many unsynced changes (more than `combined_max`)
     /// to try every combination. In half of the outcomes, changes reach the disk in order.
@@ -55,11 +55,11 @@ impl fmt::Display for Crash<'_> {
 }
 
 impl Journal {
-    /// Calls `check` with the disk as it would be after each crash that `plan` selects, and returns the number of
+    /// Simulates each crash that `plan` selects, and calls `check` with the resulting disk. Returns the number of
     /// calls.
     ///
-    /// `promises` lists the journal positions ([`SimDisk::recorded`]) at which the code under test made a guarantee. A
-    /// crash is skipped if it leaves the same disk as an earlier crash since the last such position.
+    /// `promises` lists the journal positions ([`SimDisk::recorded`]) at which the code under test made a guarantee.
+    /// Between two such positions, crashes that leave identical disks are checked only once.
     pub fn each_crash(&self, plan: &Plan, promises: &[usize], mut check: impl FnMut(&Crash<'_>, SimDisk)) -> usize {
         let mut replay = self.replay();
         let mut checked = 0;

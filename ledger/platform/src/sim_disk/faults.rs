@@ -17,7 +17,8 @@ pub struct Faults {
     pub lost_writes: u32,
     /// The probability that a write reports success but lands at the wrong offset or in the wrong file.
     pub misdirected_writes: u32,
-    /// The probability that a write returns an error. Some of its bytes may still have been written.
+    /// The probability that a write fails, in parts per million. A failed write may still have written some of its
+    /// bytes.
     pub failed_writes: u32,
     /// The probability that a sync returns an error. Some pending data then reaches the disk and the rest never will.
     /// As on Linux, a later sync reports success without writing the lost data.
@@ -60,7 +61,7 @@ pub struct InjectedFaults {
     pub failed_syncs: u64,
     /// The number of reads that returned an error.
     pub failed_reads: u64,
-    /// The number of durable bits that were flipped.
+    /// The number of bits that were flipped in synced data to simulate bit rot.
     pub rot: u64,
     /// The number of operations that failed because the disk was full.
     pub full: u64,

@@ -133,7 +133,8 @@ impl<'a> Replay<'a> {
         self.after(self.volume.clone(), loss)
     }
 
-    /// Returns the disk as it would be after a crash `bytes` bytes into the next operation, if that is a write.
+    /// Simulates a crash in the middle of a write, and returns the resulting disk. If the next operation is a write,
+    /// only its first `bytes` bytes are written before the crash.
     #[must_use]
     pub fn crash_within(&self, bytes: usize, loss: Loss) -> SimDisk {
         let mut volume = self.volume.clone();

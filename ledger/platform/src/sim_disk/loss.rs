@@ -11,19 +11,20 @@ use crate::entropy::SplitMix;
 /// The fate of unsynced writes, file lengths and directory entries when the machine or process crashes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loss {
-    /// Only the process crashes. The page cache keeps everything, but it is still not durable.
+    /// The process crashes but the machine keeps running. Unsynced data survives in the page cache, where a later power
+    /// loss could still destroy it.
     Nothing,
     /// Power is lost, along with everything that was not synced.
     Everything,
-    /// Power is lost, and this seed decides the outcome. Each unsynced sector keeps any one of the contents that it has
-    /// had since its last sync, and each length and name change is kept or lost. A name change is kept only if all
-    /// earlier changes to the same names are.
+    /// Power is lost, and the seed selects a random outcome. Each unsynced sector ends up in any one of the states that
+    /// it has been in since its last sync. Each change to a file's length or name is either kept or lost. A name change
+    /// is only kept if all earlier changes to the same names are kept too.
     Arbitrary(u64),
-    /// Power is lost while changes are reaching the disk in order. This seed picks the change that was in progress:
-    /// earlier ones are kept, later ones are lost, and any subset of its own sectors may be kept.
+    /// Power is lost while changes are reaching the disk in order. The seed selects the change that was in progress.
+    /// Earlier changes are kept and later ones are lost. The interrupted change may reach any subset of its sectors.
     Prefix(u64),
-    /// Power is lost, and this bit mask selects which unsynced sectors, lengths and names are kept, in their newest
-    /// version. They are numbered in a fixed order, and any beyond the first 64 are lost.
+    /// Power is lost, and the bit mask selects what survives. Each unsynced sector, file length and name has one bit,
+    /// assigned in a fixed order. If the bit is set, the newest version is kept. Anything beyond the 64th item is lost.
     Chosen(u64),
 }
 
@@ -55,7 +56,7 @@ impl CrashResolver {
         Self { loss, dice: SplitMix::new(seed), under_way, decided: 0 }
     }
 
-    /// Returns the number of unsynced changes that have been kept or dropped so far.
+    /// Returns how many unsynced changes this simulated crash has resolved so far, by either keeping or dropping them.
     pub(super) const fn decided(&self) -> u32 {
         self.decided
     }
@@ -118,7 +119,7 @@ impl CrashResolver {
         if stamps.is_empty() { lengths[0] } else { lengths[self.count_persisted(&stamps)] }
     }
 
-    /// Returns the file's misdirected writes that reached the disk.
+    /// Returns the writes that were meant for `file` but reached the wrong place on disk before the crash.
     pub(super) fn strays(&mut self, file: &FileInode) -> Vec<(Ino, u64, Arc<[u8]>)> {
         let mut landed = Vec::new();
         for waiting in &file.waiting {

@@ -153,8 +153,8 @@ impl SimDisk {
         self.state().injector.injected.clone()
     }
 
-    /// Flips the bits of `mask` in the durable byte at `offset`. Reads see this immediately, unless the sector has
-    /// unsynced changes. Returns `false` if there is no such byte.
+    /// Simulates bit rot by XORing the on-disk byte at `offset` with `mask`. Reads see the corruption immediately,
+    /// unless the sector has unsynced changes. Returns `false` if the byte does not exist.
     pub fn rot(&self, path: &Path, offset: u64, mask: u8) -> bool {
         self.state().rot(path, offset, mask)
     }
@@ -201,8 +201,8 @@ impl SimDisk {
         self.state().journal.as_ref().map_or(0, |journal| journal.operations.len())
     }
 
-    /// Returns a copy of the journal since [`record`](Self::record), or an empty one if nothing is being recorded.
-    /// Recording continues.
+    /// Returns a copy of the disk operations recorded since [`record`](Self::record) was called, without stopping the
+    /// recording. The result is empty if recording was never started.
     #[must_use]
     pub fn journal(&self) -> Journal {
         let state = self.state();

@@ -9,8 +9,9 @@ use crate::blocking::{BlockingExecutor, BoxFuture};
 
 type Sleep = Arc<dyn Fn(Duration) -> BoxFuture<()> + Send + Sync>;
 
-/// Runs blocking work inline, then sleeps for the disk latency that it incurred. `sleep` is called even for a zero
-/// delay, so the caller can always be stopped between the work and its result.
+/// An executor that runs blocking work inline and then sleeps for the work's simulated disk latency. It calls `sleep`
+/// even if the latency is zero. A simulation can therefore always stop a task after the work is done but before the
+/// task sees the result.
 #[derive(Clone)]
 pub struct SlowInline {
     disk: SimDisk,

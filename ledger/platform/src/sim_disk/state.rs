@@ -49,7 +49,8 @@ impl DiskState {
         }
     }
 
-    /// Counts one change to the disk. Fails instead if the disk is broken or the simulated machine has stopped.
+    /// Checks that the disk can accept another change, and increments the change counter. Fails if the disk is broken
+    /// or the simulated machine has stopped.
     pub(super) fn permit(&mut self, cost: Cost) -> io::Result<()> {
         self.injector.spend(cost);
         if self.broken {
@@ -93,7 +94,7 @@ impl DiskState {
         self.capacity.map_or(u64::MAX, |capacity| capacity.saturating_sub(self.used_bytes()))
     }
 
-    /// Returns how many bytes of a write fit, using the file's existing pages and the free ones.
+    /// Returns how many of the `count` bytes can be written at `offset` before the disk runs out of space.
     pub(super) fn writable_bytes(&self, file: Ino, offset: u64, count: u64) -> u64 {
         let Some(extents) = self.volume.files.get(&file).map(|file| &file.extents) else { return count };
         if self.capacity.is_none() {
@@ -124,7 +125,7 @@ impl DiskState {
         }
     }
 
-    /// Resolves a path, first creating its parent folders if folders are implicit.
+    /// Resolves a path. If `implicit_folders` is set, first creates any missing parent folders.
     pub(super) fn place(&mut self, path: &Path) -> io::Result<PathTarget> {
         if self.implicit_folders
             && let Some(folder) = path.parent()

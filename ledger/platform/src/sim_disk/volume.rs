@@ -249,7 +249,8 @@ impl Volume {
         strays.iter().for_each(|(other, at, bytes)| self.stray(*other, *at, bytes));
     }
 
-    /// Applies a misdirected write to its wrong location, without changing that file's length.
+    /// Writes the bytes of a misdirected write into the file `ino` that it hit by mistake. The file's length does not
+    /// change.
     pub(super) fn stray(&mut self, ino: Ino, offset: u64, bytes: &[u8]) {
         if let Some(file) = self.files.get_mut(&ino) {
             let available = file.durable.len().saturating_sub(offset).min(bytes.len() as u64);
@@ -257,8 +258,8 @@ impl Volume {
         }
     }
 
-    /// Applies a crash: `loss` decides which pending changes survive. Nothing is pending afterwards, unless only the
-    /// process crashed.
+    /// Simulates a crash, with `loss` deciding which unsynced changes survive. After a power loss, no unsynced changes
+    /// remain. If only the process crashed, they all stay pending.
     pub(super) fn lose(&mut self, loss: Loss) {
         if loss == Loss::Nothing {
             return;

@@ -30,7 +30,7 @@ pub enum CheckpointError {
     /// The origin (the log's name, on the first line) is not a valid key name.
     #[error("line 1: the origin is 1 to 255 bytes without spaces, plus signs or control characters")]
     BadOrigin,
-    /// The size is not a decimal number, or has a sign or leading zeros.
+    /// The checkpoint's tree size is not a decimal number, or it has a sign or leading zeros.
     #[error("line 2: the tree size is a decimal number without sign or leading zeros")]
     BadSize,
     /// The size exceeds the maximum tree size.

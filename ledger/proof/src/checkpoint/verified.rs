@@ -44,7 +44,7 @@ pub enum CheckpointVerifyError {
     /// Too few organisations cosigned.
     #[error("the trust policy is not satisfied; cosigned by: {}", format_names(.organisations))]
     NoQuorum {
-        /// Organisations that did cosign.
+        /// The organisations that cosigned the checkpoint. They are too few to form a quorum.
         organisations: Vec<Name>,
     },
 }
@@ -113,7 +113,7 @@ impl UnverifiedCheckpoint {
         Ok(Self { note: SignedNote::new_unsigned(checkpoint.to_string())?, checkpoint })
     }
 
-    /// Returns the checkpoint that the note claims, without verifying it.
+    /// Returns the checkpoint parsed from the note's text. It has not been verified.
     #[must_use]
     pub const fn claimed(&self) -> &Checkpoint {
         &self.checkpoint

@@ -8,9 +8,9 @@ use crate::record::{Body as _, Kind};
 use crate::tree::LeafIndex;
 
 impl Nodes {
-    /// Applies an entry if it is an accepted governance decision, including a change of trust policy, and returns
-    /// whether anything changed. This is for programs that read every entry in order from a ledger whose roots they
-    /// already know.
+    /// Applies an entry to the node registry if it is an accepted governance decision, and returns whether anything
+    /// changed. Changes of trust policy are applied too. Only use this when reading every entry in order from a ledger
+    /// whose root hashes are already known.
     pub fn learn_entry(&mut self, entry: &Entry, leaf: LeafIndex, election: &ElectionId) -> bool {
         decision(entry, election).is_some_and(|change| self.apply(&change, leaf.get()))
     }

@@ -135,8 +135,8 @@ impl LogKey {
     }
 }
 
-/// A cosigner's key. A cosignature states that, at a given time, the cosigner found the tree head consistent with every
-/// one it had seen before. `S` holds the secret key.
+/// A key that cosigns checkpoints. A cosignature is a timestamped statement that the checkpoint is consistent with all
+/// checkpoints that the cosigner has seen before. `S` is the signer that holds the secret key.
 pub struct CosignerKey<S = SigningKey> {
     secret: S,
     public: VerifierKey,

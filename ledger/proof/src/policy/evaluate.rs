@@ -47,8 +47,8 @@ impl Policy {
         self.quorum != Quorum::None && self.satisfied_by(bits.fold(0, |set, bit| set | bit))
     }
 
-    /// Returns whether the quorum is reached if exactly these organisations cosign. Bit `i` represents element `i` of
-    /// [`Policy::organisations`].
+    /// Returns whether a set of organisations forms a quorum. The set is a bit mask, in which bit `i` represents
+    /// element `i` of [`Policy::organisations`].
     pub(super) fn satisfied_by(&self, organisations: u32) -> bool {
         let given = |member: Member| {
             let place = self.organisations.iter().position(|organisation| organisation.member == member);
@@ -63,9 +63,11 @@ impl Policy {
         }
     }
 
-    /// Evaluates all the policy's groups in definition order, so that members are evaluated before the groups that
-    /// contain them. `given` can supply the result for any member. A witness for which it returns `None` counts as not
-    /// having cosigned.
+    /// Determines which of the policy's groups are satisfied. Groups are evaluated in the order in which they are
+    /// defined, so a nested group comes before its parent.
+    ///
+    /// `given` can override the result for any witness or group. If it returns `None` for a witness, that witness has
+    /// not cosigned.
     fn evaluate_groups(&self, given: impl Fn(Member) -> Option<bool>) -> Groups {
         let mut groups = Groups(Vec::with_capacity(self.groups.len()));
         for (place, group) in self.groups.iter().enumerate() {

@@ -23,8 +23,8 @@ pub const fn tolerated_liars(organisations: usize) -> usize {
     }
 }
 
-/// Returns the smallest k such that any two sets of k out of n organisations share at least f + 1, where f is
-/// [`tolerated_liars`]. That is the smallest k > (n + f) / 2, or 0 if there are no organisations.
+/// Returns the smallest safe quorum size k for n organisations. Any two sets of k organisations then have at least f +
+/// 1 in common, where f is [`tolerated_liars`]. The result is the smallest k > (n + f) / 2, or 0 if n is 0.
 #[must_use]
 pub const fn smallest_intersecting_k(organisations: usize) -> usize {
     if organisations == 0 {
@@ -46,7 +46,8 @@ pub struct CounterExample {
     pub shared: Vec<Name>,
 }
 
-/// The reason why a trust policy fails the check that any two quorums share an honest organisation.
+/// An error from the quorum intersection check, which requires any two quorums to have an honest organisation in
+/// common.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("intersection")]
 pub enum IntersectionError {
@@ -128,8 +129,9 @@ impl Policy {
         self.check_intersection(tolerated_liars(self.organisations.len()))
     }
 
-    /// Checks that every quorum of this policy and every quorum of the previous policy, `old`, share more organisations
-    /// than the number of dishonest ones that `old` tolerates. Organisations are matched by name.
+    /// Checks that it is safe to switch from the policy `old` to this one. If `old` tolerates f dishonest
+    /// organisations, each old quorum must have more than f organisations in common with each new quorum. Organisations
+    /// are matched by name.
     ///
     /// # Errors
     /// [`IntersectionError::SplitsFromOld`] if the check fails, with the two sets that have the smallest intersection.

@@ -69,7 +69,7 @@ pub enum Threshold {
 }
 
 impl Threshold {
-    /// Returns the required number of cosigners for a group of size `members`.
+    /// Returns how many members of a group must cosign, given the group's size, `members`.
     #[must_use]
     pub const fn count(self, members: usize) -> usize {
         match self {
@@ -131,13 +131,15 @@ pub enum Quorum {
     /// No cosignatures are required. This is never acceptable for an election, and [`Policy::check_intersection`]
     /// rejects it.
     None,
-    /// This witness or group must be satisfied.
+    /// The quorum is reached when this witness has cosigned, or when this group has reached its threshold.
     Of(Member),
 }
 
-/// An organisation in a trust policy: usually a group of witnesses (its cosigner keys) nested in the quorum's group. A
-/// single witness is an organisation too, if it is listed directly in the quorum's group or alongside other groups. The
-/// quorum's own group is never an organisation.
+/// An organisation in a trust policy.
+///
+/// It is usually a group of witnesses (its cosigner keys), nested inside the top-level quorum group. A single witness
+/// also counts as an organisation if its parent is the quorum group or a group that contains other groups. The quorum
+/// group itself is never an organisation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Organisation {
     /// The name of the group or witness that represents the organisation.
@@ -223,7 +225,7 @@ impl Policy {
         &self.organisations
     }
 
-    /// Returns the organisation that a witness counts towards, if the quorum counts that witness.
+    /// Returns the organisation that a witness cosigns for, or `None` if the witness does not count towards the quorum.
     #[must_use]
     pub fn organisation_of(&self, witness: &Name) -> Option<&Name> {
         let place = self.witnesses.iter().position(|one| one.name == *witness)?;
@@ -231,8 +233,8 @@ impl Policy {
         Some(&organisation.name)
     }
 
-    /// Returns whether a checkpoint needs a log signature. This can be true even if [`logs`](Self::logs) is empty: the
-    /// only log key may be of an unsupported type, in which case no checkpoint satisfies the policy.
+    /// Returns whether a checkpoint must be signed by a log key. This can be `true` even if [`logs`](Self::logs) is
+    /// empty, because that list omits keys of unsupported types. No checkpoint can satisfy such a policy.
     #[must_use]
     pub const fn names_logs(&self) -> bool {
         !self.logs.is_empty() || !self.unread_logs.is_empty()

@@ -127,8 +127,8 @@ impl Policy {
         }
     }
 
-    /// Parses a trust policy taken from a ledger record. Unsupported key types are errors here, and verdicts depend on
-    /// that behaviour.
+    /// Parses a trust policy from a ledger record. A key of an unsupported type is an error. This must not change,
+    /// because it would change the verdicts of existing records.
     ///
     /// # Errors
     /// Returns the same errors as [`Policy::from_bytes`].
@@ -277,7 +277,8 @@ impl PolicyParser {
         if self.keys.insert(key.key_bytes().to_vec()) { Ok(key) } else { Err(PolicyProblem::DuplicateKey) }
     }
 
-    /// Returns the line's key if it is an ML-DSA-44 key and such keys are allowed.
+    /// Parses `key` as an ML-DSA-44 key, a type that a policy may list but this crate cannot verify. Returns `None` if
+    /// it is another type of key, or if the parser does not allow unsupported keys.
     fn unread(&mut self, key: &str, url: Option<&str>) -> Result<Option<UnsupportedKey>, PolicyProblem> {
         let Some(bytes) = ml_dsa_44(key)?.filter(|_| self.unread_allowed) else { return Ok(None) };
         if !self.keys.insert(bytes) {

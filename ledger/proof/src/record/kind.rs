@@ -55,33 +55,35 @@ crate::numbered! {
         UnitClosure = 23,
         /// A signer's statement about itself, such as which program a node runs. Requires rules version 2.
         Statement = 24,
-        /// Names the holders of the shares of hidden cells. Requires rules version 4.
+        /// Appoints the holders: the parties that receive encrypted shares of hidden cells. Requires rules version 4.
         Holders = 25,
         /// Proves a unit's hidden cells valid, and carries their encrypted shares. Requires rules version 4.
         CellProof = 26,
         /// A holder's evidence that its share is invalid. Requires rules version 4.
         ShareComplaint = 27,
-        /// A holder's step towards opening the totals of hidden cells. Requires rules version 4.
+        /// A holder proposes or approves a set of hidden cells to add up, or publishes the sum of its shares for that
+        /// set. Requires rules version 4.
         Release = 28,
         /// Announces the id of a protocol that cannot be submitted until the embargo ends. Requires rules version 4.
         ProtocolNotice = 29,
-        /// States whether a unit has a working scanner, or is an unused mobile box. Requires rules version 4.
+        /// States whether a unit has a working scanner, or declares that a mobile box was not used. Requires rules
+        /// version 4.
         UnitSetup = 30,
-        /// The voters whom units admitted from other stations, by constituency. Requires rules version 4.
+        /// A part of the admission table, which counts each unit's visitors by constituency. Requires rules version 4.
         AdmissionTable = 33,
     }
 }
 
 impl Kind {
-    /// Returns the format version of this kind's default body type, the Rust type that is named after the kind. For any
-    /// other body type, use [`Body::VERSION`].
+    /// Returns the default format version for this kind's body. It applies to the Rust type that has the same name as
+    /// the kind. For other body types, use [`Body::VERSION`].
     #[must_use]
     pub const fn version(self) -> u16 {
         1
     }
 
-    /// Returns the rules version that introduced body version `version` for this record kind, or `None` if there is no
-    /// such body version.
+    /// Returns the first rules version that accepts this record kind with the given body format `version`. Returns
+    /// `None` if the kind has no such format version.
     #[must_use]
     pub const fn rules_of(self, version: u16) -> Option<u32> {
         match (self, version) {
@@ -141,7 +143,7 @@ pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
     }
 }
 
-/// A text in Kyrgyz, Russian and English.
+/// A title in three languages: Kyrgyz, Russian and English.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct Title {

@@ -102,9 +102,9 @@ impl U256 {
         ((u128::from(next) << 64 | u128::from(self.0[at])) >> bit) as u64
     }
 
-    /// Subtracts a multiple of `smaller` and returns the multiplier, which is at least 1 and at most the true quotient.
-    /// Returns `None` if `smaller` is so small that this would be slow, which does not happen for hash outputs in
-    /// practice.
+    /// Performs one partial division step: subtracts a multiple of `smaller` from `self` and returns the multiplier.
+    /// The multiplier is at least 1 and at most the true quotient. Returns `None` if `smaller` is too small for this
+    /// method to be fast. In practice, that never happens with hash outputs.
     fn take(&mut self, smaller: &Self) -> Option<u64> {
         let top = self.bits().saturating_sub(64);
         let of_smaller = smaller.window(top);

@@ -19,7 +19,7 @@ pub struct Roots {
 }
 
 impl Roots {
-    /// Returns the roots of the empty log.
+    /// Returns the SHA-256 and BLAKE3 root hashes of a ledger with no entries.
     #[must_use]
     pub fn empty() -> Self {
         Self { sha256: Sha256Tree::empty(), blake3: Blake3Tree::empty() }
@@ -50,7 +50,7 @@ pub enum FrontierError {
         /// The number of hashes supplied.
         actual: usize,
     },
-    /// The bytes are not an 8-byte size followed by whole hashes.
+    /// The input has an invalid length. It must consist of an 8-byte tree size and a whole number of 32-byte hashes.
     #[error("{0} bytes are not a stored frontier: 8 bytes of size and 32 bytes a hash were expected")]
     WrongLength(usize),
     /// The stated size is too large.

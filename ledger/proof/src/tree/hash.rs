@@ -24,7 +24,7 @@ pub enum HashParseError {
         /// The length of the input, in bytes.
         length: usize,
     },
-    /// Not the canonical base64 of 32 bytes.
+    /// The input is not the canonical base64 encoding of 32 bytes.
     #[error("a hash in a checkpoint is the padded base64 (RFC 4648 §4) of 32 bytes; these {length} bytes are not that")]
     NotBase64 {
         /// The length of the input, in bytes.
@@ -73,8 +73,8 @@ impl Hash {
 }
 
 impl Hash {
-    /// Passes the hexadecimal form to `use_text` without allocating, because one response with a proof contains about
-    /// fifty hashes.
+    /// Formats the hash as hexadecimal and passes the text to `use_text`. A stack buffer avoids allocating for each
+    /// hash, which matters because a response with a proof contains about fifty of them.
     fn with_hex<T>(&self, use_text: impl FnOnce(&str) -> T) -> T {
         let mut text = [b'0'; 64];
         // Neither call can fail: the buffer has the right length, and hexadecimal digits are valid UTF-8.

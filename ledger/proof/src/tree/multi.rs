@@ -39,8 +39,8 @@ pub enum MultiProofError {
 }
 
 impl<H: TreeHash> MultiProof<H> {
-    /// Creates a proof from hashes in left-to-right order. There is no limit here, so a caller that decodes untrusted
-    /// input must bound their number by the input's size.
+    /// Creates a proof from hashes in left-to-right order. This does not limit the number of hashes. When decoding
+    /// untrusted input, the caller must not allocate more hashes than the input can hold.
     #[must_use]
     pub const fn new(hashes: Vec<Hash>) -> Self {
         Self { hashes, hashed_with: PhantomData }

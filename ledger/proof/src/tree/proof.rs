@@ -269,8 +269,8 @@ fn inclusion_length(index: LeafIndex, last: LeafIndex) -> usize {
     (parting + above) as usize
 }
 
-/// Returns the number of hashes in a consistency proof, for 0 < old < new. The proof starts from the largest subtree
-/// that ends at `old`, and includes its hash unless it is the whole old tree.
+/// Returns the number of hashes in a consistency proof, for 0 < old < new. The proof starts from the rightmost complete
+/// subtree of the old tree. That subtree's own hash is omitted if the subtree is the entire old tree.
 fn consistency_length(old: TreeSize, new: TreeSize) -> usize {
     let level = old.get().trailing_zeros();
     let last_old = LeafIndex::new((old.get() - 1) >> level).unwrap_or(LeafIndex::ZERO);

@@ -52,7 +52,7 @@ pub enum TileError {
 /// The kind of data that a tile path refers to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TileKind {
-    /// Hashes of complete subtrees of 256^level leaves. The level is 0 to 63.
+    /// A hash tile at the given level, from 0 to 63. Each of its hashes is the root of a subtree with 256^level leaves.
     Hashes(u8),
     /// An entry bundle: the entries whose leaf hashes are in one level-0 tile.
     Entries,
@@ -187,7 +187,8 @@ impl FromStr for TilePath {
     }
 }
 
-/// Parses a path leniently. The caller must compare the result with the canonical text.
+/// Parses a tile path, also accepting non-canonical forms. To reject those, the caller must format the result and
+/// compare it with the input.
 fn parse(text: &str) -> Option<TilePath> {
     let (kind, rest) = text.strip_prefix("tile/")?.split_once('/')?;
     let kind = if kind == "entries" { TileKind::Entries } else { TileKind::Hashes(kind.parse().ok()?) };
@@ -231,7 +232,7 @@ pub fn tile_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     join_right_to_left::<H>(&edge)
 }
 
-/// Computes the Merkle root of `hashes`, whose number must be a power of two.
+/// Computes the Merkle root of `hashes`. The length of the slice must be a power of two.
 pub(super) fn complete_root<H: TreeHash>(hashes: &[Hash]) -> Hash {
     let mut row = hashes.to_vec();
     while row.len() > 1 {

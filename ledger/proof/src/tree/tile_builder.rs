@@ -108,8 +108,8 @@ impl<H: TreeHash> TileBuilder<H> {
         join_right_to_left::<H>(&edge)
     }
 
-    /// Returns the bytes of a tile at the right edge, at its current width or any earlier one. Returns `None` for full
-    /// tiles, which the builder does not keep.
+    /// Returns the bytes of a partial tile at the tree's right edge. `path` may ask for the tile's current width or a
+    /// smaller one. Returns `None` for full tiles, which the builder does not keep.
     #[must_use]
     pub fn partial(&self, path: &TilePath) -> Option<Vec<u8>> {
         let (TileKind::Hashes(level), TileWidth::Partial(width)) = (path.kind(), path.width()) else { return None };
@@ -136,7 +136,8 @@ fn to_bytes(hashes: &[Hash]) -> Vec<u8> {
     hashes.iter().flat_map(|hash| hash.to_bytes()).collect()
 }
 
-/// Returns the number of hashes at a tile level, that is, of complete subtrees with 256^level leaves.
+/// Returns the total number of hashes in the tiles at `level`. There is one for each complete subtree of 256^level
+/// leaves.
 fn hashes_at(level: u8, size: TreeSize) -> u64 {
     size.get().checked_shr(u32::from(level) * u32::from(TILE_HEIGHT)).unwrap_or(0)
 }

@@ -85,7 +85,7 @@ where
     }
 }
 
-/// The location of the hashes below a complete subtree: `count` consecutive hashes in one tile.
+/// A run of `count` consecutive hashes in one tile, from which the root of a complete subtree can be computed.
 struct TileSpan {
     tile: TilePath,
     first: usize,
@@ -93,7 +93,8 @@ struct TileSpan {
 }
 
 impl TileSpan {
-    /// Locates the hashes below a subtree. Returns `None` if the subtree is not complete in a tree of the given size.
+    /// Finds the stored hashes from which a subtree's root can be computed. Returns `None` if the subtree extends past
+    /// the end of a tree of the given size.
     fn for_subtree(level: u8, index: u64, size: TreeSize) -> Option<Self> {
         let complete = size.get().checked_shr(u32::from(level)).unwrap_or(0);
         if index >= complete {

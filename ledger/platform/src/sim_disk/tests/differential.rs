@@ -53,14 +53,14 @@ fn call() -> impl Strategy<Value = Call> {
     ]
 }
 
-/// One disk with its open files.
+/// One of the two disks being compared (simulated or real), with its open files.
 struct DiskUnderTest {
     disk: Box<dyn Disk>,
     root: PathBuf,
     slots: BTreeMap<usize, Box<dyn DiskFile>>,
 }
 
-/// The result of a call: bytes or names, or an error kind.
+/// The result of a disk operation: the bytes or file names that it returned, or the kind of error.
 type CallResult = Result<Vec<u8>, ErrorKind>;
 
 impl DiskUnderTest {
