@@ -30,10 +30,11 @@ pub trait KeySource {
     /// Returns the key with this id, if it is registered.
     fn find(&self, id: &KeyId) -> Option<VerificationKey>;
 
-    /// Returns the rules version named in the genesis record. Kinds and body versions from later rules are rejected.
+    /// Returns the rules version named in the genesis record. Record kinds and body versions that were added in later
+    /// rules are rejected.
     ///
-    /// A node that accepted a record which the other nodes reject would fork the history. The default is therefore the
-    /// oldest version, which may reject too much but never accepts too much.
+    /// The default is version 1, the safe choice: it may reject too much, but never accepts too much. A node would fork
+    /// the ledger if it accepted a record that the other nodes reject.
     fn rules(&self) -> u32 {
         1
     }
@@ -155,8 +156,8 @@ impl Authentic {
     /// If this record is a cell proof, verifies the proof and returns whether it is valid. Returns `None` for any other
     /// kind of record.
     ///
-    /// The first call takes tens of milliseconds and needs no state. Its result is kept for this value and its clones,
-    /// so calling this on another thread spares the judge that time. The verdict is the same either way.
+    /// The first call takes tens of milliseconds and needs no ledger state. The result is cached and shared with
+    /// clones, so calling this early on another thread makes judging faster. It never changes the verdict.
     #[must_use]
     pub fn verify_proof(&self) -> Option<bool> {
         let Content::CellProof(body, check) = &self.content else { return None };
@@ -172,8 +173,8 @@ impl Authentic {
         self
     }
 
-    /// Returns whether this is an identification whose attestation was signed with an unknown key. The key may have
-    /// been registered by the time the record is judged.
+    /// Returns whether this record is an identification whose attestation was signed with an unknown key. That is not
+    /// yet an error, because the key may be registered before the record is judged.
     #[must_use]
     pub const fn wants_key(&self) -> bool {
         matches!(&self.content, Content::Identification(_, Secret::Known(_, AttestationCheck::UnknownKey(_))))
@@ -197,7 +198,8 @@ impl State {
 pub enum Confidential {
     /// For nodes: a record is rejected if its confidential body is missing.
     Required,
-    /// For auditors: an identification without its body gets [`Secret::Withheld`], and a CellProof needs no body.
+    /// The confidential body may be missing, as it can be in an audit. An identification then gets
+    /// [`Secret::Withheld`], and a cell proof is authenticated without its body.
     MayBeWithheld,
 }
 

@@ -77,7 +77,8 @@ pub struct BasisResult {
     /// The part of `counts` that comes from remote ballots.
     pub remote_counts: Vec<u64>,
     /// The number of ballots that `remote_counts` wrongly includes or omits. They belong to units that were annulled or
-    /// reinstated after the total was opened, where correcting the total would reveal counts that must stay secret.
+    /// reinstated after the total was opened. The total cannot be corrected without revealing those units' secret
+    /// counts.
     #[serde(default)]
     pub remote_uncertain: u64,
 }
@@ -142,8 +143,8 @@ impl ConstituencyResult {
         self.seats.positions().filter(|_| self.standing.second_round.is_none())
     }
 
-    /// Returns the units awaiting a recount, during which no seat is certain. Units whose vote is annulled are omitted,
-    /// because their recount cannot affect the outcome.
+    /// Returns the units that are awaiting a recount. No seat is certain while there are any. Annulled units are
+    /// omitted, because their recount cannot affect the outcome.
     #[must_use]
     pub fn recounts(&self) -> Vec<UnitId> {
         let LegalStatus { awaiting_recount, annulled_units, annulled_by, .. } = &self.standing;
@@ -193,9 +194,9 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Returns the digest that the Results seal carries under rules versions 1 to 3: BLAKE3 (context
-    /// `tamga 2025 tally v1`) over each constituency's number, machine counts and hand counts. [`results_digest`] is
-    /// right for every version.
+    /// Returns the digest that the Results seal carries under rules versions 1 to 3. It is a BLAKE3 hash (context
+    /// `tamga 2025 tally v1`) of each constituency's number, machine counts and hand counts. Prefer [`results_digest`],
+    /// which supports every rules version.
     #[must_use]
     pub fn digest(&self) -> Digest {
         let rows: Vec<(u32, &Vec<u64>, &Vec<u64>)> =
@@ -270,7 +271,8 @@ fn constituency_results(state: &State, legal: &Legal) -> Vec<ConstituencyResult>
     results.map(|(one, certain)| convert_certain(state, one, legal, &certain)).collect()
 }
 
-/// Expresses a certain result as a [`ConstituencyResult`], which names winners only once all of them are certain.
+/// Converts a `CertainResult` to a [`ConstituencyResult`]. The converted result names no winners until all of them are
+/// certain.
 fn convert_certain(
     state: &State,
     constituency: &Constituency,

@@ -30,17 +30,17 @@ pub struct StepBack {
     pub to_ms: u64,
 }
 
-/// The latest time on which the ledger and a cosigner's clock have agreed.
+/// The latest ledger time that the cosigners' clocks have confirmed, in Unix milliseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ConfirmedTime(u64);
 
 impl ConfirmedTime {
-    /// Updates the confirmed time from a checkpoint, given the time of its last entry and the time when it was
-    /// cosigned. Pass checkpoints in order of size.
+    /// Updates the confirmed time from a checkpoint. `last_entry_ms` is the time of its last entry, and `cosigned_ms`
+    /// is when it was cosigned. Pass checkpoints in order of size.
     ///
-    /// A checkpoint confirms nothing if the two disagree. Either the entry's time is wrong, or the cosignature came
-    /// late, and then entries with earlier times may still be on their way.
+    /// If the two times disagree, the checkpoint confirms nothing. The entry's time may be wrong. Or the cosignature
+    /// was late, in which case entries dated before it may still arrive.
     pub fn observe(&mut self, last_entry_ms: u64, cosigned_ms: u64) {
         if self.is_well_after(cosigned_ms) {
             // The cosigners' clocks were corrected, so what they confirmed earlier is void.
@@ -51,9 +51,10 @@ impl ConfirmedTime {
         }
     }
 
-    /// Returns whether `step`, an entry dated before its predecessor, is backdated according to the checkpoints
-    /// observed before it. `cosigned_ms` is when the first checkpoint that covers the entry was cosigned. If the
-    /// cosigners' clocks went back too, all clocks were corrected and the entry is not backdated.
+    /// Returns whether the entry in `step` was backdated, meaning that it is dated well before the confirmed time.
+    ///
+    /// `cosigned_ms` is the cosigning time of the first checkpoint that covers the entry. If that is also well before
+    /// the confirmed time, the cosigners' clocks were corrected too, and the result is `false`.
     #[must_use]
     pub const fn refutes(self, step: &StepBack, cosigned_ms: u64) -> bool {
         self.is_well_after(step.to_ms) && !self.is_well_after(cosigned_ms)
@@ -70,9 +71,10 @@ impl ConfirmedTime {
     }
 }
 
-/// Returns when a checkpoint was cosigned, in Unix milliseconds: the lower median of the times of each organisation's
-/// earliest cosignature. With three or more organisations, one wrong clock or one liar cannot move it outside the
-/// others' times.
+/// Returns when a checkpoint was cosigned, in Unix milliseconds.
+///
+/// This takes each organisation's earliest cosignature and returns the lower median of their times. With three or more
+/// organisations, a single false timestamp cannot move the result outside the range of the others.
 #[must_use]
 pub fn cosigned_ms(checkpoint: &VerifiedCheckpoint) -> Option<u64> {
     let mut earliest = BTreeMap::new();

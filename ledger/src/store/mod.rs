@@ -287,8 +287,8 @@ impl Store {
         })
     }
 
-    /// Takes the sync lock, failing if an earlier sync panicked. A sync clears the files' dirty flags before it syncs
-    /// them, so a later sync would not redo its work.
+    /// Takes the sync lock. Fails if an earlier sync panicked: it may have marked files as clean without syncing them,
+    /// and later syncs would skip those files.
     fn syncing(&self) -> Result<MutexGuard<'_, ()>, StoreError> {
         self.syncing.lock().map_err(|_| StoreError::Poisoned { first: "a sync panicked".to_owned() })
     }

@@ -73,7 +73,8 @@ pub(super) fn refuse_missing_last(folders: &Folders, mark: Mark, count: u32) -> 
     Ok(())
 }
 
-/// Returns the number of segments, after removing a half-created last segment and creating the first if there is none.
+/// Returns the number of segments. If a crash left the last segment half-created, it is removed first. If there are no
+/// segments, an empty one is created.
 fn find_segments(disk: &Arc<dyn Disk>, folders: &Folders) -> Result<u32, StoreError> {
     let mut count = list_segments(disk, folders)?;
     let mark = read_mark(disk, folders)?;
@@ -299,8 +300,8 @@ impl SegmentOpener {
         Ok((store, recovery))
     }
 
-    /// Scans the checkpoint archive. A checkpoint is only written once its entries are durable, so if they are missing,
-    /// that is damage rather than a torn tail.
+    /// Scans the checkpoint archive, and fails if a checkpoint covers entries that are missing. Entries are synced
+    /// before their checkpoint is archived, so a crash cannot explain their loss.
     fn scan_checkpoints(&self, index: &SegmentIndex) -> Result<ArchiveScan, StoreError> {
         let path = self.folders.archive();
         let file = match self.disk.open(&path, Open::Read) {
@@ -353,8 +354,8 @@ pub(super) struct TreeRebuilder<'a> {
 }
 
 impl<'a> TreeRebuilder<'a> {
-    /// Restores the trees as of the start of the last segment. This uses the tiles, or rehashes all entries if tiles
-    /// are missing or `verify_all` is set.
+    /// Restores both Merkle trees to their state at the start of the last segment. They are normally loaded from the
+    /// tiles. If tiles are missing or `verify_all` is set, all earlier entries are rehashed instead.
     pub(super) fn start(
         folders: &Folders,
         segments: &Segments,

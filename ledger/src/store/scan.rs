@@ -73,11 +73,10 @@ pub(super) fn read_header(file: &dyn DiskFile, path: &Path, number: u32) -> Resu
     }
 }
 
-/// Scans a segment from its header onwards.
+/// Scans all frames of a segment. `take` is called for each intact frame, and may return `false` to treat it as bad.
 ///
-/// For the last segment, whose end may be torn, `durable` is the length that the sync mark vouches for. For any other
-/// segment it is `None`, and every bad frame is damage. `take` is called for each intact frame, and may return `false`
-/// to treat it as bad.
+/// For the last segment, `durable` is the number of bytes known to have been synced. A bad frame beyond that may be a
+/// torn write. For other segments, `durable` is `None` and every bad frame counts as damage.
 pub(super) fn scan_segment(
     file: &dyn DiskFile,
     path: &Path,
@@ -155,8 +154,8 @@ fn durable_beyond(window: &mut Window<'_>, path: &Path, segment: u32, bad: u32) 
     Ok(find_header(window, path, bad, |header| header.segment == segment && header.synced > bad)?.is_some())
 }
 
-/// Returns whether a later frame records that the frame at `offset` was durable. This is for an intact frame whose
-/// confidential bodies are missing.
+/// Returns whether the header of a later frame shows that the frame at `offset` had been synced. Call this when a frame
+/// is intact but its confidential bodies are missing.
 pub(super) fn is_vouched_for(file: &dyn DiskFile, path: &Path, segment: u32, offset: u32) -> Result<bool, StoreError> {
     let length = file.len().map_err(StoreError::io("read", path))?;
     durable_beyond(&mut Window::new(file, length), path, segment, offset)

@@ -78,7 +78,7 @@ impl Segments {
         Ok(inspect(&segment, &*self.closed.load(&segment)?))
     }
 
-    /// Returns the segments that could contain the append that brought the ledger to `size` entries.
+    /// Returns the segments that may contain a frame that ends at ledger size `size`.
     pub(super) fn ending_at(&self, size: u64) -> Vec<EntrySegment> {
         let segments = self.list();
         let after = |leaf: u64| segments.partition_point(|segment| segment.index.first_leaf <= leaf);
@@ -236,18 +236,19 @@ impl Run {
     }
 }
 
-/// The sampling interval of the sparse index of confidential bodies: it stores the offset of every Nth body of a class,
-/// so a read skips at most N body headers.
+/// The sampling interval of the sparse index of confidential bodies. The index stores the offset of one body in every
+/// 16, which limits how many body headers a read must skip.
 const BODIES_PER_MARK: u32 = 16;
-/// The low 28 bits of an entry's 32-bit word in the segment index are the offset of its length prefix. The high four
-/// are the class of its confidential body, or 0.
+/// The width of the offset field in the segment index. Each entry has a 32-bit word there: the low 28 bits are the
+/// offset of its length prefix, and the high 4 bits are the class of its confidential body (0 for none).
 const OFFSET_BITS: u32 = 28;
 const OFFSET_MASK: u32 = (1 << OFFSET_BITS) - 1;
 
 /// A sparse index of one segment's confidential bodies of one class.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) struct BodyIndex {
-    /// The sampled confidential bodies in ascending order, as (leaf index within the segment, header offset) pairs.
+    /// The locations of every 16th confidential body, in ascending order. Each pair is the entry's index within the
+    /// segment and the file offset of the body's header.
     marks: Vec<(u32, u32)>,
     /// The file offset at which the last confidential body ends.
     pub(super) end: u32,

@@ -21,8 +21,8 @@ use super::types::LogPosition;
 /// The number of tile levels in a tree of 2⁵³ − 1 leaves.
 const LEVELS_MAX: u8 = 7;
 const SUM_BYTES: u64 = 4;
-/// How many bytes at the end of a tile file are rewritten when it is opened. A single sync never writes more, since
-/// closing a segment syncs its tiles.
+/// How many bytes at the end of a tile file are rewritten on open, in case an earlier process failed to sync them. The
+/// unsynced part is never larger, because tiles are synced whenever a segment is closed.
 const REWRITE_BYTES: u64 = 16 << 20;
 
 /// The tile files of one tree. Readers can run concurrently with the single writer.
@@ -286,8 +286,8 @@ pub struct Edges {
     pub(super) blake3: TileBuilder<Blake3Tree>,
 }
 
-/// Returns a tile's bytes, from memory if the tile is partial or from disk if it is full. Once a tile is full, a
-/// request for a narrower version of it also returns the full tile.
+/// Returns a tile's bytes. A partial tile comes from memory, and a full tile from disk. If `path` names a partial tile
+/// that has since filled up, the full tile is returned.
 pub(super) fn tile_bytes<H: TreeHash>(
     builder: &TileBuilder<H>,
     files: &TileFiles,

@@ -42,8 +42,8 @@ pub struct NewEntry<'a> {
     pub entry: &'a [u8],
     /// The entry's confidential body, or empty if it has none. At most [`CONFIDENTIAL_BYTES_MAX`] bytes.
     pub confidential: &'a [u8],
-    /// The confidential body's class, which selects the file that stores it: 1 for class V (voter data), 2 for C, 3 for
-    /// S (holders' shares), and so on up to [`CLASS_MAX`]. It is ignored if there is no body.
+    /// The confidential body's class, from 1 to [`CLASS_MAX`], which selects the file that stores it. For example, 1 is
+    /// voter data and 3 is holders' shares. It is ignored if there is no body.
     pub class: u8,
 }
 

@@ -151,7 +151,8 @@ impl StoreWriter {
         self.end >= self.segment_bytes || self.bodies.largest() >= self.segment_bytes
     }
 
-    /// Collects the files that need syncing. The caller must sync them, or else stop all writes.
+    /// Collects the files that have unsynced writes. The caller must sync them, and must stop all further writes to the
+    /// store if it cannot.
     pub(super) fn due(&mut self, store: &Store) -> PendingSync {
         let mut files = self.bodies.take_unsynced();
         if self.synced < self.end {
@@ -219,8 +220,8 @@ impl StoreWriter {
 }
 
 impl PendingSync {
-    /// Syncs the confidential bodies and then the entries. A crash here leaves either bodies without frames, which
-    /// recovery truncates, or frames that are not yet marked as durable.
+    /// Syncs the confidential bodies and then the entries. A crash partway through is safe. It leaves either bodies
+    /// that no frame refers to, which recovery removes, or frames that are not yet marked as durable.
     fn sync_files(&self) -> Result<(), StoreError> {
         self.files.iter().try_for_each(|(path, file)| file.sync_data().map_err(StoreError::io("sync", path)))
     }
@@ -230,12 +231,12 @@ impl Store {
     /// Makes the writes in `due` durable: first bodies and entries, then tiles, then checkpoints. The order matters
     /// because frames refer to bodies, and a checkpoint on disk implies that its entries are durable.
     ///
-    /// Appends continue concurrently, so a frame written after `due` may become durable without its bodies. The kernel
-    /// could do the same with any unsynced data, and the next open truncates such a frame. Nothing vouches for it,
-    /// because the sync mark, later frames and archived checkpoints only cover `due`.
+    /// Appends continue concurrently, so a newer frame may reach the disk without its bodies. That can happen to any
+    /// unsynced data and is safe. The sync mark, later frames and archived checkpoints only declare `due` durable, so
+    /// the next open truncates such a frame.
     ///
-    /// The caller must hold `syncing` until any failure has poisoned the store. That ensures that no segment is closed
-    /// in the meantime, and that no other sync treats data as durable after this one failed to write it.
+    /// The caller must hold the `syncing` lock and, on failure, poison the store before releasing it. Otherwise a
+    /// segment could be closed in the meantime, or another sync could treat the unwritten data as durable.
     pub(super) fn sync_due(&self, due: &PendingSync) -> Result<(), StoreError> {
         due.sync_files()?;
         // After a crash here, the sync mark lags behind, which is safe.

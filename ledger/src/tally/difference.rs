@@ -17,16 +17,17 @@ pub struct Difference {
     pub machine: Vec<u64>,
     /// The hand counts, by ballot position.
     pub hand: Vec<u64>,
-    /// The sum of the absolute differences over all positions.
+    /// The absolute difference between the machine count and the hand count, summed over all ballot positions.
     pub votes: u64,
-    /// Whether both counts have the same total, meaning that votes only moved between positions.
+    /// Whether the machine count and the hand count have the same total, so that they only differ in who got the votes.
     pub swap: bool,
 }
 
-/// Returns the units whose own-constituency counts differ, sorted by largest difference and then by unit.
+/// Returns the units whose machine count and hand count differ, largest difference first and then in unit order. Only
+/// the counts for each unit's own constituency are compared.
 ///
-/// Also returns how many units could be compared, out of all that have their own constituency. Counts that are withheld
-/// because there are too few ballots cannot be compared.
+/// Also returns how many units were compared, out of all units that have their own constituency. A unit is skipped if
+/// its counts are withheld because it has too few ballots.
 #[must_use]
 pub fn differences(state: &State) -> (Vec<Difference>, Coverage) {
     let mut found = Vec::new();

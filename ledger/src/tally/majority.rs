@@ -43,11 +43,11 @@ pub struct MajorityContest<'a> {
 }
 
 impl MajorityContest<'_> {
-    /// Determines who is elected or, failing that, who advances to a second round. In the second case no seat is
-    /// filled, and a tie for the second round is also reported in the returned `Seats`.
+    /// Determines who is elected or, if nobody has a majority, who advances to a second round. If there is a second
+    /// round, the returned `Seats` names no winner, but it does report any tie for a place in that round.
     ///
-    /// `uncertain` is the number of ballots that may be wrongly included in or missing from the counts. Nobody is named
-    /// if they could change the outcome. For `lots`, see [`seats_with_lots`].
+    /// `uncertain` is the number of ballots that may be missing from the counts or wrongly included. If those ballots
+    /// could change the outcome, no candidate is named. For `lots`, see [`seats_with_lots`].
     #[must_use]
     pub fn outcome(&self, uncertain: u64, lots: &[Vec<u32>]) -> (Seats, Option<SecondRound>) {
         let [first, second, third] = self.largest();
@@ -77,8 +77,9 @@ impl MajorityContest<'_> {
         (seats, Some(SecondRound { going_on, tied, took_part: self.took_part }))
     }
 
-    /// Returns by how many votes each candidate reached or missed the majority, in ballot order. Adding or removing
-    /// votes also changes the number of voters who took part.
+    /// Returns each candidate's margin, in ballot order: the number of votes that they would have to lose or gain to
+    /// cross the majority threshold. Each such vote also changes the number of voters who took part, and so moves the
+    /// threshold.
     #[must_use]
     pub fn margins(&self) -> Vec<Margin> {
         let margin = |(place, candidate): (usize, &Candidate)| {

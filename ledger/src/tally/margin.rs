@@ -15,15 +15,17 @@ pub struct Margin {
     pub position: u32,
     /// Whether the candidate has a seat.
     pub elected: bool,
-    /// For an elected candidate, the smallest loss of votes that would cost the seat or make it depend on a lot.
-    /// Otherwise, the smallest gain that would win a seat or force a lot, or `None` if no gain would be enough.
-    /// It is 0 for the candidates in a tie that has been broken.
+    /// The smallest change in the candidate's votes that would change whether they win, or would force a draw by lot.
+    /// It is a loss for an elected candidate and a gain for any other.
+    ///
+    /// It is `None` if no gain would be enough, and 0 for the candidates in a tie that has been broken.
     pub votes: Option<u64>,
 }
 
-/// Returns each candidate's margin in a constituency under this election's seat rule, or `None` while the outcome is
-/// undetermined. There are no margins if a majority is measured against a protocol line or the roll, because `result`
-/// lacks that figure.
+/// Returns each candidate's margin in a constituency, or `None` while the outcome is undetermined.
+///
+/// Also returns `None` if the winner needs more than half of the roll or of a protocol line's total, because `result`
+/// contains neither figure.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
@@ -143,8 +145,8 @@ impl Contest<'_> {
         }
     }
 
-    /// Returns the smallest loss of votes that puts the seat in doubt. Binary search works because gaining votes never
-    /// costs a seat: anyone ranked above the candidate after the gain was also ranked above them before.
+    /// Returns the fewest votes that the candidate at index `place` must lose for their seat to be in doubt. Binary
+    /// search works because gaining votes never costs a seat: a gain cannot move anyone else above the candidate.
     fn least_loss(&self, place: usize, own: u64) -> Option<u64> {
         // A candidate without votes gets no seat, so losing all `own` votes is always enough.
         Some(least(0, own, |less| !self.with(place, own - less).0))
@@ -156,9 +158,9 @@ impl Contest<'_> {
         self.with(place, own.saturating_add(most)).1.then(|| least(0, most, |more| self.with(place, own + more).1))
     }
 
-    /// Returns the parts of the vote whose removal alone would change who is elected, each with the resulting outcome.
-    /// A part is a list of counts by ballot position, such as one station's. Parts that exceed the result's counts are
-    /// skipped.
+    /// Subtracts each of `parts` from the counts in turn, and returns those that change who is elected, each with the
+    /// new outcome. A part is a list of votes by ballot position, such as one station's. It is skipped if subtracting
+    /// it would make a count negative.
     pub fn decisive<'p, K: Copy + 'p>(&self, parts: impl IntoIterator<Item = (K, &'p [u64])>) -> Vec<(K, Seats)> {
         let now = elected_by(&self.outcome(self.counts));
         let mut decisive = Vec::new();

@@ -104,9 +104,9 @@ struct PlaceBallots {
 /// Finds the units and stations whose annulment or reinstatement would change the outcome of a constituency's hand
 /// count.
 ///
-/// Each unit, and each station with several units, is in turn removed from the result, or added back if it is currently
-/// annulled. Only own-constituency ballots are considered, because remote ballots cannot be separated from their
-/// totals. Returns nothing unless the seats or the second round are currently decided.
+/// Each unit is tested by removing it from the result, or by adding it back if it is annulled. A station with several
+/// units is also tested as a whole. Remote ballots are ignored, because they cannot be separated from their totals. The
+/// list is empty while the winners or the second-round candidates are undecided.
 #[must_use]
 pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<Flip> {
     let Some(constituency) = state.definition().constituency(result.constituency) else { return Vec::new() };

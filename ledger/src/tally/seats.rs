@@ -21,8 +21,8 @@ pub enum Seats {
     Incomplete,
     /// An act in force annuls the vote in the constituency.
     Annulled,
-    /// The result is close enough for ballots from annulled units to change it, and they cannot be subtracted from the
-    /// nationwide total without breaking ballot secrecy.
+    /// The result is so close that ballots from annulled units could change it. Those ballots are part of the
+    /// nationwide total, and subtracting them would break ballot secrecy.
     Uncertain {
         /// The number of uncertain ballots, which could change the result.
         papers: u64,

@@ -48,8 +48,8 @@ pub fn share(part: u64, whole: u64) -> Result<u32, Withheld> {
     in_parts(part, whole, WHOLE)
 }
 
-/// Like [`share`], in tenths of a per cent. It rounds the exact ratio to avoid double rounding: 36.946 % gives 36.9,
-/// although its share is 36.95.
+/// Like [`share`], but in tenths of a per cent. It rounds only once, from the exact ratio: 36.946 % gives 36.9 %,
+/// whereas rounding to 36.95 % first would give 37.0 %.
 ///
 /// # Errors
 /// Returns [`Withheld`] if `whole` is zero or smaller than `part`.

@@ -106,8 +106,8 @@ const fn plural_form(language: Language, count: u64) -> usize {
     }
 }
 
-/// Compares two strings bytewise, returning -1 if `left` sorts first, 1 if it sorts last, and `equal` if they are the
-/// same. `Ord` is not available in const functions.
+/// Compares two strings bytewise, because `Ord` is not available in const functions. Returns -1 if `left` sorts first,
+/// and 1 if it sorts last. For identical strings, returns the tie-breaker `equal`.
 const fn compare(left: &str, right: &str, equal: i8) -> i8 {
     let left = left.as_bytes();
     let right = right.as_bytes();

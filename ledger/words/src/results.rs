@@ -41,7 +41,7 @@ pub fn reason(slug: &str, language: Language) -> &str {
     }
 }
 
-/// Returns the label for a number of uncertain ballots: possibly missing, wrongly counted or cancelled.
+/// Returns the translated label for a category of uncertain ballots, such as "ballots that may be missing".
 #[must_use]
 pub fn effect(slug: &str, language: Language) -> &str {
     match slug {

@@ -62,8 +62,8 @@ pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the section on the uncounted ballots of a result that is binding rather than advisory. It is empty if the
-/// counts are exact.
+/// Renders the "Uncounted ballots" section of a constituency's result. It is empty if the counts are exact or the
+/// certain result is only advisory.
 pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         @if let Some(result) = race.certain.filter(|result| !result.bound.causes.is_empty()) {
@@ -75,8 +75,8 @@ pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders the certain result of a ledger under rules versions 1 to 3, where it is only advisory, separately from the
-/// official result.
+/// Renders the "Advisory result" section. Under rules versions 1 to 3, the certain result is not official, so it is
+/// shown separately here.
 pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let result = scene.supplement.certain_result(race.constituency.number);
     let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {

@@ -92,7 +92,7 @@ fn past_result_links(scene: &Scene, moments: &[crate::CheckpointInfo]) -> Markup
     }
 }
 
-/// Renders the number of protocols that had been received in the earlier state `then`, and the number now.
+/// Renders how the number of received protocols has changed since the snapshot `then`.
 fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Markup {
     let before = &then.view.results;
     let after = &scene.view().results;
@@ -160,7 +160,7 @@ fn reasons(
     }
 }
 
-/// Renders the current leading candidates, each with their earlier vote count.
+/// Renders one constituency on the changes page: its leading candidates, with their earlier and current vote counts.
 fn changed_race(
     scene: &Scene,
     changes: &Changes<'_>,

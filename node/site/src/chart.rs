@@ -28,7 +28,7 @@ const NOTE_CHARACTERS_MAX: usize = 64;
 /// The cumulative number of voters identified by some time of the day.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Point {
-    /// The label of the official reporting hour, or `None` for the current time.
+    /// The label of the official turnout hour that this point shows, or `None` if it shows the latest figures.
     pub(super) hour: Option<String>,
     pub(super) local: u64,
     pub(super) remote: u64,
@@ -141,7 +141,7 @@ fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup
     .into_string()
 }
 
-/// `GET /{lang}/chart/{file}`: a chart that other sites may embed.
+/// Serves `GET /{lang}/chart/{file}`, an SVG chart that other sites may embed.
 pub(super) fn picture(scene: Scene) -> Response {
     let asked = scene.segment("file").strip_suffix(".svg").unwrap_or_default();
     let drawn = if asked == "turnout" {

@@ -25,8 +25,11 @@ pub(super) fn embed_script_messages(lang: Lang) -> Markup {
     html! { script #messages type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
 }
 
-/// Returns the verification script's messages by name. The `kinds` key maps each record kind's number to its name. All
-/// are built-in strings, and a test checks that none closes the script element.
+/// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
+/// number to its name.
+///
+/// The strings are embedded in a `<script>` element. They are all built in, and a test checks that none of them closes
+/// that element.
 fn script_messages(lang: Lang) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
         .filter(|number| Kind::from_number(*number).is_some())

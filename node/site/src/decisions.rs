@@ -48,8 +48,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("acts", title, main).answer(&scene)
 }
 
-/// Renders the legal acts and cases (such as complaints) about a station, its units or its constituency. Empty if there
-/// are none.
+/// Renders the legal acts, complaints and other cases that concern a station, its units or its constituency. Renders
+/// nothing if there are none.
 pub(super) fn for_station(scene: &Scene, station: u32, constituency: u32) -> Markup {
     for_subject(scene, |about| {
         about.station == Some(station) || (about.constituency == Some(constituency) && constituency != 0)

@@ -16,8 +16,8 @@ pub struct TableFile {
     pub(crate) name: &'static str,
     pub(crate) form: Form,
     lang: Lang,
-    /// The number of definition records read so far. Tables take place and candidate names from the definition, which a
-    /// node reads in the background.
+    /// The number of definition records that the node has indexed so far. It affects a table's content, because the
+    /// names of places and candidates come from the definition.
     definition_parts: usize,
 }
 

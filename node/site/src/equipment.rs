@@ -188,8 +188,8 @@ fn ready(scene: &Scene, piece: &PieceView) -> Markup {
     }
 }
 
-/// Returns whether an item has not been checked since its last use, as is true of all equipment after election day.
-/// This does not mean that any check failed.
+/// Returns whether an equipment item has not been checked since its last use. That is normal after election day, and
+/// does not mean that a check failed.
 fn is_unchecked(piece: &PieceView) -> bool {
     piece.missing.len() == CHECKS.len()
 }

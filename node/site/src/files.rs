@@ -30,14 +30,15 @@ use super::{Lang, OPENAPI, Page, PublishedState, Request, Scene, Site, assets, f
 #[doc(hidden)]
 pub use crate::compat::files::*;
 
-/// Maximum number of pages written, so that the ledger remains the bulk of a mirror. A national election has about
-/// 25,000 pages of 12 KB.
+/// The maximum number of pages in a mirror. It keeps the pages from taking more space than the ledger's own files. A
+/// national election has about 25,000 pages of 12 KB each.
 const FILES_MAX: usize = 40_000;
 /// The site sections that a mirror omits because they need a server. Each is named by the first URL path segment after
 /// the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
-/// The site sections that a mirror also writes for each snapshot of earlier results. All tables except the large
-/// stations table are written too. Links to other pages lead to their current version.
+/// The site sections for which a mirror also keeps a copy from each snapshot of earlier results. The downloadable
+/// tables are copied too, except the large stations table. Links from a copy to any other section lead to the current
+/// page.
 const PAST_SECTIONS: [&str; 4] = ["", "results", "constituencies", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
@@ -62,8 +63,8 @@ pub(super) fn has_answer(site: &Site, address: &str) -> bool {
     !site.is_mirror || STATIC_API_PATHS.contains(&address)
 }
 
-/// Returns whether a page is available for snapshots of earlier results, which is always true on a node. `path` is the
-/// part of the URL path after the language prefix.
+/// Returns whether a page can also be viewed as of an earlier snapshot. On a node, every page can. `path` is the part
+/// of the URL path after the language prefix.
 pub(super) fn has_past(site: &Site, path: &str) -> bool {
     !site.is_mirror || PAST_SECTIONS.contains(&path.split(['/', '?']).next().unwrap_or_default())
 }
@@ -209,7 +210,7 @@ fn write<E>(
     Ok(())
 }
 
-/// Returns the official turnout reporting times in the last 24 hours, as they appear in URLs, such as `21-00`.
+/// Returns the official turnout hours that fell within the last 24 hours, formatted for URLs (such as `21-00`).
 fn hours(latest: &PublishedState) -> Vec<String> {
     let now_ms = latest.sequenced_ms;
     let hours = latest.view.turnout.hours.iter().filter(|hour| (hour.at_ms..hour.at_ms + DAY_MS).contains(&now_ms));
@@ -313,7 +314,8 @@ impl Crawler {
         }
     }
 
-    /// Rewrites a node's page for a mirror, at `depth` folders below the root.
+    /// Rewrites a page's links so that they work in a mirror. `depth` is the number of folders between the mirror's
+    /// root and the page.
     fn rewrite_links(&mut self, page: &str, depth: usize) -> String {
         let up = if depth == 0 { "./".to_owned() } else { "../".repeat(depth) };
         let mut made = String::with_capacity(page.len());
@@ -383,7 +385,8 @@ pub fn at_node(address: &str) -> Option<String> {
     (found != address).then_some(found)
 }
 
-/// Removes the time and checkpoint from a rendered page, including the text for sharing that mentions them.
+/// Removes the update time and the checkpoint details from a rendered page. The "share" text is removed too, because it
+/// repeats them.
 fn strip_timestamps(page: &str) -> String {
     let mut page = page.to_owned();
     for (start, end) in [

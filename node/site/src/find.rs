@@ -158,8 +158,8 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
         .to_string()
 }
 
-/// Finds everything whose name contains every word of the query. A numeric query is looked up as a number, such as a
-/// station's or a constituency's.
+/// Finds the constituencies, candidates, territories and stations whose name contains every word of the query. If the
+/// query is a number, it finds the stations and the constituency with that number instead.
 fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     let definition = &scene.definition;
     let number = asked.trim_start_matches(|sign: char| sign == '№' || sign.is_whitespace()).parse::<u32>();

@@ -42,7 +42,7 @@ pub fn territories(
     json!({ "checkpoint": CheckpointInfo::new(published), "items": items })
 }
 
-/// Returns the response of `/api/v1/totals`: the holders, and the releases for each constituency's hidden cells.
+/// Builds the JSON response of `/api/v1/totals`. It lists the holders and each constituency's releases of hidden cells.
 #[must_use]
 pub fn totals(published: &PublishedState, supplement: &Supplement) -> Value {
     json!({

@@ -24,7 +24,8 @@ pub enum Lang {
 pub(super) struct Phrase([&'static str; 3]);
 
 impl Phrase {
-    /// Translates `[english]` or `[context, english]`.
+    /// Creates a phrase by translating an English text into all three languages. `text` is either `[english]` or
+    /// `[context, english]`.
     pub(super) const fn new(text: &[&'static str]) -> Self {
         let (context, english) = match text {
             [context, english] => (*context, *english),

@@ -196,8 +196,8 @@ pub struct PublishedState {
 }
 
 impl PublishedState {
-    /// Builds the published state for a verified checkpoint. The publication time is set to the time of the
-    /// checkpoint's last entry, because the real time is no longer known.
+    /// Builds the published state for a verified checkpoint. A checkpoint does not record when it was published, so the
+    /// time of its last entry is used instead.
     #[must_use]
     pub fn new(verified: &VerifiedCheckpoint, view: Arc<View>) -> Self {
         let cosigners = verified.cosignatures().iter().map(|cosignature| Cosigner {
@@ -240,7 +240,8 @@ pub struct CheckpointInfo {
     /// The ledger time of the last entry that the checkpoint covers, in Unix milliseconds.
     pub sequenced_ms: u64,
     published_ms: u64,
-    /// The earlier ledger size that the figures come from, if computing them at the checkpoint's size failed.
+    /// The ledger size that the figures were computed at. It is only set if computing the current figures failed and
+    /// older ones are shown instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     figures_size: Option<u64>,
 }
@@ -295,7 +296,7 @@ pub struct SeenNode {
     pub own: bool,
     /// The number of entries in the node's ledger, if known.
     pub size: Option<u64>,
-    /// The time since the node was last heard from, in ms.
+    /// The time since the last message from this node, in milliseconds.
     pub heard_ms: Option<u64>,
 }
 
@@ -361,19 +362,20 @@ pub struct Scene {
     segments: Vec<(String, String)>,
     /// The URL's query parameters.
     query: Vec<(String, String)>,
-    /// The past time or ledger size that the `at` query parameter asks for, or `None` for the latest state.
+    /// The value of the `at` query parameter, which selects an earlier snapshot by time or by ledger size. `None`
+    /// selects the latest state.
     at: Option<String>,
-    /// Whether the record index had caught up with the newest checkpoint. If not, an item missing from it may still
-    /// exist.
+    /// Whether the record index had caught up with the newest checkpoint when the request arrived. If it had not, a
+    /// failed lookup does not prove that the record is absent from the ledger.
     has_read: bool,
 }
 
 impl Scene {
-    /// Prepares to render a page at the latest checkpoint, or at the saved snapshot that the query names. May block on
-    /// I/O.
+    /// Gathers the inputs for rendering a page. It uses the latest checkpoint, unless the `at` query parameter selects
+    /// a saved snapshot. May block on I/O.
     ///
     /// # Errors
-    /// Returns an error page if that state was not saved, or if the node has only just started reading its ledger.
+    /// Returns an error page if the snapshot does not exist, or if the node has only just started indexing its ledger.
     pub fn new(site: &Arc<Site>, latest: Arc<PublishedState>, request: Request) -> Result<Self, Box<Response>> {
         let at = request.parameter("at").map(str::to_owned);
         let Request { lang, segments, query, own } = request;
@@ -412,7 +414,7 @@ impl Scene {
         self.lang.language().say(english)
     }
 
-    /// Translates a column heading or label, adding soft hyphens because it may be narrower than its longest word.
+    /// Translates a column heading or label. It adds soft hyphens so that long words can wrap in a narrow column.
     fn column(&self, word: Phrase) -> String {
         self.hyphenate(self.t(word))
     }

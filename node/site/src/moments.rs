@@ -26,7 +26,8 @@ use crate::{CheckpointInfo, Ledger, PublishedState};
 const KEPT_MAX: usize = 256;
 /// The maximum number of snapshots kept when they are stored in memory instead of on disk.
 pub const KEPT_IN_MEMORY_MAX: usize = 96;
-/// How many snapshots stay in memory after being loaded from disk, besides the current state. A page needs at most two.
+/// The maximum number of snapshots that are cached in memory after being loaded from disk. The current state does not
+/// count towards it. No page needs more than two snapshots.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
 /// The length of a day, in ms.
@@ -99,8 +100,8 @@ impl Moments {
         }
     }
 
-    /// Records a newly published checkpoint, and returns the states that the caller should save as snapshots with
-    /// [`keep`](Self::keep).
+    /// Records a newly published checkpoint, and returns any states that are now due to be saved as snapshots. The
+    /// caller should pass each of them to [`keep`](Self::keep).
     pub fn follow(&self, next: &Arc<PublishedState>) -> Vec<Arc<PublishedState>> {
         let mut index = self.index.write();
         if index.last.as_ref().is_some_and(|last| last.checkpoint.size == next.checkpoint.size) {
@@ -134,15 +135,15 @@ impl Moments {
         }
     }
 
-    /// Sets the newest checkpoint, which determines the day that a time such as `21:00` refers to.
+    /// Sets the newest checkpoint. Its time is used as "now" when resolving a time of day such as `21:00`.
     pub fn reach(&self, latest: &Arc<PublishedState>) {
         self.index.write().last = Some(Arc::clone(latest));
     }
 
-    /// Returns the ledger size of the saved snapshot that `asked` names.
+    /// Finds the saved snapshot that `asked` refers to, and returns its ledger size.
     ///
-    /// `asked` is an exact size, a time like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`, meaning its
-    /// most recent occurrence. A time selects the latest saved state that is not after it.
+    /// `asked` is a ledger size, a timestamp like `2025-11-30T15:00:00Z`, or a Bishkek time of day like `21:00`. A time
+    /// of day means its most recent occurrence. Either kind of time selects the latest snapshot taken at or before it.
     pub fn find(&self, asked: &str) -> Option<u64> {
         let index = self.index.read();
         let now = index.last.as_ref()?;
@@ -162,8 +163,8 @@ impl Moments {
         index.moments.iter().rev().find(|moment| moment.sequenced_ms <= until_ms).map(|moment| moment.size)
     }
 
-    /// Returns the ledger size that the changes page compares against by default: that of the 21:00 snapshot, or else
-    /// of the oldest one.
+    /// Returns the ledger size of the default baseline for the changes page. This is the 21:00 snapshot if there is
+    /// one, and otherwise the oldest snapshot.
     pub fn usual(&self) -> Option<u64> {
         self.find(SINCE).or_else(|| self.index.read().moments.first().map(|first| first.size))
     }

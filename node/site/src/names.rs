@@ -22,8 +22,8 @@ impl Lang {
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
     }
 
-    /// Like [`constituency`](Self::constituency), but also handles an election for a single office, where there is no
-    /// constituency to name.
+    /// Returns a constituency's display name, like [`constituency`](Self::constituency). In an election for a single
+    /// office, it returns "The whole election" instead.
     pub(super) fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
         if super::is_single_office(definition) {
             return self.language().say("The whole election").to_owned();
@@ -48,10 +48,10 @@ impl Lang {
         names.chain([words::AGAINST_ALL, words::INVALID].map(|word| (None, self.phrase(word).to_owned())))
     }
 
-    /// Returns a station's title, with the station's number in front unless the title contains it.
+    /// Returns a station's display title. The station's number is prepended unless the title already contains it.
     ///
-    /// Only a [`StationLabel`] is shortened or translated. Any other title names a place, such as "Бишкек, школа № 5",
-    /// and is shown whole: its number is the school's.
+    /// Only a generic title (a [`StationLabel`]) is shortened or translated. Any other title names a place and is shown
+    /// in full. In "Бишкек, школа № 5", for example, 5 is the number of the school, not of the station.
     pub(super) fn station(self, station: &Station) -> String {
         let title = match (self, StationLabel::parse(&station.title)) {
             (Self::Ky, Some(label)) => format!("{} № {}", label.ky, label.rest),

@@ -40,8 +40,8 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the result of an election for a single office: the outcome once it is known, and each candidate's vote share
-/// relative to the 50 % mark.
+/// Renders the result of an election for a single office. It shows each candidate's vote share next to the 50 % mark,
+/// and the outcome once that is known.
 fn single_office(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
         section aria-labelledby="votes" {
@@ -106,7 +106,8 @@ fn heading(scene: &Scene) -> String {
     }
 }
 
-/// Describes how many protocols have been counted. A station has one for its polling room and one for each mobile box.
+/// Returns a text such as "Counted: 12 of 40 protocols". It counts protocols rather than stations, because each mobile
+/// box has its own.
 pub(super) fn describe_coverage(scene: &Scene, coverage: Coverage) -> String {
     let n = scene.lang.number(coverage.n.into());
     let of = scene.lang.number(coverage.of.into());
@@ -304,8 +305,8 @@ pub(super) fn describe_turnout_base(scene: &Scene) -> &'static str {
     }
 }
 
-/// Renders the turnout of the constituencies in `results`, if the definition takes turnout from the protocols instead
-/// of from identifications.
+/// Renders the combined turnout of the constituencies in `results`, according to their protocols. Renders nothing if
+/// the election defines turnout as the number of identified voters.
 pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup {
     let is_from_protocols = scene.definition.choices().turnout_base != Base::IdentifiedVoters;
     let voters: u64 = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);

@@ -244,8 +244,8 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
     }
 }
 
-/// Renders the page for a short code that matches no published protocol. The protocol may only have been announced so
-/// far.
+/// Renders the page for a short code that matches no published protocol. If the protocol has been announced but not yet
+/// published, the page says so.
 fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
     if !scene.has_read {
         return still_indexing(&scene.site, scene.lang);

@@ -191,8 +191,8 @@ pub(super) fn votes_at(basis: &BasisResult, place: usize) -> Option<u64> {
     basis.counts.get(place).copied().filter(|_| basis.counts.iter().any(|count| *count > 0))
 }
 
-/// Returns the status and the elected or advancing candidates of a certain result, or `None` if the result is undecided
-/// and names nobody yet.
+/// Converts a certain result to a display status and a list of the elected or advancing candidates. Returns `None` if
+/// the result is undecided and no candidate is certain yet.
 fn settled_outlook(result: &CertainResult) -> Option<(Outlook, Vec<ElectedCandidate>)> {
     if !result.elected.is_empty() {
         Some((Outlook::Elected, result.elected.clone()))
@@ -214,8 +214,8 @@ fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&Protocol
     view.unit(id)?.protocol(by_hand).filter(|protocol| !protocol.blocked)
 }
 
-/// Returns the winners who keep their seat however `papers` disputed ballots were marked. Those ballots cannot change
-/// the difference between two candidates by more than their number.
+/// Returns the winners whose seats are safe even though some ballots are disputed. `papers` is the number of those
+/// ballots, so a seat is safe if the winner's margin is larger than `papers`.
 fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<ElectedCandidate>) -> Vec<ElectedCandidate> {
     let margins = contest.margins().unwrap_or_default();
     let sure = |one: &ElectedCandidate| {

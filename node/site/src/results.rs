@@ -34,7 +34,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the results page of an election for one office, which has no pages for constituencies.
+/// Renders the results page of an election for a single office. Such an election has no separate constituency pages.
 fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     let races = std::slice::from_ref(race);
     let main = html! {

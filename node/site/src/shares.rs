@@ -33,8 +33,9 @@ impl ShareColumn {
         Self::from_tally(race.row, by_hand, kind, roll)
     }
 
-    /// Computes vote shares from a constituency's tally. `roll` is only used if it is the denominator. A machine count
-    /// has no protocol lines, so if `kind` asks for a protocol line, the total number of ballots is used instead.
+    /// Computes vote shares from a constituency's result. `kind` selects the denominator, and `roll` is only used if
+    /// `kind` is the roll. Protocol lines are not available here (a machine count has none), so the total number of
+    /// ballots is used in their place.
     fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
         let basis = if by_hand { &row.hand } else { &row.machine };
         let valid = row.valid_of(basis);

@@ -285,8 +285,9 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-/// Ranks the candidates by their votes in this unit, using the best available count, and returns whether that is the
-/// hand count. Disqualified candidates are omitted. Returns `None` if no counts are shown.
+/// Ranks the candidates by their votes in this unit, omitting disqualified ones. It uses the hand count if available,
+/// and otherwise the machine count. The returned flag is `true` for the hand count. Returns `None` if neither count can
+/// be shown.
 fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<(bool, Vec<(&'a Candidate, u64)>)> {
     let shown = |protocol: &&ProtocolView| !protocol.counts.is_empty() && !protocol.blocked;
     let hand = unit.hand.as_ref().filter(shown);
@@ -379,7 +380,8 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// Renders how a protocol was produced, and how to compare it with the paper copy.
+/// Renders a protocol's details, such as how it was counted and how many members signed it, with a link for comparing
+/// it with the paper copy.
 fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
     let lang = scene.lang;
     let figure = |figure: u32| lang.number(figure.into());
@@ -442,8 +444,8 @@ fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-/// Renders each discrepancy between a unit's report and the ledger, with both figures and any explanation, so that a
-/// blameless unit is not accused.
+/// Renders each discrepancy between a unit's report and the ledger, showing both figures. Any known explanation is
+/// shown too, so that readers do not blame the unit unfairly.
 fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     let lang = scene.lang;
     let unexplained = unit.discrepancies.iter().any(|one| !unit.explained.contains_key(&one.term));
@@ -485,8 +487,8 @@ pub(super) fn form_of<'a>(scene: &'a Scene, lines: &[LineValue]) -> Option<&'a F
     scene.definition.forms().values().find(same)
 }
 
-/// Returns whether a protocol line is withheld for ballot secrecy. With too few ballots, the ledger holds neither the
-/// votes nor lines that reveal how ballots were marked, and stores 0 instead.
+/// Returns whether a protocol line is withheld for ballot secrecy. If a unit has too few ballots, its vote counts are
+/// not published. Lines that would reveal how the ballots were marked are then withheld too, and stored as 0.
 pub(super) fn is_withheld(form: Option<&Form>, counts: &[u64], code: &str) -> bool {
     counts.is_empty() && form.is_some_and(|form| form.lines.iter().any(|line| line.code == code && line.discloses == 1))
 }

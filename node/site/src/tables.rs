@@ -117,7 +117,8 @@ fn size(scene: &Scene) -> Cell {
     number(scene.published.checkpoint.size.get())
 }
 
-/// Returns the columns that state the certain result. Only rules version 4 has them.
+/// Returns the table columns for the outcome and the numbers of uncertain ballots. The list is empty before rules
+/// version 4.
 fn outcome_columns(scene: &Scene) -> Vec<(&'static str, &'static str)> {
     let columns = [
         ("outcome", scene.say("Result")),
@@ -209,7 +210,8 @@ fn station_territories(scene: &Scene, station: u32) -> Vec<Cell> {
     territories.into_iter().flatten().map(|one| Cell::Text(scene.lang.title(&one.title).to_owned())).collect()
 }
 
-/// Yields a row for each unit and candidate. A national election has tens of thousands, so they are built lazily.
+/// Yields the rows of the stations table, one for each combination of unit and candidate. They are built lazily,
+/// because a national election has tens of thousands of rows.
 fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     let units = scene.view().units.iter().filter_map(|unit| {
         let station = scene.definition.station(unit.unit.station)?;
@@ -336,7 +338,7 @@ fn acts(scene: &Scene) -> Table {
     table
 }
 
-/// `GET /{lang}/feed.xml`: acts and protocols, the newest first (RFC 4287).
+/// Serves `GET /{lang}/feed.xml`, an Atom feed (RFC 4287) of legal acts and protocols, newest first.
 pub(super) fn feed(scene: Scene) -> Response {
     let lang = scene.lang;
     let own = check::own_address(&scene);

@@ -64,7 +64,8 @@ impl OwnAddress {
         response
     }
 
-    /// Converts units to JSON, adding to each protocol the URL on this site that its QR code contains.
+    /// Converts units to JSON. If this site's address is known, each protocol's `qr` field is set to the URL of the
+    /// protocol's page.
     pub(super) fn units<'a>(&self, units: impl Iterator<Item = &'a UnitView>) -> Vec<Value> {
         units.map(|unit| self.unit(unit)).collect()
     }

@@ -118,8 +118,8 @@ pub(super) async fn note(State(site): SiteState, Path(size): Path<String>) -> Re
     Ok((headers, found.note).into_response())
 }
 
-/// `GET /history` returns every published governance decision with its proof, leading from the genesis policy to the
-/// current one.
+/// `GET /history` returns every published governance decision with its proof. A client can follow these decisions from
+/// the genesis record's trust policy to the current one.
 pub(super) async fn history(State(site): SiteState) -> Result<Response, Problem> {
     site.serves()?;
     let history = site.read(Core::history).await.map_err(|error| Problem::internal(&error))?;
@@ -132,8 +132,8 @@ fn end(size: TreeSize) -> TreeSize {
     TreeSize::new(size.get().saturating_add(1)).unwrap_or(size)
 }
 
-/// Returns the last checkpoint published by `at_ms`. A checkpoint is archived just before it is published; during that
-/// window, the previous one is returned.
+/// Returns the last checkpoint that was published at or before `at_ms`. The archive can briefly contain a checkpoint
+/// that is not yet published, and this never returns it.
 fn published_by(store: &Store, at_ms: u64, published: TreeSize) -> Result<Option<ArchivedCheckpoint>, StoreError> {
     match store.checkpoint_before_time(at_ms)? {
         Some(newest) if newest.size > published => store.checkpoint_at(published),

@@ -78,7 +78,8 @@ impl Default for BundleCache {
 }
 
 impl BundleCache {
-    /// Returns a full-width entry bundle (256 entries) if its bytes are cached.
+    /// Returns the cached bytes of a full entry bundle (256 entries). Returns `None` if the bundle is partial or not
+    /// cached.
     pub(super) fn whole(&self, path: &TilePath) -> Option<Bytes> {
         let is_full = path.width() == TileWidth::Full;
         is_full.then(|| self.whole.lock().by_index.get(&path.index()).cloned()).flatten()

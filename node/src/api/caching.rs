@@ -8,7 +8,8 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http::{HeaderValue, Uri, header};
 
-/// Marks the response `no-store` unless the request's URL is canonical, so that made-up URLs cannot fill shared caches.
+/// Adds `Cache-Control: no-store` to the response if the request's URL is not in canonical form. This stops clients
+/// from filling shared caches with arbitrary variants of a URL.
 pub(super) async fn uncached_if_made_up(request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let is_canonical = is_canonical(route, request.uri());

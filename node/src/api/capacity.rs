@@ -19,10 +19,11 @@ use crate::server::Caller;
 const QUOTA_BYTES: usize = 8 << 20;
 /// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
-/// The number of blocking threads for readers, and separately for polling devices. It is small because the allocator
-/// retains memory for each thread.
+/// The maximum number of blocking threads that readers may use. Polling devices have a separate limit of the same size.
+/// It is small because the allocator retains memory for each thread.
 const THREADS_MAX: usize = 4;
-/// The maximum number of readers' request handlers that may be queued on the async runtime ahead of a submission.
+/// The maximum number of read requests that may be queued on the async runtime at once. It limits how long a submission
+/// waits behind them.
 const SCHEDULED_MAX: usize = 16;
 /// The maximum number of requests waiting to run an expensive job, such as building a table.
 const HEAVY_QUEUE_MAX: usize = 96;
@@ -69,10 +70,10 @@ impl Capacity {
         }
     }
 
-    /// Lets only a few readers through in each round of the async scheduler.
+    /// Throttles read requests, so that only a few run in each round of the async scheduler.
     ///
-    /// Handlers serialise and compress on the threads that also answer submissions. Without this, a submission would
-    /// wait behind every reader that arrived before it.
+    /// Read handlers serialise and compress their responses on the same threads that handle submissions. Without
+    /// throttling, a submission would wait for every read request that arrived before it.
     pub(super) async fn yield_to_devices(&self) {
         let _permit = self.scheduled.acquire().await;
         tokio::task::yield_now().await;
@@ -95,7 +96,8 @@ pub(super) struct Threads {
 }
 
 impl Threads {
-    /// Waits for a free thread and runs `work` on it. The thread counts as busy even if the caller goes away.
+    /// Waits for a free thread and runs `work` on it. If the returned future is dropped, the thread still counts as
+    /// busy until `work` finishes.
     pub(super) async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
         let permit = self.reserve().await;
         let counted = move || {

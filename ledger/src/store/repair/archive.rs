@@ -75,7 +75,7 @@ pub(super) fn largest(job: &Job<'_>, folders: &Folders) -> Result<u64, StoreErro
     Ok(whole(&parts(&bytes)).map(|(record, _)| record.size).max().unwrap_or(0))
 }
 
-/// Prepares a replacement for the checkpoint archive without the checkpoints that are larger than `size`.
+/// Prepares a new checkpoint archive that omits every checkpoint covering more than `size` entries.
 pub(super) fn truncate(job: &Job<'_>, folders: &Folders, swap: &mut Swap<'_>, size: u64) -> Result<(), StoreError> {
     let Some((bytes, _)) = read(job, folders)? else { return Ok(()) };
     let parts = parts(&bytes);

@@ -227,8 +227,8 @@ pub struct Job<'a> {
     pub peers: &'a dyn Peers,
     /// The verifier for checkpoints and bodies.
     pub proofs: &'a dyn Proofs,
-    /// A callback that checks that the Raft log is complete and undamaged after the given position, or from its start
-    /// for `None`. If it is not, the error explains why.
+    /// A callback that checks whether the Raft log can be replayed from just after the given position (`None` means
+    /// from the start). It returns an error message if that part of the log is incomplete or damaged.
     pub can_apply_again: &'a dyn Fn(Option<LogPosition>) -> Result<(), String>,
     /// Called at each step, to report progress.
     pub progress: &'a dyn Fn(RepairStep),
@@ -273,7 +273,8 @@ pub struct RepairSummary {
     pub bodies_fetched: u64,
     /// The number of tiles recomputed.
     pub tiles: u64,
-    /// The number of entries to which the ledger was truncated, if any. Later entries are reapplied from the Raft log.
+    /// The ledger's new size if the repair truncated it, or else `None`. The removed entries are later replayed from
+    /// the Raft log.
     pub cut_to: Option<u64>,
     /// The peer responses that were not used.
     pub refusals: Vec<Refusal>,
@@ -302,8 +303,8 @@ pub enum RepairError {
         "entries are damaged, and neither this node's archive nor a peer has a published checkpoint to prove them against"
     )]
     NothingPublished,
-    /// Neither peers nor the Raft log can replace the damaged data. Either the damage is beyond the newest published
-    /// checkpoint, or the last segment ends too early.
+    /// Neither the peers nor the Raft log can replace the damaged data. Either no published checkpoint covers the
+    /// damaged entries, or the end of the last segment is missing.
     #[error(
         "the ledger is damaged at leaf {leaf} in a way that other nodes cannot make good (the newest published \
          checkpoint has size {proven}), and cannot be cut there: {why}. This node has to be built again under a new \
@@ -317,8 +318,8 @@ pub enum RepairError {
         /// Why the entries from the damaged leaf onwards cannot be reapplied from the Raft log.
         why: String,
     },
-    /// A damaged file records a decision that only this node knows. No repair returns this at present: the only such
-    /// files record erasures of confidential bodies, and they are rebuilt from the body files that remain.
+    /// A damaged file held information that no other node has. This error is currently never returned: the only such
+    /// files are the markers of erased confidential bodies, and those can be rebuilt locally.
     #[error("{path} is damaged, and nobody else knows what stood in it: {what}")]
     OwnDecision {
         /// The damaged file.
@@ -395,7 +396,8 @@ pub fn repair(job: &Job<'_>) -> Result<RepairSummary, RepairError> {
     repair_faults(job, &examine(job)?)
 }
 
-/// Finishes any interrupted repair, then reports all damage. The interruption itself is listed as a fault.
+/// Finishes any interrupted repair, then checks the ledger and reports all damage. If a repair was interrupted, the
+/// report lists that as a fault too.
 ///
 /// # Errors
 /// [`RepairError::Store`] if a file operation fails.

@@ -77,9 +77,9 @@ impl<'a> PeerFetcher<'a> {
         refusal
     }
 
-    /// Turns a fatal error about damaged entries into a retryable one, if a peer has a checkpoint that might cover them
-    /// but that this node cannot verify yet. Otherwise a node would be rebuilt under a new id merely because it did not
-    /// know the current cosigners.
+    /// Makes a fatal error about damaged entries retryable if a peer offered a checkpoint that this node cannot verify
+    /// yet. That checkpoint might cover the damaged entries. A fatal error would force the operator to rebuild the
+    /// node, although it may only lack the current list of cosigners.
     pub(super) fn make_retryable(&self, error: RepairError) -> RepairError {
         match error {
             RepairError::NothingPublished | RepairError::BeyondProof { .. } if !self.unjudged.is_empty() => {

@@ -53,7 +53,7 @@ pub(super) struct EntryRepairer<'w, 'a> {
     mark: Mark,
     /// Whether part of the sync mark file is unreadable, so that it must be rewritten.
     is_mark_lost: bool,
-    /// The size of the largest checkpoint in this node's archive. Entries below it were durable.
+    /// The number of entries covered by this node's largest archived checkpoint. All of them had been synced to disk.
     archived: u64,
     /// The first leaf of the next segment.
     next_leaf: u64,
@@ -65,11 +65,13 @@ pub(super) struct EntryRepairer<'w, 'a> {
 
 /// Information recovered from the segments that follow the one under repair.
 struct LaterSegments {
-    /// The first leaf known to be in a later segment, or `None` if nothing in them is readable.
+    /// The lowest leaf index that is known to be stored after the segment under repair. `None` if all later segments
+    /// are unreadable.
     first_leaf: Option<u64>,
-    /// The last Raft log position of the segment under repair, if the next segment's header gives it.
+    /// The Raft log position at which the segment under repair ends. It is read from the next segment's header, and is
+    /// `None` if that header is unavailable.
     position: Option<LogPosition>,
-    /// The number of segments, including the one under repair, that hold the leaves before `first_leaf`.
+    /// The number of segments from the one under repair up to, but excluding, the one that contains `first_leaf`.
     segments: u32,
 }
 
@@ -135,8 +137,10 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok(self.changed)
     }
 
-    /// Reads the erasure markers, which store the segment below which each class of confidential bodies was erased. A
-    /// damaged marker is rebuilt from the first remaining file of its class, because an erasure removes all earlier
+    /// Reads the erasure marker of each class of confidential bodies. A marker holds a segment number, and the class is
+    /// erased in all earlier segments.
+    ///
+    /// A damaged marker is rebuilt from the first remaining file of its class, because an erasure removes all earlier
     /// files. `last` is the current segment, whose bodies have never been erased.
     fn read_erased(&mut self, last: u32) -> Result<(), StoreError> {
         let disk = self.job.disk;
@@ -224,7 +228,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         Ok((number + 1 < count).then_some(LaterSegments { first_leaf: None, position: None, segments: count - number }))
     }
 
-    /// Splits a segment into intact frames, damaged frames and lost ranges, and decides which lost leaves belong in it.
+    /// Splits a segment into intact frames, damaged frames and lost ranges. If a lost range extends into later
+    /// segments, this also decides how many of its entries belong to this segment.
     fn parts(&self, number: u32, old: &[u8], behind: Option<&LaterSegments>) -> Vec<Piece> {
         let mut parts = pieces(old, number, self.next_leaf, behind.and_then(|behind| behind.first_leaf));
         let Some(behind) = behind.filter(|behind| behind.segments > 1) else { return parts };
@@ -358,8 +363,8 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         }
     }
 
-    /// Adds one frame or lost range to the segment's new contents, repairing it if necessary. `next` is the following
-    /// frame's Raft log position, and `own` is this piece's position if the next segment's header gives it.
+    /// Adds one frame or lost range to the segment's new contents, repairing it if necessary. `next` is the Raft log
+    /// position of the following frame. `own` is the position of `piece` itself, if known.
     fn piece(
         &mut self,
         piece: &Piece,
@@ -451,8 +456,10 @@ impl<'w, 'a> EntryRepairer<'w, 'a> {
         draft.index_frame(at as usize)
     }
 
-    /// Rebuilds the frames for leaves whose headers are all lost. If a single frame fills the gap exactly, the original
-    /// was a single frame too, because any further frame would have needed space for its own header.
+    /// Rebuilds the frames for a range of entries whose frame headers are all lost.
+    ///
+    /// If one rebuilt frame fills the gap exactly, the gap originally held one frame too. A second frame would have
+    /// needed extra space for its header.
     fn rebuild_lost_frames(
         &mut self,
         leaves: std::ops::Range<u64>,

@@ -95,8 +95,10 @@ impl<'a> Swap<'a> {
     }
 }
 
-/// Finishes the file replacements that an interrupted repair committed. If its journal is unreadable, it is moved to
-/// this repair's quarantine. Any file that was not yet replaced is then still damaged, and this repair will find it.
+/// Finishes the file replacements that an interrupted repair had committed.
+///
+/// If the repair journal that lists them is unreadable, it is moved to `quarantine` instead. The files that were not
+/// replaced stay damaged, and the current repair will find them.
 pub(super) fn resume(disk: &Arc<dyn Disk>, folders: &Folders, quarantine: &Path) -> Result<(), StoreError> {
     let path = journal(folders);
     match finish(disk, folders) {

@@ -24,7 +24,8 @@ const LEAVES_PER_STEP: u64 = 10_000;
 
 /// The outcome of recomputing the Merkle tiles and segment indexes from the entries.
 pub(super) struct TreeRepairs {
-    /// Whether the recomputed roots match every published checkpoint that is not larger than the ledger.
+    /// Whether the recomputed roots match all published checkpoints. Checkpoints beyond the end of the ledger are
+    /// ignored.
     pub(super) roots_agree: bool,
     pub(super) tiles: u64,
     pub(super) files: Vec<(PathBuf, String)>,

@@ -17,7 +17,7 @@ pub enum BaseKind {
     ValidBallots,
     /// All counted ballots, including invalid ones.
     AllBallots,
-    /// The sum of one form line over all protocols.
+    /// The value of one line of the protocol form, summed over all protocols.
     ProtocolLine,
     /// The voters on the roll.
     Roll,
@@ -74,9 +74,11 @@ pub(super) struct Participation {
     pub(super) identified: u64,
     /// The number of ballots in counted protocols, including those in hidden cells.
     pub(super) ballots: u64,
-    /// The sum of the protocol line that vote shares are based on, if they are based on a line.
+    /// The denominator of vote shares: the value of one protocol line, summed over the units. The election's definition
+    /// names that line. This is zero if it chooses another kind of denominator.
     pub(super) share_line: Interval,
-    /// The sum of the protocol line that turnout is based on, if it is based on a line.
+    /// The number of voters who took part: the value of one protocol line, summed over the units. The election's
+    /// definition names that line. This is zero if it measures turnout another way.
     pub(super) turnout_line: u64,
 }
 
@@ -112,7 +114,8 @@ impl Participation {
         ShareBase { kind, value }
     }
 
-    /// Returns the total against which a majority is measured, together with how uncounted ballots can change it.
+    /// Returns the total of which a winner needs more than half. The return value also says how uncounted ballots can
+    /// change that total.
     pub(super) const fn majority_base(&self, base: ShareBase) -> MajorityBase {
         match base.kind {
             BaseKind::ValidBallots | BaseKind::AllBallots => MajorityBase::Ballots(base.value),
@@ -133,8 +136,8 @@ impl Participation {
     }
 }
 
-/// Returns the figure that displayed vote shares are divided by. If a majority is needed, it is the figure that the
-/// majority is measured against, so that no page shows more than 50 % beside "second round".
+/// Returns the denominator of the displayed vote shares. If the seat needs a majority, shares use the same denominator
+/// as the majority rule. Otherwise a page could show a candidate above 50 % and still announce a second round.
 pub(super) fn share_base(definition: &Definition) -> &Base {
     let choices = definition.choices();
     if definition.needs_majority() { &choices.majority_base } else { &choices.share_base }
@@ -148,10 +151,10 @@ pub(super) fn roll_size(state: &State, station: u32) -> u64 {
     state.roll(station).map_or(0, |roll| u64::from(roll.total()))
 }
 
-/// Returns the value of the protocol line that `base` names for one unit, or zero if `base` is not a line.
+/// Returns one unit's value for the protocol line that `base` names, or zero if `base` is not a protocol line.
 ///
-/// A line counts only up to the unit's capacity. Otherwise nothing would bound the line of a missing protocol, and one
-/// station could force a second round by inflating its own.
+/// The value is capped at the unit's capacity. This gives a missing protocol an upper bound. It also stops a station
+/// from forcing a second round by inflating the line.
 pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Base) -> Interval {
     let Base::Line(code) = base else { return Interval::default() };
     // A line can be a base only in an election with one constituency.
@@ -166,8 +169,8 @@ pub(super) fn read_line(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, base: &Bas
     }
 }
 
-/// Returns how many voters of a constituency a unit identified. Visitors are included only under rules version 4, and
-/// only after the Voting seal.
+/// Returns the number of voters from `constituency` who were identified at `unit`. Visitors are included only under
+/// rules version 4, and only after the Voting seal.
 fn identified_for(state: &State, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
     state.admitted_voters(unit.id, constituency).unwrap_or_else(|| {
         let own = unit.recorded.filter(|_| unit.shown == constituency);

@@ -42,8 +42,8 @@ pub struct Cause {
     pub effect: Effect,
     /// The kind of record that would resolve the uncertainty, such as a corrected protocol.
     pub remedy: Remedy,
-    /// The number of uncertain ballots over all units with this cause. A unit without a usable protocol contributes its
-    /// capacity.
+    /// The total number of ballots that are uncertain for this reason. If a unit has no usable protocol, its capacity
+    /// is used as its number of ballots.
     pub ballots: u64,
     /// The number of units with this cause, including any that were cut from `units`.
     pub unit_count: u64,
@@ -81,7 +81,8 @@ pub enum Reason {
     NotReleasable,
     /// The unit was annulled after its hidden cell had been included in the opened total.
     AnnulledInTotal,
-    /// The unit's hidden cell was corrected or published after it had been included in the opened total.
+    /// The opened total includes an outdated version of the unit's hidden cell. The unit has since corrected the cell
+    /// or published its counts.
     ReplacedInTotal,
     /// The unit is annulled and has no usable protocol, so the number of cancelled votes is unknown.
     AnnulledWithoutProtocol,
@@ -114,8 +115,8 @@ pub enum Effect {
     Missing,
     /// The ballots may be wrongly included in the counts ([`Bound::excess`]).
     Excess,
-    /// The ballots may be among the cancelled votes. This is only reported if the definition limits how many votes may
-    /// be cancelled.
+    /// The ballots may count as cancelled votes, as those of an annulled unit do. This is only reported if the election
+    /// fails when too many votes are cancelled.
     Cancelled,
 }
 
@@ -165,7 +166,7 @@ impl Remedy {
     }
 }
 
-/// A constituency's hand count and everything that is uncertain about it.
+/// A constituency's hand count, with the reasons why it may be incomplete or too high.
 pub(super) struct Count {
     pub(super) counts: Vec<u64>,
     pub(super) remote_counts: Vec<u64>,

@@ -34,8 +34,8 @@ impl Interval {
 /// How candidates with equal votes are ranked.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum TieBreak<'a> {
-    /// Ties are broken by the lots drawn so far. A lot applies to one particular tie, so it is ignored while counts can
-    /// still change.
+    /// Ties are broken by drawing lots, and this holds the results of the draws so far. A draw settles one specific
+    /// tie, so draws are ignored until the counts are exact.
     Lots(&'a [Vec<u32>]),
     /// Ties are broken by this order of all ballot positions, which was fixed before the vote.
     Order(&'a [u32]),
@@ -54,11 +54,12 @@ pub(super) enum MajorityBase {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Majority {
     pub(super) base: MajorityBase,
-    /// How many candidates advance if nobody has a majority. It is 0 in a second round, which then fails.
+    /// The number of candidates who advance to a second round if nobody has a majority. It is 0 if this is already the
+    /// second round, where the lack of a majority makes the election fail.
     pub(super) advancing: u32,
 }
 
-/// The largest fraction of all ballots that may be cancelled before the election fails. The source for this rule is
+/// The largest fraction of all ballots that may be cancelled without making the election fail. This rule is taken from
 /// press reports.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct CancellationLimit {
@@ -77,7 +78,7 @@ pub(super) struct BoundedContest<'a> {
     pub(super) counts: &'a [u64],
     /// The maximum number of ballots that may be missing from `counts` (`M`).
     pub(super) missing: u64,
-    /// The maximum number of ballots that `counts` may wrongly include (`X`).
+    /// The maximum number of ballots that may have been wrongly included in `counts`, written `X` in the formulas.
     pub(super) excess: u64,
     /// The ballots of annulled units.
     pub(super) annulled: Interval,
@@ -88,14 +89,14 @@ pub(super) struct BoundedContest<'a> {
     pub(super) same_sex_max: u32,
     pub(super) ties: TieBreak<'a>,
     pub(super) majority: Option<Majority>,
-    /// Whether the election fails if the leader has fewer votes than "against all" (constitutional law No. 68 of 2011,
-    /// art. 37(3), in an earlier wording).
+    /// Whether the election fails if the leading candidate has fewer votes than "against all". The rule comes from an
+    /// earlier version of constitutional law No. 68 of 2011, art. 37(3).
     pub(super) against_all_fails: bool,
     pub(super) cancellation_limit: Option<CancellationLimit>,
 }
 
-/// The outcome, and the winning or advancing candidates, that uncounted ballots cannot change. [`super::CertainResult`]
-/// documents the fields.
+/// The part of a contest's result that uncounted ballots cannot change: the outcome, and who is elected or advances.
+/// [`super::CertainResult`] documents the fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Conclusion {
     pub(super) outcome: Outcome,
@@ -152,8 +153,8 @@ impl Holds {
 type Runner<'a> = (&'a Candidate, u64);
 
 impl<'a> BoundedContest<'a> {
-    /// Returns the outcome, and the winning or advancing candidates, that hold no matter how the uncounted ballots were
-    /// marked.
+    /// Determines the outcome and who is elected or advances. It only reports what is true no matter how the uncounted
+    /// ballots were marked.
     pub(super) fn conclude(&self) -> Conclusion {
         match (self.too_many_cancelled(), self.against_all_leads()) {
             (Holds::Always, _) => Conclusion::new(Outcome::FailedCancelled),
@@ -219,8 +220,8 @@ impl<'a> BoundedContest<'a> {
         }
     }
 
-    /// Uses the lots drawn so far to fill the seats that a tie in exact counts leaves open. The candidates in `certain`
-    /// win whichever way the tie is broken.
+    /// Fills the tied seats using the lots drawn so far. The counts must be exact. `certain` lists the candidates who
+    /// win no matter how the tie is broken.
     fn apply_lots(
         &self,
         mut certain: Vec<ElectedCandidate>,

@@ -86,8 +86,8 @@ impl Outcome {
     }
 }
 
-/// One constituency's counts, the upper limit on its uncounted ballots, and the winners whom those ballots cannot
-/// affect.
+/// One constituency's result, which names a winner only if uncounted ballots could not change that seat. It also has
+/// the counts and an upper limit on the uncounted ballots.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CertainResult {
@@ -103,7 +103,8 @@ pub struct CertainResult {
     pub counts: Vec<u64>,
     /// The part of `counts` that comes from the opened total of hidden cells. Empty if no total is open.
     pub remote_counts: Vec<u64>,
-    /// How many of the units that show this constituency's counts have a hand protocol that is included in the result.
+    /// How many of the constituency's units have a hand protocol that is included in the result. Only units that
+    /// publish this constituency's counts are considered.
     pub coverage: Coverage,
     /// The ballots that `counts` may lack or wrongly include. Empty while the outcome is [`Outcome::Voting`].
     pub bound: Bound,
@@ -125,8 +126,8 @@ pub struct CertainResult {
     pub shares: Shares,
     /// The turnout, counted as the election's definition prescribes.
     pub turnout: Turnout,
-    /// The votes known to be cancelled: ballots of annulled units, and votes for disqualified candidates if the
-    /// definition counts them.
+    /// The number of votes known to be cancelled. It includes the ballots of annulled units. If the definition says so,
+    /// it also includes votes for disqualified candidates.
     pub cancelled: u64,
 }
 

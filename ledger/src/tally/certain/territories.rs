@@ -24,7 +24,8 @@ pub struct TerritoryResult {
     /// How many of the territory's units have a hand protocol that is included in the result. Annulled units are left
     /// out.
     pub protocols: Coverage,
-    /// The voters who took part at the territory's stations, including visitors, as a share of those stations' rolls.
+    /// The turnout at the territory's stations: the voters who took part there, including visitors, divided by the
+    /// voters on those stations' rolls.
     pub turnout: Turnout,
     /// The number of ballots in the hidden cells of the territory's counted protocols. Their votes appear only in
     /// national totals.
@@ -71,7 +72,8 @@ struct TerritorySums {
     protocols: Coverage,
     hidden_ballots: u64,
     participation: Participation,
-    /// For each constituency, the published counts, and the participation figures of the stations that publish them.
+    /// Maps a constituency's number to its published vote counts in this territory, and to the voter and ballot totals
+    /// of the stations that published them.
     shown: BTreeMap<u32, (Vec<u64>, Participation)>,
 }
 

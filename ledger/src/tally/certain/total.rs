@@ -78,8 +78,8 @@ impl<'a> TotalInForce<'a> {
         if self.may_change() { Remedy::Release } else { Remedy::Act }
     }
 
-    /// Returns whether a new total of hidden cells is being opened or could be. This only affects how the uncertainty
-    /// is explained.
+    /// Returns whether a new total of hidden cells is being opened, or could still be opened. The answer does not
+    /// affect the result, only the explanation of why it is uncertain.
     fn may_change(&self) -> bool {
         *self.may_change.get_or_init(|| {
             let TallyUnits { state, legal, .. } = *self.units;
@@ -95,8 +95,8 @@ impl<'a> TotalInForce<'a> {
         })
     }
 
-    /// Returns whether the hidden cells have, or may yet have, the minimum number of ballots needed for a first
-    /// release.
+    /// Returns whether the constituency's hidden cells could hold enough ballots for a first release. A unit without a
+    /// usable protocol is assumed to have as many ballots as its capacity.
     fn may_reach_the_minimum(&self) -> bool {
         let ballots = |unit: &TallyUnit<'_>| match unit.protocol {
             Ok(protocol) => hidden_ballots(protocol, self.constituency),
@@ -107,11 +107,11 @@ impl<'a> TotalInForce<'a> {
     }
 }
 
-/// Works out which hidden cells went into an opened total under rules versions 1 to 3, whose state does not record
+/// Infers which hidden cells an opened total includes. This is needed under rules versions 1 to 3, which do not record
 /// them.
 ///
-/// A protocol that is older than the opening went into it as it is. The rest of the total came from protocols that
-/// were replaced since. That rest is exact, but its division among their units is an estimate.
+/// A protocol filed before the opening is included unchanged. The remaining ballots came from protocols that have since
+/// been replaced. Their total is exact, but the number for each unit is an estimate.
 fn infer_cells(units: &TallyUnits<'_>, constituency: u32, opening: &RemoteOpening) -> BTreeMap<UnitId, CellInTotal> {
     let mut cells = BTreeMap::new();
     let mut replaced = Vec::new();

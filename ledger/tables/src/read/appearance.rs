@@ -178,8 +178,8 @@ pub(super) fn column_number(reference: &str) -> u32 {
     letters.fold(0, |number, letter| number * 26 + u32::from(letter.to_ascii_uppercase() - b'A') + 1).saturating_sub(1)
 }
 
-/// Scans all sheets of an `.ods` file for hidden, struck-through or uncomputed cells. Also limits repeated cells,
-/// because `calamine` would expand every repetition in memory.
+/// Scans all sheets of an `.ods` file for hidden cells, struck-through cells and uncomputed formulas. It also enforces
+/// a limit on the format's repeat counts, because `calamine` would allocate every repeated cell.
 pub(super) fn scan_ods(content: impl Read) -> Result<BTreeMap<String, Appearance>, TableError> {
     let mut sheets: Vec<(String, Appearance)> = Vec::new();
     let mut struck_styles = BTreeSet::new();

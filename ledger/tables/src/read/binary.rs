@@ -54,7 +54,8 @@ fn xls_records(mut stream: &[u8]) -> impl Iterator<Item = (usize, &[u8])> {
     })
 }
 
-/// Scans the appearance of all sheets of an `.xls` file, in the order in which the workbook lists them.
+/// Scans each sheet of an `.xls` file for formatting such as hidden rows and struck-through values. The results are in
+/// the workbook's sheet order.
 pub(super) fn scan_xls(file: &[u8]) -> Result<Vec<Appearance>, TableError> {
     // What a cell or a byte of a formula can take in memory once `calamine` has read it.
     const RECORD_COST: u64 = 16;

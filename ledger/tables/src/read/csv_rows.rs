@@ -38,8 +38,8 @@ pub(super) struct CsvRows<R> {
     at: QuoteState,
     /// The line number of the most recent opening quotation mark.
     opened: u64,
-    /// Set if an unclosed quotation mark has swallowed rows: the mark that seemed to close it really opens another
-    /// cell.
+    /// Whether a quotation mark was left unclosed, so that several rows were read as one cell. This is detected when
+    /// the apparent closing mark turns out to open another cell.
     unclosed: bool,
     started: bool,
     /// The number of cells in the previous row.
@@ -54,7 +54,8 @@ enum QuoteState {
     Start,
     Bare,
     Quoted,
-    /// Just after a quotation mark, which closes the cell unless another one follows.
+    /// The parser has just read a quotation mark inside a quoted cell. The mark closes the cell, unless a second one
+    /// follows to form an escaped quote.
     Closed,
 }
 
@@ -254,9 +255,9 @@ impl<R: Read> CsvRows<R> {
         Ok(Some(Row { line: first_line, lines, too_long, bytes, ends, kinds: &[], encoding, defect }))
     }
 
-    /// Detects a quoted cell that has swallowed several rows, and returns the number of line breaks in it.
+    /// Detects several rows that were read as one quoted cell, and returns the number of line breaks in that cell.
     ///
-    /// That happens when a stray mark opens a cell and another one, rows later, happens to close it.
+    /// This happens when a stray quotation mark opens a cell and another one closes it several rows later.
     fn joined_lines(&self, ends: &[usize]) -> Option<u64> {
         let width = if self.last_width > 1 { self.last_width.min(ends.len()) } else { ends.len() };
         let needed = width.checked_sub(1).filter(|needed| *needed > 0)?;

@@ -14,11 +14,11 @@ const CELL_BYTES_MIN: u64 = 15;
 /// runs before the file's unpacked size is known.
 const SEARCHED_BYTES_MAX: u64 = 64 << 10;
 
-/// Fails if the `wanted` sheet (or any visible sheet, if none is named) declares more cells than the limit and is large
-/// enough to hold them.
+/// Fails early if a sheet declares more cells than the limit allows and its data is large enough to contain that many.
+/// It checks the `wanted` sheet, or every visible sheet if none is named.
 ///
-/// The size matters because dimensions also cover cells that are only formatted, so a small table can declare millions.
-/// Whatever this check misses or cannot parse is caught when the sheet is read.
+/// The declared size alone is unreliable, because it includes empty cells that only have formatting. Any oversized
+/// sheet that this check misses is rejected later, when it is read.
 pub(super) fn check_declared_cells(parts: &mut Archive<'_>, wanted: Option<&str>) -> Result<(), TableError> {
     let largest = (0..parts.len()).filter_map(|part| Some(parts.by_index_raw(part).ok()?.size())).max();
     if largest.unwrap_or(0) / CELL_BYTES_MIN <= BOOK_CELLS_MAX {

@@ -19,8 +19,10 @@ pub enum Encoding {
 const UNDEFINED_1251: u8 = 0x98;
 
 impl Encoding {
-    /// Guesses the encoding of a row that has non-ASCII bytes. Windows-1251's capitals are box-drawing characters in
-    /// the DOS code page, and most DOS letters are rare symbols in Windows-1251.
+    /// Guesses the encoding of a row that has non-ASCII bytes: UTF-8, Windows-1251 or the Cyrillic DOS code page.
+    ///
+    /// The last two are easy to tell apart. Windows-1251 capitals would be box-drawing characters in DOS, and most DOS
+    /// letters would be rare symbols in Windows-1251.
     pub(super) fn guess(row: &[u8]) -> Self {
         let among = |first: u8, last: u8| row.iter().filter(|byte| (first..=last).contains(*byte)).count();
         // Exclude the non-breaking space and dashes, which Windows files have among figures.

@@ -52,7 +52,7 @@ pub enum Defect {
         /// The last line of the joined rows.
         last: u64,
     },
-    /// The row is hidden or filtered out, so a reader of the sheet does not see it.
+    /// The row is hidden or filtered out, so someone viewing the spreadsheet would not see it.
     #[error("the row is hidden: unhide it (or clear the filter) to keep it, or delete it")]
     Hidden,
     /// A value in the row is struck through.

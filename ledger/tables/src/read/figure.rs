@@ -103,7 +103,8 @@ fn parse_unrounded(text: &str) -> Option<u64> {
 }
 
 impl Marks {
-    /// The number format of a workbook's numeric cells. They never have a thousands separator, so 1.512 is a fraction.
+    /// The separators for a workbook's numeric cells. The point is always the decimal separator, so `1.512` never means
+    /// 1512.
     pub(super) const NUMERIC_CELL: Self = Self::with_separators(None, Some('.'));
 
     /// Creates a column's number format from separators that are known in advance.

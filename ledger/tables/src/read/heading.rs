@@ -93,7 +93,7 @@ fn filled(cells: &[String]) -> usize {
     cells.iter().filter(|cell| !cell.is_empty()).count()
 }
 
-/// Returns whether a cell is text: neither empty nor something that a spreadsheet could have made from a number.
+/// Returns whether a cell contains ordinary text, as opposed to a number, a date or nothing.
 fn is_text(cell: &str) -> bool {
     matches!(Marks::default().read(cell), Err(NotWhole::Other))
 }
@@ -159,8 +159,8 @@ impl<R: Read> Table<R> {
 
 type HeadingMatch = (usize, Vec<String>, Vec<Option<usize>>);
 
-/// Guesses which row is the heading: the first that has more than half as many values as the fullest row. Returns
-/// `None` if that row holds data.
+/// Guesses which row is the heading. It picks the first row that has more than half as many non-empty cells as the
+/// fullest row. Returns `None` if `is_data` says that the chosen row is data.
 fn guess_heading(rows: &[RowText], is_data: impl Fn(&[String]) -> bool) -> Option<HeadingMatch> {
     let widest = rows.iter().map(RowText::filled).max().unwrap_or_default();
     let at = rows.iter().position(|row| row.filled() * 2 > widest)?;
@@ -209,8 +209,8 @@ pub fn listed(names: &[String]) -> String {
     text
 }
 
-/// Merges the `height` rows that end at row `at`, taking the lowest non-empty cell as each column's name. Title rows,
-/// which have a single value, are ignored.
+/// Returns the column names of a heading that is `height` rows tall and ends at row `at`. Each column is named by its
+/// bottom-most non-empty cell. Rows with a single value are treated as titles and ignored.
 fn names_at(rows: &[RowText], at: usize, height: usize) -> Vec<String> {
     let above = rows[(at + 1).saturating_sub(height)..at].iter().filter(|row| row.filled() > 1);
     let cells: Vec<&Vec<String>> = above.chain([&rows[at]]).map(|row| &row.cells).collect();
@@ -223,8 +223,8 @@ fn merge_rows(rows: &[&Vec<String>]) -> Vec<String> {
     (0..width).map(|place| name(place).cloned().unwrap_or_default()).collect()
 }
 
-/// Returns whether `row` is the lower row of a heading with merged cells. Such a row contains only words, each in a
-/// column that has no name yet or that starts a merged cell.
+/// Returns whether `row` continues a heading that has merged cells. It does if it contains only words, and each of them
+/// is below an empty heading cell or below the start of a merged one.
 fn continues(names: &[String], row: &RowText) -> bool {
     let named = |place: usize| names.get(place).is_some_and(|name| !name.is_empty());
     let mut fills = false;
@@ -242,8 +242,8 @@ fn matching(names: &[String], column: &Column<'_>) -> Vec<usize> {
     places_of(names, column.names)
 }
 
-/// Returns the indices of the names that match one of `patterns`. If none matches exactly, case, punctuation and
-/// look-alike letters are ignored.
+/// Returns the indices of the `names` that match one of `patterns`. If there is no exact match, it tries again while
+/// ignoring case, punctuation and the difference between look-alike letters.
 #[must_use]
 pub fn places_of(names: &[String], patterns: &[&str]) -> Vec<usize> {
     let all = |spelled: fn(&str) -> String| -> Vec<usize> {

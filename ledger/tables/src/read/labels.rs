@@ -85,10 +85,10 @@ fn has_only(words: &[String], lists: &[&[&str]]) -> bool {
 }
 
 impl Marks {
-    /// Reads a number that stands alone or is labelled as a `noun`, such as `УИК № 5` for a station.
+    /// Parses a whole number that may have a label matching `noun`. For a station, it accepts both `5` and `УИК № 5`.
     ///
     /// # Errors
-    /// [`NotWhole`] if there is no single whole number, or if the words say something else.
+    /// [`NotWhole`] if the text does not contain exactly one whole number, or if its label does not match `noun`.
     pub fn read_as(self, noun: Noun, text: &str) -> Result<u64, NotWhole> {
         let number = self.read_among_words(text)?;
         if self.read(text).is_ok() {

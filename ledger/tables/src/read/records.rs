@@ -110,7 +110,8 @@ impl<R: Read> Table<R> {
     /// Reads a table of at most `rows_max` data rows, and reports the rows and columns that were skipped or have
     /// defects.
     ///
-    /// Totals add up `columns[first_summed..]`, or count rows if that is empty.
+    /// A totals row must state the sum of each column in `columns[first_summed..]`. If that slice is empty, it must
+    /// state the number of data rows.
     ///
     /// # Errors
     /// [`TableError`] if the table cannot be used as a whole. Reading stops as soon as there are too many rows.

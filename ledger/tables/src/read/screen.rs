@@ -44,9 +44,10 @@ const STATUS_HEADINGS: &[&str] = &[
 pub struct Usage {
     /// Columns that every row needs. The first one identifies the row by a number.
     pub required: Vec<usize>,
-    /// Other columns that are read.
+    /// The indices of the columns that are imported but not required.
     pub optional: Vec<usize>,
-    /// The columns that a totals row adds up. If there are none, a totals row states the number of rows.
+    /// The indices of the columns whose sums a totals row should state. If this is empty, a totals row should state the
+    /// number of data rows instead.
     pub summed: Vec<usize>,
 }
 
@@ -63,7 +64,7 @@ pub struct UnreadColumn {
 }
 
 impl UnreadColumn {
-    /// Returns the heading, or the number if there is none.
+    /// Returns the column's heading, or its number if the heading is empty.
     #[must_use]
     pub fn label(&self) -> String {
         if self.name.is_empty() { self.number.to_string() } else { self.name.chars().take(80).collect() }
@@ -130,8 +131,8 @@ pub enum Role {
 struct StatedTotal {
     line: u64,
     position: Position,
-    /// The figures that a totals row states for the summed columns. If no column is summed, these are all numbers in
-    /// the row that might be its count of rows.
+    /// The column sums stated in a totals row. If the table has no columns to sum, this instead holds every number in
+    /// the row that could be a row count.
     figures: Vec<Option<u64>>,
 }
 

@@ -41,8 +41,8 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Returns the decimal and thousands separators for reading a cell of this kind, in a column whose text cells use
-    /// `marks`.
+    /// Returns the decimal and thousands separators to use when parsing a cell of this kind. Numeric workbook cells
+    /// have fixed separators, and all other cells use `marks`.
     #[must_use]
     pub const fn marks(self, marks: Marks) -> Marks {
         if matches!(self, Self::Number) { Marks::NUMERIC_CELL } else { marks }
@@ -134,7 +134,8 @@ impl<'a> Row<'a> {
         matches!(&*self.text(place), "" | "-" | "–" | "—" | "x" | "X" | "х" | "Х")
     }
 
-    /// Returns the defect of a row that is hidden, struck through, or joined with others by a quotation mark.
+    /// Returns the row's defect, if any. The row may be hidden, struck through, or merged with other rows by a stray
+    /// quotation mark.
     #[must_use]
     pub const fn defect(&self) -> Option<Defect> {
         self.defect
@@ -232,8 +233,8 @@ const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
 const AHEAD_BYTES_MAX: usize = 1 << 20;
 
 impl<R: Read> Table<R> {
-    /// Opens a table and detects its format. Properties set in `format` are used instead of being detected, but a file
-    /// that clearly contradicts them is rejected.
+    /// Opens a table. Any property that is not set in `format`, such as the encoding, is detected from the file. The
+    /// file is rejected if it clearly contradicts `format`.
     ///
     /// # Errors
     /// Returns a [`TableError`] if reading fails or the file is not a table in a supported format.

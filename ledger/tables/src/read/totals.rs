@@ -6,8 +6,8 @@
 /// The maximum number of running sums that are saved for checking a table's totals rows. Totals rows beyond this limit
 /// are not checked.
 const FIGURES_SAVED_MAX: usize = 4_000_000;
-/// The maximum number of neighbouring totals rows or subheadings with equal running sums to try when working out which
-/// rows a total covers.
+/// Limits the search for the rows that a total covers. The range can end at any totals row or subheading, and several
+/// of those can have the same running sum. At most this many of them are tried.
 const TIES_MAX: usize = 64;
 
 /// The position of a totals row or a subheading among a table's rows.
@@ -46,7 +46,7 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// Adds a data row. `None` is a figure that could not be read.
+    /// Adds a data row's figures to the running sums. Pass `None` for a figure that could not be read.
     pub fn add(&mut self, figures: &[Option<u64>]) {
         self.current.add(figures);
         if self.unknown.len() < figures.len() {

@@ -211,8 +211,8 @@ fn align_timestamps(bytes: &mut [u8]) -> Result<(), TableError> {
     Ok(())
 }
 
-/// Unpacks all files in a workbook's ZIP archive without keeping them, and rejects an archive that is too large,
-/// encrypted or a text document.
+/// Checks a workbook's ZIP archive by unpacking every file and discarding the output. Fails if the archive is too
+/// large, is encrypted, or is really a word-processor document.
 fn measure(parts: &mut Archive<'_>) -> Result<(), TableError> {
     // Check the declared size first because that is free. It may understate the real size, which is measured below.
     if parts.decompressed_size().is_some_and(|size| size > u128::from(UNPACKED_BYTES_MAX)) {

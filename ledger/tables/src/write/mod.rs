@@ -174,8 +174,8 @@ impl Column {
         Self { group: ColumnGroup::Names, ..self }
     }
 
-    /// Marks the column as proof of the row's source, such as an id, a root or an entry number. Human-readable formats
-    /// show it last.
+    /// Marks the column as one that traces the row back to the ledger, such as a record id, a root hash or an entry
+    /// number. Human-readable formats show it last.
     #[must_use]
     pub fn proof(self) -> Self {
         Self { group: ColumnGroup::Proofs, ..self }

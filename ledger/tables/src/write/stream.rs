@@ -203,7 +203,8 @@ fn write_text(out: &mut impl Write, (letter, row): (&str, usize), style: Style, 
     )
 }
 
-/// Escapes text for XML. Spreadsheets write characters that XML forbids as `_xHHHH_`, so a literal `_x` is escaped too.
+/// Escapes text for a workbook's XML. Characters that XML forbids are written as `_xHHHH_`. A literal `_x` is escaped
+/// too, so that it is not mistaken for such a sequence.
 fn escape(text: &str) -> String {
     let text = if text.contains("_x") { Cow::Owned(text.replace("_x", "_x005F_x")) } else { Cow::Borrowed(text) };
     let mut escaped = String::with_capacity(text.len());

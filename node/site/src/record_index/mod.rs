@@ -47,8 +47,8 @@ pub struct Line {
     /// The verdict: 0 for accepted, 1 for accepted with flags, 2 for rejected.
     #[n(3)]
     pub verdict: u8,
-    /// The record's subtype as a numeric code: the unit's phase, how a protocol was counted (numbered from 1 here), the
-    /// sealed stage or the custody event. It is 0 for kinds without subtypes.
+    /// The record's subtype as a numeric code, or 0 if its kind has no subtypes. Depending on the kind, it is the
+    /// reported phase, the protocol's counting method (numbered from 1), the sealed stage or the custody event.
     #[n(4)]
     pub detail: u8,
     /// The number of the station that the record concerns, or 0 if there is none.
@@ -117,8 +117,8 @@ impl Lists {
         self.size
     }
 
-    /// Returns whether the index has caught up with `published` after startup. Check this before a lookup: only then
-    /// does a miss mean that the item is not in the ledger.
+    /// Returns whether the index has finished catching up with `published` after startup. Until it has, a failed lookup
+    /// does not prove that the record is absent from the ledger.
     pub const fn has_read(&self, published: TreeSize) -> bool {
         // The lists always lag slightly. Only after startup do they lag by more than a few seconds' worth of entries.
         self.size.saturating_add(MOMENT_ENTRIES) >= published.get()
@@ -129,7 +129,7 @@ impl Lists {
         self.dropped
     }
 
-    /// Returns the election's definition, as far as it is published.
+    /// Returns the election's definition, built from the published definition records that have been indexed so far.
     pub const fn definition(&self) -> &Arc<Definition> {
         &self.definition
     }
@@ -149,7 +149,8 @@ impl Lists {
         &self.irregular
     }
 
-    /// Returns an equipment item's accepted custody events and the phase records that mention it, in leaf order.
+    /// Returns the history of the equipment item with this serial number, in leaf order. It consists of the item's
+    /// accepted custody events and the phase reports that mention the item.
     pub fn serial(&self, serial: &str) -> &[Line] {
         self.by_serial.get(serial).map_or(&[], Vec::as_slice)
     }
@@ -159,7 +160,8 @@ impl Lists {
         self.by_code.get(code).copied()
     }
 
-    /// Returns the number of records for each pair of kind and flag or rejection code.
+    /// Returns how many records were flagged or rejected. The map's key is the record kind and the flag or rejection
+    /// code.
     pub const fn remarks(&self) -> &BTreeMap<(u16, u16), u64> {
         &self.remarks
     }
@@ -280,7 +282,8 @@ impl RecordIndex {
         self.0.read()
     }
 
-    /// Like [`Lists::remarks_of`]. The caller may already hold the guard from [`now`](Self::now).
+    /// Returns a record's rejection and flag codes, like [`Lists::remarks_of`]. It does not deadlock if the caller
+    /// already holds the read guard from [`now`](Self::now).
     pub(crate) fn remarks_of(&self, line: &Line) -> Vec<u16> {
         self.0.read_recursive().remarks_of(line).collect()
     }

@@ -26,7 +26,7 @@ fn territory_cells(scene: &Scene, territory: &Territory) -> [Cell; 3] {
     [number(territory.number.into()), name(territory), region.map_or(Cell::Empty, name)]
 }
 
-/// Builds the table with one row for each territory.
+/// Builds the downloadable turnout table, which has one row for each territory.
 pub(super) fn turnout(scene: &Scene) -> Table {
     let columns = [
         ("stations", scene.t(words::STATIONS)),

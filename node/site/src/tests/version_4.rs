@@ -116,8 +116,8 @@ fn count(election: &mut Election, station: u32, counts: [u64; 5]) {
     assert!(election.world.count_4(station, &counts, &[]).is_accepted());
 }
 
-/// Returns a parliamentary election whose stations 1 to 3 are counted. Station 4 has ten ballots for constituency 1,
-/// which can decide its second seat but not its first.
+/// Builds a parliamentary election in which stations 1 to 3 have been counted. Station 4 has ten uncounted ballots for
+/// constituency 1. They could change who wins the second seat there, but not the first.
 fn parliamentary_evening() -> Election {
     let mut plan = Plan4::new();
     plan.extra.without_scanner = vec![unit(2)];

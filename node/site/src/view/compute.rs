@@ -41,7 +41,7 @@ struct ViewCache {
     whole: Option<Arc<View>>,
     /// The additional figures, such as certain results, of the last view that was computed successfully.
     supplement: Arc<Supplement>,
-    /// After computing the figures has failed, the ledger time (in Unix milliseconds) at which to try again.
+    /// The ledger time at which to retry after a failure to compute the figures, in Unix milliseconds.
     rests_until_ms: u64,
 }
 
@@ -65,8 +65,10 @@ impl Views {
         self.compute_with(state, ViewCache::figures)
     }
 
-    /// Computes a view, falling back to the previous figures on a panic. This runs while records are applied, so a bad
-    /// entry would panic on every node at once. That must only freeze the figures, not stop the election.
+    /// Computes a view. If the computation panics, the previous figures are reused.
+    ///
+    /// Every node runs this while applying the same records, so an uncaught panic would stop all nodes at once. Stale
+    /// figures are better than a halted election.
     fn compute_with(&self, state: &State, figures: impl FnOnce(&mut ViewCache, &State) -> View) -> Arc<View> {
         let mut last = self.last.lock();
         let view = Self::compute_or_reuse(&mut last, state, figures);
@@ -249,8 +251,8 @@ fn count_countersignatures(unit: &UnitState) -> CountersignedView {
     view
 }
 
-/// Builds a protocol's view. Protocols are immutable, so the previous view is reused for the same leaf. Only `blocked`
-/// can change, because the Voting seal and legal acts set the unit's capacity.
+/// Builds the public view of a protocol. If `before` describes the same protocol, it is reused and only `blocked` is
+/// updated. That field can change when the Voting seal or a legal act changes the unit's capacity.
 fn protocol_view(
     state: &State,
     unit: UnitId,

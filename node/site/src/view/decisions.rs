@@ -67,15 +67,16 @@ pub struct ActView {
     pub date: String,
     /// The issuer, or `None` for a kind of issuer added in a later version.
     pub issuer: Option<Issuer>,
-    /// The number of the issuing constituency, station or court, or 0 if there is only one such issuer.
+    /// The number of the constituency, station or court that issued the act. It is 0 if the issuer is the only one of
+    /// its kind and so needs no number.
     pub issuer_number: u32,
     /// The name of the act's effect: `annul`, `cancel`, `suspend`, `strike`, `withdraw`, `recount`, `lot`, `extend`,
     /// `elect` or `succeed`.
     pub effect: String,
     /// The record id of the act that this one cancels or suspends.
     pub act: Option<String>,
-    /// The affected candidates' ballot positions. For a lot, they are in drawing order. For a succession, the departing
-    /// member comes first, then the successor.
+    /// The ballot positions of the candidates whom the act affects. If the act records a drawing of lots, they are in
+    /// the order drawn. If it fills a vacant seat, the departing member comes first, then the successor.
     pub positions: Vec<u32>,
     /// The time until which voting is extended, in Unix milliseconds.
     pub until_ms: Option<u64>,
@@ -110,8 +111,8 @@ pub struct CaseView {
     pub act: Option<String>,
 }
 
-/// A commission's summary table, checked against the *current* state of the protocols and tables that it adds up, since
-/// protocols may be corrected after it was signed.
+/// A commission's summary table, with the result of checking it against the protocols and tables that it adds up. The
+/// check uses their *current* versions, because a protocol may be corrected after the table was signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TableView {
     /// The record's leaf index.

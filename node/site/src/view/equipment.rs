@@ -35,12 +35,13 @@ pub struct PieceView {
     pub key: Option<String>,
     /// Whether the key installed in the item can still sign.
     pub key_valid: Option<bool>,
-    /// The readiness checks that the item failed or that have not been run since its last deployment.
+    /// The readiness checks that the item has failed, or that have not been run since its last deployment.
     ///
-    /// Empty while the item is deployed and has not been rechecked: deployment requires all checks, and a record that
-    /// deploys without them is flagged.
+    /// A deployed item is assumed to pass every check until it is checked again. That is because deploying an unchecked
+    /// item already causes a flag.
     pub missing: Vec<String>,
-    /// Whether the item is neither lost nor retired, passes every check, and has a valid key or none.
+    /// Whether the item is ready for use. It must pass every readiness check and must not be lost or retired. If it has
+    /// a key, the key must be valid.
     pub ready: bool,
 }
 
@@ -53,9 +54,11 @@ pub struct UnitEquipment {
     pub ready: u32,
     /// The serial numbers of deployed items that are not ready.
     pub unready: Vec<String>,
-    /// The serial numbers of deployed items that the unit, once opened, does not report using.
+    /// The serial numbers of items that are deployed to the unit but that it does not report using. Empty until the
+    /// unit has opened.
     pub unused: Vec<String>,
-    /// The serial numbers that the unit reports but the inventory lists elsewhere or as not deployed.
+    /// The serial numbers of items that the unit reports using, although the inventory does not list them as deployed
+    /// to this unit.
     pub elsewhere: Vec<String>,
     /// The number of reported serial numbers that are not in the inventory.
     pub unknown: u32,

@@ -53,7 +53,7 @@ pub struct View {
     /// The legal acts, cases (such as complaints) and summary tables.
     #[serde(default)]
     pub decisions: Arc<Decisions>,
-    /// Equipment in custody, in the order of entering the inventory.
+    /// The equipment items, in the order in which they were added to the inventory.
     #[serde(default)]
     pub equipment: Arc<Vec<Arc<PieceView>>>,
     /// The figures of each unit, in ascending order of id.
@@ -62,20 +62,21 @@ pub struct View {
     pub counts: Counts,
     /// The number of registered keys.
     pub keys: u64,
-    /// Whether the ledger includes the Voting seal, which makes the confidential bodies with voters' tags (class V)
-    /// public.
+    /// Whether the ledger includes the Voting seal. After that seal, the confidential bodies that contain voters' tags
+    /// are public.
     pub voting_sealed: bool,
-    /// When the first polling station opens, in Unix milliseconds. Only set while the roll must be sealed by then and
-    /// is not (docs/reference/RULES.md §8).
+    /// The deadline for the Roll seal, in Unix milliseconds, which is when the first polling station opens. `None` if
+    /// the roll is already sealed or the rules set no such deadline (docs/reference/RULES.md §8).
     #[serde(default)]
     pub roll_due_ms: Option<u64>,
-    /// If computing the figures failed, the earlier ledger size from which the turnout, results, decisions, equipment
-    /// and units are taken. All other fields are current as of [`View::head`].
+    /// The ledger size of the last successful computation, set only if computing the current figures failed. The
+    /// turnout, results, decisions, equipment and units then date from that size. All other fields are current as of
+    /// [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
 }
 
-/// How long before the first station opens to start warning operators and readers that the Roll seal is missing.
+/// How early the warning about a missing Roll seal appears, in milliseconds before the first station opens.
 const ROLL_DUE_SHOWN_MS: u64 = 48 * 3_600_000;
 
 impl View {
@@ -87,7 +88,7 @@ impl View {
 
     /// Returns whether the hand count is complete in all constituencies and no recount is pending.
     ///
-    /// This is false before anything is counted, even if a constituency looks complete because it has no stations yet.
+    /// At least one protocol must have been counted. Otherwise an election with no stations yet would appear complete.
     #[must_use]
     pub fn is_counted(&self) -> bool {
         let results = &self.results;
@@ -96,8 +97,8 @@ impl View {
         results.hand_protocols.n > 0 && is_complete && self.recounts().is_empty()
     }
 
-    /// Returns the units awaiting a recount, in ascending order. Units whose vote is annulled are excluded, since their
-    /// recount decides nothing.
+    /// Returns the units that are awaiting a recount, in ascending order. Annulled units are omitted, because their
+    /// recount cannot affect the outcome.
     #[must_use]
     pub fn recounts(&self) -> Vec<UnitId> {
         let results = &self.results;
@@ -122,7 +123,7 @@ impl View {
     }
 }
 
-/// Turnout: the valid identifications, by official reporting hour.
+/// The turnout, measured as the number of valid identifications and broken down by official hour.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Turnout {
     /// Voters on the roll.
@@ -201,8 +202,8 @@ pub struct UnitView {
     /// The discrepancies between the unit's last reported counters and the ledger.
     #[serde(default)]
     pub discrepancies: Vec<Discrepancy>,
-    /// The discrepancies explained by voters already identified at another unit, with the leaves of the second
-    /// identifications.
+    /// The discrepancies that arose because a voter had already been identified at another unit. Each one maps to the
+    /// leaf indexes of the duplicate identifications.
     #[serde(default)]
     pub explained: BTreeMap<BalanceCheck, Vec<u64>>,
     /// Voters who were identified both at this unit and at another.

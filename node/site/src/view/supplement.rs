@@ -14,8 +14,8 @@ use tamga_ledger::tally::{CertainResult, Outcome, Tally, TerritoryResult, certai
 use super::unit_details::describe_units;
 use super::{TableView, UnitDetailsView, View};
 
-/// The maximum number of units listed for each cause of uncertainty in a result. Right after the Voting seal, every
-/// unit would be listed for every constituency, so the full lists would dwarf the other figures.
+/// The maximum number of units listed for each cause of uncertainty in a result. Without a limit, the lists would be
+/// huge right after the Voting seal, when every unit is outstanding in every constituency.
 const CAUSE_UNITS_MAX: usize = 20;
 
 /// Figures that extend a [`View`] at the same ledger size, such as certain results and territory totals. Like the view,
@@ -128,7 +128,7 @@ impl Supplement {
         }
     }
 
-    /// Returns a constituency's certain result, whether it is binding or advisory.
+    /// Returns a constituency's certain result. Under rules versions 1 to 3, that result is only advisory.
     #[must_use]
     pub fn certain_result(&self, constituency: u32) -> Option<&CertainResult> {
         let place = self.certain.binary_search_by_key(&constituency, |result| result.constituency).ok()?;
@@ -161,7 +161,8 @@ impl Supplement {
         !self.certain.is_empty() && self.certain.iter().all(|result| !result.advisory && result.is_decided())
     }
 
-    /// Like [`View::is_counted`], but also false while a binding result may lack ballots or include some wrongly.
+    /// Returns whether counting is complete. In addition to [`View::is_counted`], this requires that no official
+    /// certain result has missing or wrongly included ballots.
     pub(crate) fn is_counted(&self, view: &View) -> bool {
         let is_inexact = |result: &CertainResult| match result.outcome {
             Outcome::Voting => true,

@@ -13,7 +13,7 @@ use tamga_ledger::summary::paper_code;
 
 use super::Supplement;
 
-/// A unit's state under rules version 4.
+/// The details of a unit that only exist under rules version 4, such as its embargo and hidden cells.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UnitDetailsView {
@@ -128,8 +128,8 @@ impl<'a> DetailsBuilder<'a> {
         }
     }
 
-    /// Returns when a station's embargo ends. The result equals [`State::embargo_end_ms`], which reads every legal act
-    /// and station and is too slow to call for each unit.
+    /// Returns when a station's embargo ends. This is a faster equivalent of [`State::embargo_end_ms`], which is too
+    /// slow to call for each unit because it reads every legal act and station.
     fn embargo_ms(&self, station: u32) -> u64 {
         let definition = self.state.definition();
         if definition.choices().embargo != EmbargoRule::OwnStation {

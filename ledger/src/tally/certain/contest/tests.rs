@@ -13,7 +13,8 @@ fn candidates(sexes: &[u8]) -> Vec<Candidate> {
     sexes.iter().zip(1..).map(candidate).collect()
 }
 
-/// Returns a plurality contest for one seat, with exact counts and no rule under which it fails.
+/// Builds a plurality contest for one seat, with exact counts. All rules that could make the election fail are
+/// disabled.
 fn contest<'a>(candidates: &'a [Candidate], counts: &'a [u64]) -> BoundedContest<'a> {
     BoundedContest {
         candidates,
