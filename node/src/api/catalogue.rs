@@ -57,7 +57,7 @@ pub(super) fn figures(headers: &HeaderMap, published: &PublishedState, what: &st
     lazy_figures(headers, published, what, || answer)
 }
 
-/// Like [`figures`], for a large response, which is only computed if the caller's cached copy is out of date.
+/// Like [`figures`], but builds the JSON only if the client's cached copy is out of date. Use it for large responses.
 pub(super) fn lazy_figures(
     headers: &HeaderMap,
     published: &PublishedState,
@@ -68,8 +68,8 @@ pub(super) fn lazy_figures(
     middleware::conditional(headers, tag, "no-cache", || Json(answer()).into_response())
 }
 
-/// Like `figures`, for data from the record index, including the definition. The index lags behind the checkpoint, so
-/// the ETag also includes the number of entries indexed.
+/// Responds with JSON built from the record index, which also holds the election's definition. The index can lag behind
+/// the checkpoint, so the ETag includes both the checkpoint's size and the number of indexed entries.
 pub(super) fn listed(
     headers: &HeaderMap,
     published: &PublishedState,
@@ -271,8 +271,8 @@ pub(super) fn list(
     Ok(listed(headers, &published, what, lists.size(), answer))
 }
 
-/// Converts a record summary to JSON. Pass its flag codes from the record index as `remarks`, because the summary
-/// itself only holds codes below 64.
+/// Converts a record summary to JSON. The summary can only store flag codes below 64, so pass the full list from the
+/// record index as `remarks`.
 pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
     let detail = match Kind::from_number(line.kind) {
         Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),

@@ -31,8 +31,8 @@ pub(super) const BODY_BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
 struct DraftRequest {
     /// Canonical bytes of the record, without signatures, in base64.
     record: String,
-    /// How many consecutive sequence numbers to allocate, starting with this record's. Omitted if the record already
-    /// has one.
+    /// How many consecutive sequence numbers to allocate, starting with this record's. Omit this field if the record is
+    /// already numbered.
     #[serde(default)]
     numbers: u32,
     /// The request for sequence numbers, signed by one of the record's signers, in base64.

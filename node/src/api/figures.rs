@@ -16,15 +16,16 @@ use super::problem::Problem;
 use super::{SiteState, number};
 use crate::view::Turnout;
 
-/// The cumulative number of identifications at one official turnout reporting hour.
+/// The number of voters identified by one of the official hours at which turnout is announced.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Cumulative<'a> {
-    /// The reporting hour's label, or `after` for the total so far.
+    /// The label of this official turnout hour, or `after` for the final row, which holds the running total.
     label: &'a str,
-    /// The time of the reporting hour, or `None` for the total so far.
+    /// The time of this official turnout hour, in Unix milliseconds. `None` for the final row, which holds the running
+    /// total.
     at_ms: Option<u64>,
-    /// Whether the reporting hour is still in the future at this checkpoint. If so, its figures are the totals so far
-    /// and can still grow.
+    /// Whether this checkpoint predates the official turnout hour. If so, the row shows running totals that can still
+    /// grow.
     to_come: bool,
     local: u64,
     remote: u64,
@@ -47,7 +48,8 @@ pub(super) async fn turnout(State(site): SiteState, headers: HeaderMap) -> Resul
     Ok(figures(&headers, &published, "turnout", answer))
 }
 
-/// Returns the cumulative national identifications by hour, at a checkpoint whose last entry was sequenced at `now_ms`.
+/// Returns the nationwide number of voters identified by each official hour. `now_ms` is the time of the checkpoint's
+/// last entry.
 pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> {
     let hours = turnout.hours.iter().map(|hour| (hour.label.as_str(), Some(hour.at_ms))).chain([("after", None)]);
     let mut local = 0;

@@ -36,8 +36,8 @@ use crate::server::{Caller, Meter, RefusalMark};
 const CHECKPOINT_COST: u32 = 1;
 const HISTORY_COST: u32 = 2;
 pub(super) const RECEIPT_COST: u32 = 5;
-/// The rate-limit cost of a refused submission. It is high because a refusal is signed, and an unknown key causes a
-/// quorum read.
+/// The rate-limit cost of a refused submission. It is high because the node must sign each refusal, and must make a
+/// linearizable read if the author's key is unknown.
 const REFUSAL_COST: u32 = 20;
 /// The estimated memory for one submission in flight on a stream, excluding the submission's own bytes.
 const STREAMED_SUBMISSION_BYTES: usize = 2 * 1024;
@@ -71,8 +71,9 @@ impl Sender {
     }
 }
 
-/// Answers one submission. Only refused submissions count against the rate limit. Reaching the limit only blocks
-/// connections that have had a refusal, because a polling station may share its IP address with an abusive client.
+/// Answers one submission. Only refused submissions count against an IP address's rate limit. When the limit is
+/// reached, connections that have never had a refusal are still served. This protects a polling station that shares its
+/// address with an abusive client.
 async fn answer(site: Arc<Site>, sender: Sender, request: SubmitRequest) -> SubmitReply {
     let SubmitRequest { correlation, submission, wait_ms } = request;
     if sender.refused_before.is_set() && !site.device_budgets.can_pay(sender.caller, REFUSAL_COST) {
@@ -314,8 +315,8 @@ impl Reading for ReadingService {
     }
 }
 
-/// Charges one streamed message against the caller's rate limit. A caller who has reached the limit is slowed down
-/// first, and refused only if still over it afterwards.
+/// Charges one streamed message against the caller's rate limit. If the caller is over the limit, waits and tries once
+/// more before returning an error.
 async fn pay_for_bundle(site: &Site, caller: Option<Caller>, bundle: &EntryBundle) -> Result<(), Status> {
     let bytes = bundle.entries.iter().chain(&bundle.confidential).map(Bytes::len).sum();
     let cost = site.budgets.price_of_bytes(bytes).max(1);

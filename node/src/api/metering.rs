@@ -117,8 +117,9 @@ async fn respond(site: &Site, request: Request, next: Next) -> Result<Response, 
     Ok(Response::from_parts(head, body))
 }
 
-/// Completes a body that is encoded lazily, by gzip or by gRPC, and returns it with its length. This also frees the
-/// encoder, which is often much larger than the response and would otherwise wait for a slow reader.
+/// Buffers a body that is being encoded on the fly (gzip or gRPC), and returns it with its length. This frees the
+/// encoder early. The encoder is often much larger than the response, and a slow reader would otherwise keep it in
+/// memory.
 async fn finish(body: Body) -> Result<(Body, usize), Problem> {
     if let Some(length) = body.size_hint().exact() {
         return Ok((body, usize::try_from(length).unwrap_or(usize::MAX)));

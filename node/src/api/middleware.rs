@@ -127,14 +127,15 @@ impl Budgets {
         Self { per_second: per_second.into(), burst: burst.max(per_second).into(), left: Mutex::default() }
     }
 
-    /// Takes `cost` from a caller's rate-limit budget, or returns a 429 error. A request without a caller is free.
+    /// Takes `cost` from a caller's rate-limit budget, or returns a 429 error. Nothing is charged if the caller's
+    /// address is unknown.
     pub(crate) fn charge(&self, caller: Option<Caller>, cost: u32) -> Result<(), Problem> {
         let spent = caller.map_or(Ok(()), |caller| self.spend(caller.0, cost, Instant::now()));
         spent.map_err(Problem::too_many_requests)
     }
 
-    /// Charges the size of a response against the caller's rate limit. The cost is capped at half the burst, so that no
-    /// file is too large to download.
+    /// Charges the size of a response against the caller's rate limit. The cost is capped at half the burst allowance,
+    /// so that even the largest file can be downloaded.
     pub(super) fn charge_bytes(&self, caller: Option<Caller>, bytes: usize) -> Result<(), Problem> {
         self.charge(caller, self.price_of_bytes(bytes))
     }
@@ -206,7 +207,8 @@ pub(crate) fn is_known(headers: &HeaderMap, tag: &str) -> bool {
         .any(|known| known.trim() == "*" || opaque(known) == wanted)
 }
 
-/// Returns the response, or "not modified" if the caller has it, with the ETag and `Cache-Control` headers set.
+/// Returns the response with its ETag and `Cache-Control` headers set, or 304 Not Modified if the client already has
+/// this version.
 pub(crate) fn conditional(
     headers: &HeaderMap,
     tag: String,

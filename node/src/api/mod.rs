@@ -220,8 +220,8 @@ impl Site {
         if self.core.is_damaged() { Err(Problem::damaged()) } else { Ok(()) }
     }
 
-    /// Looks up a record's leaf. After a failed read, reports the damage instead of claiming that the record does not
-    /// exist.
+    /// Looks up a record's leaf index. If the record is not found and the ledger is known to be damaged, the error
+    /// reports the damage instead of "no such record".
     fn lookup(&self, id: &RecordId) -> Result<LeafIndex, Problem> {
         self.core.lookup(id).ok_or_else(|| self.serves().err().unwrap_or_else(Problem::no_such_record))
     }
@@ -259,8 +259,8 @@ impl Site {
         self.core.receipt(leaf, Duration::ZERO).await
     }
 
-    /// Returns the saved past state of the election at this ledger size, if there is one. If it must be loaded from
-    /// disk, the load is queued as an expensive job.
+    /// Returns the snapshot of the view (a moment) that was saved at this ledger size, if there is one. Loading a
+    /// snapshot from disk is expensive, so such loads are queued.
     pub(crate) async fn moment(
         &self,
         size: u64,
@@ -273,7 +273,8 @@ impl Site {
         Ok(self.capacity.heavy_turn(caller).await?.run(move || pages.moment(size)).await)
     }
 
-    /// Updates the record index and saves past states as checkpoints are published, until the node stops.
+    /// Updates the record index and saves snapshots of the view (moments) as checkpoints are published. Runs until the
+    /// node stops.
     async fn keep_lists(self: Arc<Self>) {
         let mut published = self.core.published();
         let site = Arc::clone(&self);
@@ -369,8 +370,8 @@ pub fn router(site: &Arc<Site>) -> Router {
         .layer(from_fn_with_state(Arc::clone(site), middleware::assign_request_id))
 }
 
-/// Selects text responses for compression. Hashes and signed bytes do not compress, and C2SP fixes the wire format of
-/// tiles.
+/// Returns a predicate that compresses only text responses. Hashes and signed binary data compress poorly, and tiles
+/// must be sent in the format that C2SP specifies.
 fn worth_compressing() -> impl Predicate {
     DefaultPredicate::new()
         .and(NotForContentType::const_new("application/octet-stream"))

@@ -117,8 +117,8 @@ impl Problem {
         Self::new(StatusCode::NOT_FOUND, "no-such-record", "No such record", detail)
     }
 
-    /// Returns this error if the record index has caught up (`read` is true), and otherwise an error that asks the
-    /// caller to retry. The index is rebuilt after a restart, so until then an item that is not found may still exist.
+    /// Returns this "not found" error if the record index is up to date (`read` is true). Otherwise returns an error
+    /// that asks the caller to retry, because the index is still being rebuilt after a restart and the item may exist.
     pub(crate) fn if_all_is_read(self, read: bool) -> Self {
         if read {
             return self;
@@ -238,7 +238,8 @@ const fn grpc_code(status: StatusCode) -> tonic::Code {
     }
 }
 
-/// Converts an HTTP error response to a gRPC status. The response for an unknown route has no body.
+/// Converts an HTTP error response to a gRPC status. If the body gives no details, as for an unknown route, the message
+/// says that nothing exists at `address`.
 pub(crate) fn grpc_status(status: StatusCode, body: &[u8], address: &str) -> tonic::Status {
     let problem: Value = serde_json::from_slice(body).unwrap_or_default();
     let shown: String = address.chars().take(80).collect();

@@ -134,8 +134,8 @@ struct Tiles {
 }
 
 impl Tiles {
-    /// Returns the Merkle tree tiles for proofs about the leaf indexes and tree sizes in `places`, if all are in
-    /// memory.
+    /// Returns the Merkle tree tiles needed for a proof, or `None` unless all are cached. `places` holds the leaf
+    /// indexes and tree sizes that the proof involves.
     fn kept(site: &Site, places: &[u64], published: TreeSize) -> Option<Self> {
         let cache = &site.tile_cache;
         Some(Self {
@@ -202,7 +202,8 @@ fn cached(proof: impl Serialize, named: bool) -> Response {
     ([(header::CACHE_CONTROL, cache_of(named))], Json(proof)).into_response()
 }
 
-/// Returns the `Cache-Control` value. A proof for sizes that the URL specifies never changes.
+/// Returns the `Cache-Control` value for a proof. If the URL specifies the tree sizes (`named`), the proof is
+/// immutable.
 const fn cache_of(named: bool) -> &'static str {
     if named { tiles::IMMUTABLE } else { "no-cache" }
 }

@@ -12,8 +12,8 @@ use crate::server::{Caller, caller_network};
 
 /// A limited pool of bytes or slots from which callers borrow.
 ///
-/// An address gets more only while it holds at most half as much as is still free. A single address therefore stops at
-/// about a third of the quota, a second one at a third of the rest, and so on.
+/// An IP address may borrow more only while its current usage is at most half of the free amount. The first address can
+/// therefore take about a third of the pool, the second a third of the remainder, and so on.
 #[derive(Debug)]
 pub(super) struct Quota {
     total: usize,
@@ -70,7 +70,7 @@ impl Lease {
         Ok(())
     }
 
-    /// Ties the lease to `bytes`: it stays borrowed until the last clone or slice of them is dropped.
+    /// Ties this lease to `bytes`. The quota is released only after `bytes` and all its clones and slices are dropped.
     pub(super) fn attach(self: Arc<Self>, bytes: Bytes) -> Bytes {
         Bytes::from_owner(LeasedBytes { bytes, _lease: self })
     }

@@ -105,8 +105,8 @@ fn many(
 
 /// Builds an inclusion proof from the tile cache.
 ///
-/// A device's records from a few hours fall into few tiles, whose inner hashes are cached. Recomputing them for each
-/// proof took a quarter of a node's time when all stations asked at once.
+/// The cache holds the subtree hashes of each tile, and a device's recent records span only a few tiles. Without the
+/// cache, hashing took a quarter of a node's time when all stations requested receipts at once.
 fn prove<H: StoredTree>(
     cache: &TileCache,
     store: &Store,

@@ -15,8 +15,8 @@ use crate::core::Core;
 use crate::proto::shares_server::Shares;
 use crate::proto::{GetSharesReply, GetSharesRequest};
 
-/// The rate-limit cost of one request for shares. It needs one signature check, and only a holder's request causes a
-/// disk read.
+/// The rate-limit cost of one request for encrypted shares. Each request needs one signature check. The disk is only
+/// read if the signer is a holder.
 const SHARES_COST: u32 = 20;
 
 /// The gRPC service `Shares`.

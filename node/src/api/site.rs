@@ -149,7 +149,8 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
     if shows_address { address.restrict_caching(response) } else { response }
 }
 
-/// Preloads the saved past states that a page needs, so that rendering it does not occupy a reader's thread for long.
+/// Preloads the snapshots of past views (moments) that a page needs. Otherwise, rendering the page would tie up one of
+/// the threads that serve readers.
 async fn load_moments(
     site: &Site,
     route: &str,
@@ -168,7 +169,8 @@ async fn load_moments(
     Ok(())
 }
 
-/// Converts the site's response, replacing it with "not modified" if the caller already has it.
+/// Converts a page from the site to an HTTP response. Responds with 304 Not Modified if the client already has this
+/// version.
 fn to_http_response(headers: &HeaderMap, answer: tamga_site::Response) -> Response {
     let tag = answer.headers().get(header::ETAG).and_then(|tag| tag.to_str().ok());
     let known = tag.is_some_and(|tag| middleware::is_known(headers, tag));

@@ -18,22 +18,22 @@ use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, Ti
 /// The number of Merkle tree tiles in the cache. At 10 KiB each, they take 10 MiB and cover both trees for 130,000
 /// entries.
 const TILES_KEPT: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
-/// The lowest cached subtree height. Lower ones are hashed on demand, which costs four hashes per proof and saves three
-/// quarters of the memory.
+/// The minimum height of a subtree whose hash is cached. Smaller subtrees are hashed on demand, which costs four hashes
+/// per proof but saves three quarters of the memory.
 const HEIGHT_KEPT_MIN: u8 = 3;
 
-/// A hash tile and the hashes of the larger complete subtrees inside it.
+/// A Merkle tree tile, together with precomputed hashes of its larger complete subtrees.
 #[derive(Debug)]
 pub(super) struct Tile {
     /// The tile's bytes, as served.
     pub(super) bytes: Bytes,
-    /// The subtree hashes, row by row ([`row_start`]), from the root of a full tile down to [`HEIGHT_KEPT_MIN`]. They
-    /// are contiguous because a proof reads one from each row, and every pointer followed would be a memory stall.
+    /// The subtree hashes, row by row ([`row_start`]), from the root of a full tile down to [`HEIGHT_KEPT_MIN`]. All
+    /// rows share one array to avoid pointer chasing, since a proof reads one hash from each row.
     above: [Hash; row_start(HEIGHT_KEPT_MIN - 1)],
 }
 
-/// Returns where the hashes of this height start in [`Tile::above`]. Each row holds one more hash than all higher rows
-/// together.
+/// Returns the offset in [`Tile::above`] of the row of hashes at `height`. Rows are stored from the top down, and each
+/// holds one more hash than all the rows above it combined.
 const fn row_start(height: u8) -> usize {
     (1 << (TILE_HEIGHT - height)) - 1
 }
@@ -147,8 +147,8 @@ impl<H: StoredTree> ProofTiles<H> {
     }
 }
 
-/// Returns the tiles needed for proofs about the leaf indexes and tree sizes in `places`: on each level, the tile above
-/// each one. A subtree's sibling is in the same tile, and so are the subtrees that end at a given size.
+/// Returns the paths of the tiles needed for a proof. `places` holds the leaf indexes and tree sizes involved. One tile
+/// per level is enough for each of them, because that tile also holds the sibling hashes that the proof needs.
 fn paths(places: &[u64], published: TreeSize) -> Vec<TilePath> {
     let mut paths = Vec::new();
     for level in (0_u8..).take_while(|level| published.get() >> (level * TILE_HEIGHT) > 0) {
@@ -200,7 +200,8 @@ mod tests {
 
     use super::*;
 
-    /// The cached inner hashes match those of the ledger's own reader, at every size around a tile's edges.
+    /// The subtree hashes cached for a tile match those that the ledger's own hash reader computes. Tests every tree
+    /// size near a tile boundary.
     #[test]
     fn hashes_inside_tiles_are_those_of_the_tree() {
         fn compare<H: StoredTree>(count: u64) {

@@ -20,7 +20,7 @@ use crate::server::Caller;
 
 /// The `Cache-Control` value for responses that never change.
 pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
-/// The `Cache-Control` value for partial tiles, which stay valid but are soon no longer requested.
+/// The `Cache-Control` value for partial tiles. They never change, but larger tiles soon supersede them.
 const PARTIAL: &str = "public, max-age=3600";
 
 /// `GET /tile/{*path}`.

@@ -69,12 +69,13 @@ impl Compaction {
         }
     }
 
-    /// Adds to the count of applied log bytes.
+    /// Adds `bytes` to the amount of Raft log data applied since the last compaction.
     pub(crate) fn count_applied(&self, bytes: usize) {
         self.applied_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Returns the latest published checkpoint, which can replace the Raft log up to its log position.
+    /// Returns the latest published checkpoint as a Raft snapshot. Log entries up to the snapshot's position can be
+    /// purged.
     pub(crate) fn latest(&self) -> Option<Snapshot> {
         self.inner.lock().latest.clone()
     }

@@ -10,12 +10,12 @@ use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
-/// How often to poll the store for damage. Operations that must stop at once check for themselves.
+/// How often to poll the store for damage. Operations that must react to damage immediately do their own check.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Timeout for one attempt to transfer leadership.
 const HAND_OVER: Duration = Duration::from_secs(10);
 
-/// The task that withdraws this node from its duties when damage is found.
+/// The task that withdraws this node from its duties when its ledger files are found to be damaged.
 #[derive(Debug)]
 pub(crate) struct DamageWatch {
     pub(crate) context: Arc<Context>,

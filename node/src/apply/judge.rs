@@ -45,7 +45,7 @@ use crate::shared::outbox::Outbox;
 use crate::shared::verify::{CheckedItem, PreparedBatch, Verifier};
 use crate::shared::waiters::Waiters;
 
-/// The number of Raft log entries whose signatures are checked ahead of the one being applied.
+/// How many Raft log entries ahead of the one being applied may have their signatures verified in advance.
 const AHEAD: usize = 4;
 
 /// The replicated state machine that consensus drives.
@@ -55,7 +55,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// Creates a machine that resumes from the store's position.
+    /// Creates a Raft state machine that resumes after the last log position applied to the ledger.
     pub(crate) fn new(apply: Arc<Apply>) -> Self {
         let applied = apply.ledger.store.position().map(from_store);
         Self { apply, applied }
@@ -293,8 +293,8 @@ impl Apply {
         Ok(())
     }
 
-    /// Decides whether a record in a batch is authentic, using the keys registered at exactly this point in the Raft
-    /// log. This check is final.
+    /// Makes the final decision on whether a record in a batch is authentic. It uses the keys that are registered at
+    /// exactly this point in the Raft log.
     fn check_again(
         &self,
         state: &State,
@@ -369,8 +369,8 @@ impl Apply {
     /// Returns the pending checkpoint at the end of the ledger again, unless this node knows that it is published. Does
     /// not change the judging state.
     ///
-    /// A node that restarted before signing the checkpoint only signs it after seeing a peer's signature, so without
-    /// this it might never be signed.
+    /// After a restart, a node only signs an earlier pending checkpoint once it sees a peer's signature on it. If no
+    /// node had signed it, it would stay unsigned unless it were repeated.
     fn repeat_pending_checkpoint(&self) -> Option<CandidateHead> {
         let state = self.ledger.state.read();
         let head = state.head();
@@ -385,8 +385,8 @@ impl Apply {
         PendingCheckpoint { head, time_ms, view, skew_ms: timing.skew_ms, comparable: timing.comparable }
     }
 
-    /// Computes the skew between this node's clock and a batch's timestamp, and decides whether it is a real clock
-    /// difference with the leader rather than a delay.
+    /// Computes the difference between this node's clock and a batch's timestamp. Also decides whether it is real clock
+    /// skew or may only be a delivery delay.
     fn timing(&self, batch_ms: u64, index: u64) -> Timing {
         let now_ms = self.context.now_ms();
         let skew_ms = i64::try_from(i128::from(now_ms) - i128::from(batch_ms)).unwrap_or(i64::MAX);
@@ -407,8 +407,8 @@ impl Apply {
     }
 }
 
-/// A pending checkpoint is only signed if it is within this many entries of the end of the Raft log, so only then are
-/// its public figures computed.
+/// This node signs a pending checkpoint only if it lies within this many entries of the end of the Raft log. The view
+/// is not computed for older checkpoints.
 const NEAR_TIP_ENTRIES: u64 = 64;
 
 #[derive(Debug, Clone, Copy)]

@@ -12,7 +12,8 @@ use tokio::runtime::Handle;
 
 use super::judge::Apply;
 
-/// A consensus observer that starts preparing each payload as soon as it is appended.
+/// A Raft observer that starts verifying each batch as soon as it is appended to the log, without waiting for it to be
+/// committed.
 pub(crate) struct PrepareAhead {
     pub(crate) apply: Weak<Apply>,
     pub(crate) runtime: Handle,

@@ -120,8 +120,8 @@ fn state_folder(setup: &CoreSetup, deps: &CoreDeps) -> Arc<StateFolder> {
     StateFolder::new(Arc::clone(&deps.disk), setup.data_dir.join("state"))
 }
 
-/// Loads the saved judging state. `view_from` is the ledger size at which the published figures must be recomputed; a
-/// state saved beyond that size is unusable.
+/// Loads the saved judging state. If `view_from` is given, the replay must recompute the view at that ledger size, so a
+/// state saved at a larger size is rejected.
 async fn load_state(
     setup: &CoreSetup,
     deps: &CoreDeps,
@@ -142,7 +142,8 @@ async fn load_state(
     Ok((state, mark, folder))
 }
 
-/// Installs the saved state, or an empty one, as the judging state, and returns its saver.
+/// Sets the judging state to the one loaded from disk, or to an empty one if loading failed. Returns the `Saver` for
+/// future saves.
 fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, deps: &CoreDeps, store: &Store) -> Saver {
     let (begun, mark, folder) = saved.unwrap_or_else(|why| {
         if !store.size().is_empty() {

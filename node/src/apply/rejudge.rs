@@ -61,8 +61,8 @@ impl ParsedEntry {
 /// An entry and the result of verifying its signatures. The result is `None` for a stub, which has no signatures.
 pub(crate) type VerifiedEntry = (ParsedEntry, Option<Result<Box<Authentic>, Rejection>>);
 
-/// The settings for verifying and re-judging entries. A confidential body may be missing, but one that is present must
-/// match its digest.
+/// Verifies stored entries and judges them again. An entry's confidential body may be missing. If it is present, it
+/// must match its digest.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Rejudge<'a> {
     pub(crate) election: ElectionId,

@@ -96,7 +96,8 @@ impl Replay<'_> {
         Ok(replayed)
     }
 
-    /// Moves old data to the on-disk index. Returns whether to try again after the next replay step.
+    /// Moves older parts of the judging state from memory to the on-disk index. Returns false on failure, in which case
+    /// the replay should stop calling it.
     async fn move_to_disk(&self, state: &Arc<Lock<State>>) -> bool {
         let index_writer = self.index_writer.clone();
         let state = Arc::clone(state);

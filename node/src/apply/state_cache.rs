@@ -36,11 +36,12 @@ use crate::shared::lock::Lock;
 
 /// How often to check whether the judging state needs saving.
 const TICK: Duration = Duration::from_secs(1);
-/// How long to delay committing a saved state until a checkpoint of its ledger size is published. This lets the replay
-/// at startup pass through the published size and compute the public figures there.
+/// How long a save of the judging state waits for a published checkpoint to cover it. If the saved state were ahead of
+/// that checkpoint, the replay at startup could not compute the checkpoint's view.
 const PUBLISHED_WAIT: Duration = Duration::from_secs(10);
-/// A cell proof counts as this many entries towards the next save, because an unsaved one must be verified again at
-/// startup. With the default tuning that is at most 100 proofs, or about four seconds on one core.
+/// The weight of one cell proof, in entries, when deciding whether to save the judging state. Proofs applied since the
+/// last save must be verified again at startup. The default tuning allows at most 100 of them, or about four seconds of
+/// work on one core.
 const ENTRIES_PER_PROOF: u64 = 100;
 
 /// The reason a saved state cannot be used at startup.
@@ -182,7 +183,8 @@ impl StateSaver {
         }
     }
 
-    /// Saves the judging state once. If `wait` is set, waits a limited time for the saved ledger size to be published.
+    /// Saves the judging state once. If `wait` is set, allows a limited time for a published checkpoint to cover the
+    /// entries that the state reflects.
     async fn save(self: &Arc<Self>, wait: bool) -> Result<(), SaveError> {
         let mut saver = self.saver.lock().await;
         let started = tokio::time::Instant::now();
@@ -203,8 +205,8 @@ impl StateSaver {
         }
     }
 
-    /// Saves the judging state and returns whether the `head` file was replaced, which commits the save. If `wait` is
-    /// set and the node is stopping, gives up and leaves the work to the final save.
+    /// Saves the judging state. Returns true if the save was committed, which is done by replacing the `head` file. If
+    /// `wait` is set and the node is stopping, returns false and leaves the work to the save at shutdown.
     async fn save_with(self: &Arc<Self>, saver: &mut Saver, wait: bool) -> Result<bool, SaveError> {
         // Moving data to disk requires the saver, which we hold, so these values cannot change.
         let name = self.state.read().journal_name();
@@ -250,8 +252,9 @@ impl StateSaver {
         }
     }
 
-    /// Returns whether the store has every entry that the saved state includes. It may not, because entries are judged
-    /// before they are stored. If `wait` is set, first waits a limited time for the saved size to be published.
+    /// Returns whether the ledger's store holds every entry that the saved judging state reflects. The store can lag,
+    /// because entries are judged before they are stored. If `wait` is set, first allows a limited time for a published
+    /// checkpoint to cover those entries.
     async fn is_behind(&self, mark: &Mark, wait: bool) -> bool {
         let size = mark.size();
         if wait {

@@ -18,9 +18,9 @@ use crate::shared::ledger::Ledger;
 use crate::shared::settings::{CoreDeps, Index};
 use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
 
-/// After writing a view to the cache, pause for this multiple of the time that the write took, up to ten seconds. On
-/// election day a checkpoint is published every second with changes to a thousand stations, about a megabyte to write.
-/// A node killed during the pause recomputes the view at startup.
+/// After writing a view to the cache, the writer pauses for this multiple of the write's duration, up to ten seconds.
+/// Without the pause, it would write about a megabyte per second on election day. If the node is killed during a pause,
+/// it recomputes the view at startup.
 const PAUSE_FACTOR: u32 = 200;
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 

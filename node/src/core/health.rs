@@ -32,8 +32,8 @@ const PROBE_PAUSE: Duration = Duration::from_secs(1);
 /// The disk counts as stalled if no test write finishes within this time. It allows for the pause between test writes
 /// plus three seconds for one sync.
 const DISK_LIMIT: Duration = Duration::from_secs(4);
-/// The node counts as stalled if applying one batch takes this long. It allows for the several consecutive syncs needed
-/// to close a ledger segment.
+/// The node counts as stalled if applying one batch takes this long. The limit is generous because closing a ledger
+/// segment takes several consecutive syncs.
 const APPLY_LIMIT: Duration = Duration::from_secs(6);
 /// How long the node may go without evidence of a Raft quorum before it counts as stalled. An ordinary leader election
 /// is shorter.
@@ -41,13 +41,13 @@ const QUORUM_LIMIT: Duration = Duration::from_secs(5);
 /// The period within which every peer that can reach this node should have called it. Nodes announce themselves every
 /// two seconds.
 const RECENT_CALL: Duration = Duration::from_secs(3);
-/// This node counts as unreachable if most Raft voters answer its calls but do not call it for this long, in addition
-/// to `RECENT_CALL`.
+/// How long most Raft voters may answer this node's calls without ever calling it back. After this time plus
+/// `RECENT_CALL`, the node assumes that it cannot be reached.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
 
 /// Measures how long a value has stayed the same although it was expected to change.
 ///
-/// It counts ticks instead of reading the clock. Time in which the process did not run is therefore not counted.
+/// It counts timer ticks instead of reading the clock, so it ignores any time during which the process was suspended.
 #[derive(Debug, Default)]
 struct Standstill<T> {
     value: T,
@@ -62,7 +62,7 @@ impl<T: PartialEq> Standstill<T> {
     }
 }
 
-/// The committed and the applied position of this node's log.
+/// The last committed and the last applied position in this node's Raft log.
 type LogProgress = (Option<LogPosition>, Option<LogPosition>);
 
 const fn log_progress(status: &Status) -> LogProgress {
@@ -189,8 +189,8 @@ impl HealthMonitor {
         }
     }
 
-    /// Tests for a quorum with a linearizable read while the Raft log is not advancing. An advancing log already proves
-    /// a quorum.
+    /// Checks that the cluster has a quorum by making a linearizable read whenever the Raft log is idle. No check is
+    /// needed while the log advances, because that requires a quorum.
     async fn probe_quorum(&self, consensus: &Consensus) {
         loop {
             let before = log_progress(&consensus.status());

@@ -77,10 +77,10 @@ pub use tamga_consensus::{Member, NodeId};
 #[doc(hidden)]
 pub use crate::compat::core::{CoreSeams, Drafted, Published};
 
-/// The handle to a running core, which the listeners, the site and the programs use.
+/// A handle to the running core of a node. The listeners, the site and the binaries all use it.
 pub struct Core {
     parts: Parts,
-    /// `None` once the core has stopped.
+    /// The resources of the running core, or `None` once it has stopped.
     running: tokio::sync::Mutex<Option<start::CoreResources>>,
 }
 
@@ -185,7 +185,7 @@ impl Core {
         on_disk.then(|| (Arc::clone(&context.deps.disk), context.data_dir.join("moments")))
     }
 
-    /// Returns the registry of additional figures, such as certain results, for each view that this node computes.
+    /// Returns the store of extra figures that accompany each view, such as the certain results.
     pub(crate) fn supplements(&self) -> Arc<tamga_site::view::Supplements> {
         Arc::clone(self.parts.ledger.views.supplements())
     }
@@ -240,8 +240,8 @@ impl Core {
         self.parts.ledger.published.borrow().as_ref().is_some_and(|published| published.view.voting_sealed)
     }
 
-    /// Returns the list of admitted voters for readers, or `None` after a failed read. The list is final after the
-    /// Voting seal. Blocks.
+    /// Returns the public list of admitted voters, or `None` if a read from the on-disk index has failed. The list is
+    /// final after the Voting seal. Blocks.
     pub(crate) fn admitted(&self) -> Option<Buckets> {
         let Parts { ledger, context, .. } = &self.parts;
         let state = ledger.state.read();
@@ -254,8 +254,8 @@ impl Core {
         list.map_or_else(Buckets::from_rows, Buckets::from_file).filter(|_| ledger.check_disk_index().is_ok())
     }
 
-    /// Returns the disk and path of the site's record index file, and the number of new entries after which it is
-    /// rewritten.
+    /// Returns the settings for saving the site's record index: the file system, the path, and the number of new
+    /// entries between saves.
     pub(crate) fn lists_file(&self) -> (&dyn Disk, PathBuf, u64) {
         let context = &self.parts.context;
         (context.deps.disk.as_ref(), context.data_dir.join("lists"), context.tuning.save_entries.saturating_mul(10))
@@ -280,7 +280,7 @@ impl Core {
         self.stall().is_none() && self.status().is_ready()
     }
 
-    /// Updates the gauges from the status. Call this before rendering the metrics.
+    /// Updates the metrics gauges from the node's current status. Call this before rendering the metrics.
     pub fn record_gauges(&self) {
         self.parts.record_gauges();
     }
@@ -353,8 +353,8 @@ impl Core {
         self.parts.checkpoints.highest_cosigned(key).await
     }
 
-    /// Peer service: streams entries and confidential bodies to a node that is far behind, with proofs against a
-    /// checkpoint that it holds.
+    /// Peer service: streams entries and confidential bodies to a node that is far behind, with proofs against the
+    /// checkpoint that the caller is catching up to.
     ///
     /// # Errors
     /// Returns a [`ServeError`] if the request cannot be served. The stream can also fail partway.
@@ -365,7 +365,7 @@ impl Core {
         self.entries_to(self.parts.context.node, request)
     }
 
-    /// Like [`entries`](Self::entries), but counts the transfer against `node`'s share of concurrent transfers.
+    /// Like [`entries`](Self::entries), but also applies the per-peer limit on concurrent transfers to `node`.
     pub(crate) fn entries_to(
         &self,
         node: u32,
@@ -418,7 +418,8 @@ impl Core {
         self.review_draft_with_field(record, numbers, reservation).await.map(|(drafted, _)| drafted)
     }
 
-    /// Like [`review_draft`](Self::review_draft), but also returns the field at fault in an invalid body.
+    /// Like [`review_draft`](Self::review_draft), but if the record's body is invalid, also returns the name of the
+    /// invalid field.
     pub(crate) async fn review_draft_with_field(
         &self,
         record: Bytes,
@@ -453,7 +454,7 @@ impl Core {
     }
 
     /// Peer service: handles node `from`'s request to confirm its [incarnation](Birth), the random id of its data
-    /// folder. Returns `None` if that is not possible now.
+    /// folder. Returns `None` if this node cannot answer at the moment.
     pub async fn witness(&self, from: u32, birth: Birth) -> Option<BirthReply> {
         self.parts.incarnation.witness(from, birth).await
     }
@@ -465,8 +466,8 @@ impl Core {
         self.parts.incarnation.known.is_stale() || self.parts.checkpoints.cosigning.standing().rolled_back
     }
 
-    /// Transfers leadership if this node leads, and waits for the transfer. Returns whether this node is now not the
-    /// leader.
+    /// Transfers leadership if this node is the leader, and waits for the transfer. Returns true unless this node is
+    /// still the leader.
     pub async fn hand_over(&self, limit: Duration) -> bool {
         self.parts.members.hand_over_leadership(limit).await
     }

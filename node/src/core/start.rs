@@ -87,7 +87,7 @@ fn first_members(trust: &Trust, node: u32, known: &[Member]) -> Result<Option<Ve
     trust.nodes().iter().map(|node| member(node.keys.id)).collect::<Result<_, _>>().map(Some)
 }
 
-/// The resources that are released when a core stops.
+/// The resources that are released when the node's core stops.
 pub(super) struct CoreResources {
     tasks: Vec<JoinHandle<()>>,
     /// The lock on the data folder.

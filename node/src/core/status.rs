@@ -34,7 +34,8 @@ pub struct NodeStatus {
     pub apply_lag: u64,
     /// The index up to which the Raft log has been purged, or 0 if it was never compacted.
     pub log_purged: u64,
-    /// The Raft index of the published checkpoint that replaces the purged entries, or 0 for none.
+    /// The Raft log index of the current snapshot, or 0 if there is none. The snapshot is a published checkpoint that
+    /// stands in for the purged log entries.
     pub snapshot_index: u64,
     /// The number of entries that had to be replayed at startup.
     pub replayed_entries: u64,
@@ -242,7 +243,7 @@ impl Parts {
         roster.in_force().map(line).collect()
     }
 
-    /// Updates the gauges from the status.
+    /// Updates the metrics gauges with the values in this status.
     pub(crate) fn record_gauges(&self) {
         let status = self.status();
         metrics::gauge!("tamga_raft_term").set(status.term as f64);

@@ -25,8 +25,8 @@ use crate::shared::supervisor::{Supervisor, TaskResult};
 /// The delay between attempts to learn the cluster's commit position.
 const CATCH_UP_RETRY: Duration = Duration::from_millis(100);
 
-/// Starts all tasks. `first` holds the members with which to initialise the Raft log once peers have confirmed this
-/// node's data folder.
+/// Starts all background tasks. `first` lists the initial Raft members, if any. The Raft log is initialised with them
+/// after peers have confirmed this node's incarnation.
 pub(super) fn spawn(
     parts: &Parts,
     consensus: &Consensus,
@@ -142,7 +142,8 @@ async fn watch_consensus(context: Arc<Context>, consensus: Consensus) {
     }
 }
 
-/// Waits until this node has applied what was committed when it started, and again after each catch-up with peers.
+/// Waits until this node has applied all committed Raft entries. It does so at startup, and again whenever a catch-up
+/// from peers ends.
 async fn catch_up(checkpoints: Arc<Checkpoints>, catchup: Arc<CatchUp>, consensus: Consensus) {
     loop {
         wait_until_caught_up(&checkpoints, &consensus).await;

@@ -42,7 +42,7 @@ use crate::shared::proofs::ProofVerifier;
 use crate::shared::verify::{PreparedBatches, VerifiedCache, Verifier};
 use crate::shared::waiters::Waiters;
 
-/// The shared components of a node. Each method builds one further component on top of them.
+/// Holds a node's shared components. Each method builds another component that depends on them.
 pub(super) struct PartBuilder {
     pub(super) context: Arc<Context>,
     pub(super) ledger: Arc<Ledger>,

@@ -34,14 +34,14 @@ pub(crate) struct Suspects {
 #[derive(Debug, Clone)]
 struct Suspect {
     note: UnverifiedCheckpoint,
-    /// Set once this conflicting checkpoint has been paired with a published one as final evidence. Holds the evidence
-    /// file's path if the write succeeded.
+    /// The result of writing the evidence file that pairs this conflicting checkpoint with a published one. `None`
+    /// until it is attempted, `Some(None)` if it failed, and otherwise the file's path.
     written: Option<Option<PathBuf>>,
 }
 
 impl Suspects {
-    /// Adds a conflicting checkpoint. Returns false if it is already known or all of its signers have reached their
-    /// limit.
+    /// Adds a checkpoint that conflicts with this node's ledger. Returns false if it is already known, or if
+    /// `SUSPECTS_MAX` checkpoints are already stored for each of its signers.
     fn add(&self, note: &UnverifiedCheckpoint) -> bool {
         let mut suspects = self.notes.lock();
         let of = |signer: &NoteSignature| suspects.values().filter(|known| has_signed(&known.note, signer)).count();
@@ -54,16 +54,16 @@ impl Suspects {
         new
     }
 
-    /// Records a pair of conflicting batches from one proposer. Returns false if it is already known or the proposer
-    /// has reached the limit.
+    /// Records a pair of conflicting batches from one proposer. Returns false if the pair is already known, or if
+    /// `SUSPECTS_MAX` pairs are already stored for that proposer.
     pub(super) fn is_new_pair(&self, proposer: u32, pair: [u8; 32]) -> bool {
         let mut pairs = self.pairs.lock();
         let pairs = pairs.entry(proposer).or_default();
         pairs.len() < SUSPECTS_MAX && pairs.insert(pair)
     }
 
-    /// Writes the evidence about a conflicting checkpoint at most once and returns the file's path. The task that
-    /// watches publications may have written it first. Blocks.
+    /// Calls `write` to save the evidence about the conflicting checkpoint `note`, unless another task has already done
+    /// so. Returns the path of the evidence file. Blocks.
     fn write_once(&self, note: &UnverifiedCheckpoint, write: impl FnOnce() -> Option<PathBuf>) -> Option<PathBuf> {
         let _writing = self.writing.lock();
         let id = id_of(note);

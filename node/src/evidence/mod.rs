@@ -32,8 +32,8 @@ use crate::roster::members::Members;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 
-/// Maximum number of files that a process writes per accused key, and per kind for files that accuse no key. A flood
-/// must not fill the disk, and evidence against one key must not crowd out evidence against another.
+/// The maximum number of evidence files that one process writes against each key. Files that accuse no key have the
+/// same limit per kind. Separate limits keep a flood from filling the disk or crowding out evidence against other keys.
 const FILES_MAX: u32 = 32;
 
 /// Writes evidence files into one folder.
@@ -112,7 +112,8 @@ impl EvidenceFiles {
 struct FileCounts(Mutex<BTreeMap<String, u32>>);
 
 impl FileCounts {
-    /// Counts one file against each accused key. Returns false if all of them have reached the limit.
+    /// Increments the count of evidence files for each accused key. Returns false, and counts nothing, if every one of
+    /// them already has `FILES_MAX` files.
     fn take(&self, accused: &[String]) -> bool {
         let mut taken = self.0.lock();
         if accused.iter().all(|one| taken.get(one).is_some_and(|taken| *taken >= FILES_MAX)) {
@@ -123,7 +124,8 @@ impl FileCounts {
     }
 }
 
-/// Returns the keys that the evidence accuses, including both sides if it does not show which one lied.
+/// Returns the keys that the evidence accuses. If it only proves that one of two groups of keys lied, returns both
+/// groups.
 fn accused(evidence: &VerifiedEvidence) -> Vec<String> {
     let (first, second) = match evidence.consequence() {
         Consequence::Convicts { keys, .. } | Consequence::AgainstPublished { keys, .. } => (keys.as_slice(), &[][..]),
@@ -183,7 +185,7 @@ impl EvidenceCollector {
     /// Saves a holder's signed submission as evidence if it was rejected for a false share complaint or a wrong sum.
     /// Blocks.
     ///
-    /// The ledger has at most a stub of it, because it contains shares. The file is confidential for the same reason.
+    /// The submission contains secret shares, so the evidence file is confidential and the ledger holds at most a stub.
     pub(crate) fn accuse_holder(&self, author: Option<KeyId>, refusal: Refusal, submission: &[u8]) {
         let (Some(key), Refusal::ComplaintUnfounded | Refusal::SumInvalid) = (author, refusal) else { return };
         let what = refusal.slug();

@@ -54,14 +54,14 @@ use crate::shared::waiters::{VerdictWaiter, Waiters};
 /// which take a fraction of a millisecond to verify.
 const CHECKED_INLINE_BYTES: usize = 1 << 10;
 
-/// How often a submission that waits for earlier records polls the outbox.
+/// How often to poll the outbox while a submission is waiting for earlier records to be applied.
 pub(super) const OUTBOX_POLL: Duration = Duration::from_millis(20);
 
 /// The result of the checks that decide whether this node takes a submission.
 enum AdmissionResult {
     Authentic,
-    /// The record reveals a constituency's total of remote ballots and is currently valid. It must stay secret if a
-    /// protocol correction is sequenced before it.
+    /// The record opens a constituency's total of remote ballots and is valid so far. If a protocol correction reaches
+    /// the ledger first, this record must not be published.
     Total,
     /// A cell proof record that passes all rules except the cryptographic verification, which is still to be done.
     Proof(Box<Authentic>),
@@ -79,8 +79,8 @@ enum AdmissionResult {
 }
 
 impl AdmissionResult {
-    /// Returns whether this result could differ once the node has applied all committed records. A rejection due to the
-    /// embargo cannot, because it depends only on the time.
+    /// Returns whether this admission result might change once the node has applied all committed records. That is
+    /// never true of a rejection caused by the embargo, which depends only on the time.
     const fn needs_current_state(&self) -> bool {
         match self {
             Self::Total => true,
@@ -364,7 +364,7 @@ impl Intake {
         }
     }
 
-    /// Waits until this node has applied the records that it took earlier, and everything that is committed. Returns
+    /// Waits until this node has applied all previously received submissions and all committed Raft entries. Returns
     /// false if that does not happen in time.
     async fn wait_for_current_state(&self) -> bool {
         let arrived_ms = self.time.promised_ms();
@@ -378,8 +378,9 @@ impl Intake {
             && consensus.read_barrier().await.is_ok()
     }
 
-    /// Runs the checks against the current state. Short records are checked inline: a thread switch would cost more
-    /// than it saves, and public connections have their own runtime.
+    /// Runs the admission checks against the current judging state. Short records are checked inline, because switching
+    /// threads would cost more than the check. This cannot delay consensus, since public connections run on a separate
+    /// runtime.
     async fn check_now(self: &Arc<Self>, bytes: &Bytes) -> AdmissionResult {
         if bytes.len() <= CHECKED_INLINE_BYTES {
             return self.check_blocking(bytes);
@@ -444,9 +445,8 @@ impl Intake {
         }
     }
 
-    /// Refuses invalid trust policies, and records signed with a revoked key, which may have been stolen. Any other
-    /// record that the rules reject enters the ledger with the reason, unless [`check_counts`](Self::check_counts)
-    /// refuses it.
+    /// Refuses a record that sets an invalid trust policy or is signed with a revoked, possibly stolen, key. Other
+    /// invalid records enter the ledger as rejected, unless [`check_counts`](Self::check_counts) refuses them.
     fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();

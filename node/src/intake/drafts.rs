@@ -31,8 +31,8 @@ use crate::shared::ledger::Ledger;
 pub struct DraftReview {
     /// The sequence number for the record. If several were requested, this is the first, and the rest are consecutive.
     pub sequence: u64,
-    /// The verdict that the record would get if all its signers signed it now. `None` if that would reveal who has been
-    /// identified.
+    /// The verdict that the record would get if all its signers signed it now. `None` if the verdict would reveal which
+    /// voters have been identified.
     pub verdict: Option<Verdict>,
     /// The Merkle root of the list of admitted voters. Only given if the draft is a Voting seal that is otherwise
     /// acceptable.
@@ -84,8 +84,8 @@ impl Drafts {
     /// Reviews a draft record: assigns its sequence number and previews its verdict.
     ///
     /// `numbers` is how many consecutive sequence numbers to allocate, or 0 if the record already has one.
-    /// `reservation` is the optional signature on the query. If the body is invalid, the answer comes with the field at
-    /// fault.
+    /// `reservation` is the optional signature on the request. If the record's body is invalid, the result also names
+    /// the invalid field.
     pub(crate) async fn review(
         self: &Arc<Self>,
         record: Bytes,

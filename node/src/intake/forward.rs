@@ -22,8 +22,7 @@ use crate::shared::ledger::Ledger;
 use crate::shared::linger::AdaptiveLinger;
 use crate::shared::outbox::Outbox;
 
-/// The number of records in one forwarding call at which the adaptive batching delay ([`AdaptiveLinger`]) considers the
-/// load high.
+/// A forwarding call with at least this many records signals high load to the batching delay ([`AdaptiveLinger`]).
 const LARGE_CALL: usize = 32;
 /// How often to check for records that need resending.
 const TICK: Duration = Duration::from_millis(250);

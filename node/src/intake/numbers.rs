@@ -23,9 +23,9 @@ use crate::proto::{ClaimNumbersReply, ClaimNumbersRequest};
 
 /// How far beyond an author's highest sequence number in the ledger new numbers may be allocated.
 ///
-/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). Whichever allocated
-/// number is used first, the others therefore remain valid, and an attacker who keeps requesting numbers cannot push
-/// them so far that pending drafts are refused.
+/// The ledger accepts numbers up to 255 below the highest one used (docs/reference/RULES.md §3). This limit is smaller,
+/// so all allocated numbers stay valid in whatever order they are used. An attacker therefore cannot invalidate pending
+/// drafts by requesting ever higher numbers.
 pub(crate) const NUMBERS_AHEAD: u64 = 192;
 /// Like `NUMBERS_AHEAD`, for unsigned requests. It is smaller, so that anonymous callers cannot use up all the sequence
 /// numbers.
@@ -58,12 +58,12 @@ impl Numbers {
         free
     }
 
-    /// Adopts the highest sequence number that a peer has allocated to an author. The peer reported it in reply to this
-    /// node's claim of numbers up to `asked`.
+    /// Adopts `highest`, the highest sequence number that a peer has allocated to `author`. The peer sent it when this
+    /// node tried to reserve numbers up to `asked`.
     ///
     /// Values further ahead than an honest node could be are ignored. Otherwise a lying peer could report a number that
-    /// the ledger never reaches. This author's drafts would then get no unique numbers from this node, or from the
-    /// nodes it answers.
+    /// the ledger never reaches. This node could then no longer allocate unique numbers for the author's drafts, and
+    /// its replies would spread the problem to other nodes.
     fn adopt_highest(&self, author: KeyId, highest: u64, asked: u64) {
         if highest <= asked.saturating_add(2 * NUMBERS_AHEAD) {
             self.claim(author, highest, highest);

@@ -30,7 +30,7 @@ impl OwnNumbers {
     }
 }
 
-/// The component that writes this node's own records.
+/// Creates and submits the records that this node itself authors.
 #[derive(Debug)]
 pub(crate) struct OwnRecords {
     pub(crate) context: Arc<Context>,

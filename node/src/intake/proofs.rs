@@ -47,10 +47,10 @@ pub(crate) struct ProofQueue {
 #[derive(Debug, Default)]
 struct UnitQueue {
     queued: BTreeSet<Scope>,
-    /// Each unit's last back-off period and its end time. Only a unit's own signers can cause an entry, which bounds
-    /// the map's size.
+    /// The length and end time of each unit's latest back-off. The map is bounded, because a unit is only added after a
+    /// submission signed with its own keys.
     backoffs: BTreeMap<Scope, (Duration, Instant)>,
-    /// The retry time given to the most recently deferred station.
+    /// The most recent retry time given to a station whose cell proof could not be queued.
     last_return: Option<Instant>,
 }
 
@@ -61,8 +61,9 @@ impl Default for ProofQueue {
 }
 
 impl UnitQueue {
-    /// Returns how long the next deferred station should wait before retrying. All stations finish counting at about
-    /// the same time, and uploading their proofs again every second would cost more than verifying them.
+    /// Returns how long a station should wait before resending a cell proof that this node is too busy to verify.
+    /// Retries are staggered because all stations finish counting at about the same time. If each retried every second,
+    /// the uploads would cost more than the verification.
     fn schedule_return(&mut self) -> Duration {
         let now = Instant::now();
         let after = self.last_return.map_or(Duration::ZERO, |last| last.saturating_duration_since(now));
@@ -96,7 +97,8 @@ impl QueuePlace {
 }
 
 impl ProofQueue {
-    /// Takes a place for a unit's proof, or returns the answer that tells the unit when to try again.
+    /// Reserves a place in the verification queue for a unit's cell proof. If that is not possible, returns an answer
+    /// that tells the unit when to retry.
     fn enter(self: &Arc<Self>, unit: Scope) -> Result<QueuePlace, Answer> {
         let mut units = self.units.lock();
         let now = Instant::now();

@@ -12,8 +12,8 @@ use super::forwarded::ForwardedRecords;
 use crate::shared::proofs::SLOTS;
 use crate::shared::verify::digest;
 
-/// The maximum number of cell proofs from one peer that may await verification. An honest peer only has more after a
-/// recovery, and it forwards the excess again later.
+/// The maximum number of cell proofs from one peer that may await verification. An honest peer only exceeds this after
+/// a cluster recovery, and it resends the extra proofs later.
 const PER_PEER_MAX: usize = 2 * SLOTS;
 
 /// The forwarded proofs that wait for verification, by the peer that sent them.

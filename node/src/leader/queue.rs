@@ -93,8 +93,8 @@ impl Queue {
 
     /// Takes the records for the next batch, in order of arrival.
     ///
-    /// Records for which `is_applied` is true are dropped here rather than afterwards, so a batch that is not full
-    /// shows that nothing else was waiting.
+    /// Records for which `is_applied` is true are dropped and take up no space in the batch. A partly filled batch
+    /// therefore always means that the queue was emptied.
     pub(crate) fn take(
         &self,
         records_max: usize,
@@ -137,9 +137,9 @@ impl Queue {
 
     /// Clears the queue at the end of a term. The nodes that promised the records still have them.
     ///
-    /// The queue is kept if this node already `leads` again, because those nodes have then forwarded their records for
-    /// the new term and would only resend them after `reforward_after`. Callers check for leadership before they push,
-    /// so `leads` must be evaluated under the lock.
+    /// The queue is kept if `leads` reports that this node is already the leader again. In that case it may hold
+    /// records forwarded for the new term, which would not be resent until `reforward_after` has passed. Callers check
+    /// for leadership before they push, so `leads` must be evaluated under the lock.
     pub(crate) fn end_term(&self, leads: impl FnOnce() -> bool) {
         let mut inner = self.lock();
         if !leads() {

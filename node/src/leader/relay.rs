@@ -41,7 +41,7 @@ pub(crate) struct Relay {
     pub(crate) context: Arc<Context>,
     pub(crate) members: Arc<Members>,
     pub(crate) verifier: Arc<Verifier>,
-    /// Bounds the memory of records that this node relays for others.
+    /// The leader's queue. Relayed records reserve capacity in it, which bounds the memory that they use.
     pub(crate) queue: Arc<Queue>,
 }
 
@@ -72,7 +72,7 @@ impl Relay {
     }
 
     /// Sends a request to every node but the leader, and returns true as soon as `is_enough` accepts a reply. The other
-    /// calls run on in their own tasks, so that a quick reply cannot cancel them.
+    /// calls continue in their own tasks, so that a quick reply cannot cancel them.
     async fn ask_peers(
         &self,
         leader: u32,
@@ -96,7 +96,8 @@ impl Relay {
         false
     }
 
-    /// Handles a relay request from a node that cannot reach the leader, and forwards its records if this node can.
+    /// Handles a request from a node that cannot reach the leader. If this node can reach the leader, it forwards the
+    /// caller's records.
     pub(crate) fn serve(self: &Arc<Self>, request: &RelayRequest) -> RelayReply {
         let RelayRequest { leader, submissions } = request;
         RelayReply { taken: self.pass_on(*leader, submissions), unreachable: self.is_unreachable(*leader) }
@@ -179,7 +180,7 @@ impl Relay {
     }
 }
 
-/// The leader, if it is another node.
+/// Returns the id of the Raft leader, or `None` if it is unknown or is this node.
 fn followed_leader(status: &Status) -> Option<u32> {
     let leader = status.leader.as_ref().filter(|leader| status.role != Role::Leader && leader.id != status.id)?;
     u32::try_from(leader.id.0).ok()

@@ -268,10 +268,10 @@ impl Sequencer {
         }
     }
 
-    /// Waits until the end of the log is applied here, or the term is over.
+    /// Waits until this node has applied its whole Raft log, or until its term as leader ends.
     ///
-    /// A leader never drops an entry of its own log, so a batch that timed out is committed already or will be before
-    /// any later one. Proposing its records again would only fill the log with copies.
+    /// A leader never discards its own log entries. A batch whose proposal timed out will therefore still be committed
+    /// before any later batch. Proposing its records again would only fill the log with duplicates.
     async fn wait_until_log_is_applied(&self, consensus: &Consensus, term: u64) {
         let end = consensus.status().last_log_index;
         while self.leads(consensus, term) && consensus.status().applied.map(|applied| applied.index) < end {
@@ -289,7 +289,8 @@ impl Sequencer {
 mod tests {
     use super::*;
 
-    /// Without a quorum or with a full disk, a leader retries twenty times a second for as long as the problem lasts.
+    /// A leader with no quorum or a full disk retries twenty times a second. It must not log a warning for every
+    /// attempt.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_cannot_propose_does_not_fill_the_log() {
         let mut term = LeaderTerm::new(5);

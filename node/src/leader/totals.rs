@@ -16,14 +16,15 @@ use tokio::time::Instant;
 use super::queue::{Queue, QueuedRecord};
 use crate::shared::ledger::Ledger;
 
-/// How long the leader keeps dropping a record with an outdated total of remote ballots. If the record is still being
-/// resent after this time, a node with older software has promised it. The leader then sequences it, because dropping
-/// it permanently would make that node break its promise and would depose this leader.
+/// How long the leader keeps dropping a record whose total of remote ballots is outdated. A record that is still being
+/// resent after this time must have been promised by a node with older software, so the leader sequences it. Otherwise
+/// that node would break its promise and depose the leader.
 const PROMISED_AFTER: Duration = Duration::from_secs(8);
 /// The maximum number of dropped records with outdated remote-ballot totals that a leader remembers.
 const DROPPED_MAX: usize = 4_096;
 
-/// Filters out totals of remote ballots that a correction has made outdated, during one term of leadership.
+/// Keeps a total of remote ballots out of the ledger if a protocol correction has made it outdated. The leader has one
+/// such filter per Raft term.
 #[derive(Debug, Default)]
 pub(crate) struct TotalScreen {
     /// When each record with an outdated total of remote ballots was first dropped.
@@ -31,9 +32,9 @@ pub(crate) struct TotalScreen {
 }
 
 impl TotalScreen {
-    /// Removes outdated totals of remote ballots from the next batch. A total can only be checked as the first record
-    /// of a batch, where the applied state is the one that will judge it. So the batch is cut before any later total,
-    /// and the remaining records return to the queue.
+    /// Removes records with outdated totals of remote ballots from the next batch. The leader can only predict the
+    /// verdict of a batch's first record. If a total appears later in the batch, it goes back to the queue with
+    /// everything after it.
     pub(crate) fn screen(&mut self, records: &mut Vec<QueuedRecord>, queue: &Queue, ledger: &Ledger, time_ms: u64) {
         while let Some((id, bytes)) = records.first()
             && is_stale_total(bytes, ledger, time_ms)

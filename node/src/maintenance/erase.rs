@@ -77,8 +77,8 @@ fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -
     erase_archived(&store, class)
 }
 
-/// Lists the folders that may still hold confidential bodies after [`erase`]. A court may need the contents of
-/// `evidence`.
+/// Lists the folders that may still hold confidential bodies after [`erase`]. One of them may be the `evidence` folder,
+/// whose contents a court may need.
 #[must_use]
 pub fn not_erased(disk: &dyn Disk, data_dir: &Path) -> Vec<PathBuf> {
     let names = disk.list(data_dir).unwrap_or_default().into_iter();
@@ -98,8 +98,8 @@ fn erase_archived(store: &Store, class: ConfidentialClass) -> Result<u64, EraseE
     Ok(before.saturating_sub(store.disk_bytes().confidential))
 }
 
-/// Returns whether the ledger contains the Archive seal. Only decisions about nodes and keys can follow it, so the
-/// search runs backwards from the end.
+/// Returns whether the ledger contains the Archive seal. Searches backwards, since the seal is near the end: only
+/// decisions about nodes and keys can follow it.
 fn is_archived(store: &Store) -> Result<bool, StoreError> {
     let mut end = store.size().get();
     while end > 0 {

@@ -13,7 +13,7 @@ use crate::core::CoreError;
 use crate::publish::check_last_signed;
 use crate::roster::incarnation::{Incarnations, rollback};
 
-/// The result of successfully checking the files in a data folder that no peer could replace.
+/// The result of successfully checking a data folder's irreplaceable files, which cannot be fetched from a peer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OwnFiles {
     /// Whether the other nodes have confirmed this data folder's identity, in which case it must have a Raft log.
@@ -37,7 +37,8 @@ impl OwnFiles {
         if self.confirmed && log.is_missing() { Err(log_gone_error(node, folder)) } else { Ok(()) }
     }
 
-    /// Like [`check_log_covers_ledger`], but allows for an interrupted catch-up.
+    /// Checks that there is no gap between the ledger and the Raft log, using [`check_log_covers_ledger`]. The check is
+    /// skipped if a catch-up was interrupted.
     pub(crate) fn check_no_gap(
         self,
         node: u32,
@@ -48,7 +49,8 @@ impl OwnFiles {
     }
 }
 
-/// Fails if the log has been compacted beyond the ledger's position: the entries in between are gone from this node.
+/// Fails if the Raft log has been compacted past the last entry applied to the ledger. This node would then have no
+/// copy of the entries in between.
 pub(crate) fn check_log_covers_ledger(
     node: u32,
     log: &LogReport,

@@ -34,8 +34,8 @@ impl SignedTime {
 }
 
 impl CheckpointSigner {
-    /// Returns the first backdated entry in a checkpoint of this size, ignoring entries that an already signed or
-    /// published checkpoint covers.
+    /// Returns the first backdated entry among the first `size` ledger entries. Skips entries that are already covered
+    /// by a signed or published checkpoint.
     pub(super) async fn find_backdated(
         self: &Arc<Self>,
         inner: &SigningState,
@@ -56,7 +56,7 @@ impl CheckpointSigner {
         Ok(steps.into_iter().find(|step| times.iter().any(|time| time.refutes(step, now_ms))))
     }
 
-    /// Returns the latest ledger time that the cosigners of the latest published checkpoint have confirmed. Blocks.
+    /// Returns the ledger time confirmed by the cosignatures on the latest published checkpoint. Blocks.
     fn read_published_time(&self) -> Result<ConfirmedTime, StoreError> {
         let mut time = ConfirmedTime::default();
         let Some(archived) = self.ledger.store.checkpoint_latest()? else { return Ok(time) };

@@ -175,7 +175,8 @@ impl Checkpoints {
         in_hand.into_iter().chain(archived).max_by_key(|(size, _)| *size).map(|(_, note)| note).unwrap_or_default()
     }
 
-    /// Fetches the peers' latest published checkpoints, now that signing is allowed. Does nothing during a catch-up.
+    /// Fetches the peers' latest published checkpoints. Called once this node is allowed to sign. Does nothing during a
+    /// catch-up.
     async fn register_tail_again(self: &Arc<Self>) {
         if !self.context.catching_up.load(std::sync::atomic::Ordering::SeqCst) {
             self.take_over_published().await;
@@ -183,10 +184,10 @@ impl Checkpoints {
     }
 }
 
-/// Searches the archive backwards for the newest checkpoint that `key` has cosigned.
+/// Searches the archive backwards for a recent checkpoint that `key` has cosigned.
 ///
-/// A quorum publishes without a node that is down, so that node's last signature may be far back. The search takes
-/// single steps at first and then longer ones, and may so return an older signature than the newest.
+/// Checkpoints are still published while a node is down, so its last signature may be far back in the archive. The
+/// search therefore takes ever larger steps, and may skip the key's newest signature and return an older one.
 fn find_last_cosigned(store: &Store, key: &PublicKey) -> Result<Option<(TreeSize, String)>, StoreError> {
     let mut next = store.checkpoint_latest()?;
     for reads in 0..ARCHIVE_READS_MAX {

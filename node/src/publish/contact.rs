@@ -39,8 +39,8 @@ impl ContactTracker {
         Self { contact: Mutex::new(Contact { since: now, checked: now }) }
     }
 
-    /// Records whether this node is currently in contact with the cluster. `limit` is the age at which an entry counts
-    /// as late.
+    /// Records whether this node is currently in contact with the cluster. A gap of `limit` or more since the previous
+    /// check also counts as a loss of contact.
     fn record_check(&self, in_touch: bool, limit: Duration) {
         let mut contact = self.contact.lock();
         let now = Instant::now();
@@ -50,8 +50,8 @@ impl ContactTracker {
         contact.checked = now;
     }
 
-    /// Returns whether contact with the cluster has been uninterrupted for at least `limit`. If so, an outage cannot
-    /// explain why an entry's timestamp is that old.
+    /// Returns whether this node has been in continuous contact with the cluster for at least `limit`. If so, an entry
+    /// that arrives `limit` after its timestamp was not delayed by an outage.
     pub(crate) fn is_steady(&self, limit: Duration) -> bool {
         let contact = *self.contact.lock();
         let now = Instant::now();

@@ -51,8 +51,8 @@ pub(crate) struct LastSignedState {
     counter: u64,
     signed: Option<CheckpointSummary>,
     floor: u64,
-    /// A checkpoint that this key signed before the process started, or according to a peer, and that has not been
-    /// compared with this node's ledger yet.
+    /// A checkpoint that this key has signed, but that has not been compared with this node's ledger yet. It was either
+    /// loaded at startup or reported by a peer.
     unchecked: Option<CheckpointSummary>,
     /// Why this key has stopped signing, if it has.
     silent: Option<String>,
@@ -100,8 +100,8 @@ impl LastSignedState {
         Self::open(disk, if of_another { &own } else { &first }, id, floor)
     }
 
-    /// Opens or creates the state file. Nothing below `floor`, the latest size that this node knows to be published,
-    /// will be signed.
+    /// Opens or creates a last-signed state file. `floor` is the size of the latest checkpoint known to be published.
+    /// The key will not sign a smaller one.
     pub(crate) fn open(disk: &dyn Disk, path: &Path, key: KeyId, floor: u64) -> Result<Self, CoreError> {
         let io = |action| move |source| CoreError::Io { action, path: path.to_owned(), source };
         let damaged = |what: &str| CoreError::Damaged { path: path.to_owned(), what: what.to_owned() };
@@ -181,7 +181,7 @@ impl LastSignedState {
         self.unchecked
     }
 
-    /// Records that the ledger matches the checkpoint that `unchecked` returned.
+    /// Records that the last-signed checkpoint has been compared with the ledger and matches it.
     pub(crate) fn mark_checked(&mut self) {
         self.unchecked = None;
     }
@@ -207,7 +207,8 @@ impl LastSignedState {
     }
 }
 
-/// Reads the highest size that each key has signed from a stopped node's folder, with 0 for none. Writes nothing.
+/// Reads the largest checkpoint size that each key has signed, or 0 if it has signed nothing. Works on a stopped node's
+/// data folder and does not modify it.
 pub(crate) fn cosigned_sizes(
     disk: &dyn Disk,
     folder: &Path,
@@ -317,7 +318,8 @@ fn is_absent(disk: &dyn Disk, path: &Path) -> io::Result<bool> {
     }
 }
 
-/// Returns the key that a state file belongs to, if any slot is readable.
+/// Returns the id of the key that a last-signed state file belongs to. Returns `None` if the file is absent or neither
+/// of its two slots is readable.
 fn owner(disk: &dyn Disk, path: &Path) -> io::Result<Option<KeyId>> {
     if is_absent(disk, path)? {
         return Ok(None);

@@ -42,7 +42,8 @@ fn organisations_under(note: &SignedNote, policy: &Policy) -> BTreeSet<String> {
     policy.evaluate(signed).organisations.iter().map(ToString::to_string).collect()
 }
 
-/// Builds the new list of missing cosigners. An organisation that was already missing keeps its earlier time.
+/// Builds the new list of organisations that have not cosigned. One that was already on the list keeps its original
+/// "missing since" time.
 fn still_missing(before: &[MissingCosigner], missing: Vec<String>, now_ms: u64) -> Vec<MissingCosigner> {
     let since = |name: &str| before.iter().find(|one| one.organisation == name).map_or(now_ms, |one| one.since_ms);
     let one = |organisation: String| MissingCosigner { since_ms: since(&organisation), organisation };

@@ -73,7 +73,8 @@ pub(crate) struct PendingCheckpoint {
     pub(crate) view: Option<Arc<View>>,
     /// This node's clock minus the timestamp of the batch that produced the checkpoint.
     pub(crate) skew_ms: i64,
-    /// Whether `skew_ms` is a real clock difference with the leader, rather than a delivery delay ([`contact`]).
+    /// Whether `skew_ms` measures a real difference between this node's clock and the leader's. False if it may only
+    /// reflect late delivery; see [`contact`].
     pub(crate) comparable: bool,
 }
 
@@ -111,9 +112,10 @@ pub(crate) struct CosigningStatus {
     pub(crate) diverged: bool,
     /// Whether a peer has proven that this node's data folder is an outdated copy, such as a restored backup.
     pub(crate) rolled_back: bool,
-    /// Whether enough organisations have reported what this node's keys last signed. Nothing is signed until then.
+    /// Whether enough organisations have reported the last checkpoint that they saw from this node's keys. Until then,
+    /// the node signs no checkpoints.
     pub(crate) confirmed: bool,
-    /// Why a key has stopped signing, if one has.
+    /// The reason that one of this node's cosigner keys has stopped signing, or `None` if none has stopped.
     pub(crate) silent: Option<String>,
     /// Whether the last pending checkpoint was left unsigned because it lacks records that this node has promised.
     pub(crate) lacks_promised: bool,
@@ -161,7 +163,7 @@ impl CosignerState {
         self.standing.read().confirmed
     }
 
-    /// Whether a policy names one of this node's cosigner keys.
+    /// Returns whether `policy` lists any of this node's cosigner keys.
     pub(crate) fn cosigns_under(&self, policy: &Policy) -> bool {
         self.keys.iter().any(|(_, key)| policy.witnesses().iter().any(|one| *one.key.key_bytes() == key.0))
     }
@@ -285,8 +287,8 @@ impl Checkpoints {
         Some(format!("clock skew of {skew} ms against sequenced time"))
     }
 
-    /// After a restart, treats the end of the ledger as a pending checkpoint, because it may be one that was never
-    /// published. This node only signs it after seeing a peer's signature on it.
+    /// After a restart, creates a pending checkpoint at the current ledger size, in case one was left unpublished
+    /// there. This node signs it only after seeing a peer's signature on it.
     pub(super) async fn register_tail(self: &Arc<Self>) {
         let this = Arc::clone(self);
         let (head, time_ms, view) = self

@@ -10,18 +10,18 @@ use crate::view::View;
 
 /// The maximum number of pending checkpoints kept. Older ones are abandoned.
 const PENDING_MAX: usize = 64;
-/// The maximum number of checkpoint sizes that this node has not reached yet but keeps peers' signed checkpoints for.
-/// `EARLY_NOTES_MAX` limits how many are kept per size.
+/// Peers may send signed checkpoints for sizes that this node has not reached yet. They are kept for at most this many
+/// distinct sizes. `EARLY_NOTES_MAX` limits how many are kept per size.
 const EARLY_SIZES_MAX: usize = 16;
 const EARLY_NOTES_MAX: usize = 16;
 
-/// Whether this node may sign a pending checkpoint. Later variants take precedence.
+/// Whether this node may sign a pending checkpoint. The variants are ordered from least to most permissive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Permission {
     /// The node must not sign, because its clock and the leader's disagree too much.
     Withheld,
-    /// The node may sign only after seeing a peer's signature. This applies to the end of the ledger as found at
-    /// startup, which may not be a checkpoint size.
+    /// The node may sign only after seeing a peer's signature. This applies to the checkpoint created at startup,
+    /// because the node cannot tell whether the leader proposed one at that size.
     WhenShown,
     /// The node may sign, because it produced the pending checkpoint itself by applying a batch.
     Granted,
@@ -95,8 +95,9 @@ impl PendingNotes {
 
     /// Adds a pending checkpoint and returns any signed copies that peers sent before this node reached its size.
     ///
-    /// If the size is already known, only its permission and any missing figures are updated. A checkpoint that this
-    /// node declined to sign is therefore signed once the leader repeats it with an acceptable time.
+    /// If a checkpoint of this size is already pending, this only updates the permission to sign it and fills in a
+    /// missing view. That lets the node sign a checkpoint that it declined earlier, once the leader repeats it with an
+    /// acceptable time.
     pub(super) fn add(&mut self, size: u64, pending: PendingNote) -> Vec<UnverifiedCheckpoint> {
         if let Some(known) = self.by_size.get_mut(&size) {
             if known.permission != Permission::Withheld || pending.permission == Permission::Granted {
@@ -131,8 +132,7 @@ impl PendingNotes {
         }
     }
 
-    /// Marks the checkpoint of this size as published, and drops the figures held for sizes up to it, which are no
-    /// longer needed.
+    /// Marks the checkpoint of this size as published. Drops the views kept for it and for all smaller checkpoints.
     pub(super) fn mark_published(&mut self, size: u64, note: &SignedNote) {
         for (_, pending) in self.by_size.range_mut(..=size) {
             pending.view = None;
@@ -143,7 +143,7 @@ impl PendingNotes {
         self.mark_archived(size, note);
     }
 
-    /// Records that `note` is now archived for this size.
+    /// Records that the signed checkpoint `note`, of size `size`, has been archived.
     pub(super) fn mark_archived(&mut self, size: u64, note: &SignedNote) {
         let Some(pending) = self.by_size.get_mut(&size) else { return };
         // The texts should match: the archived note was either built from this one or is the same checkpoint from
@@ -152,7 +152,7 @@ impl PendingNotes {
         pending.archived_lines = if known { note.signatures().len() } else { pending.note.note().signatures().len() };
     }
 
-    /// Returns the sizes of published checkpoints that have gained signatures since they were archived.
+    /// Returns the sizes of the published checkpoints that have gained signatures since they were archived.
     pub(super) fn grown(&self) -> Vec<u64> {
         let grown = |pending: &PendingNote| {
             pending.published && pending.note.note().signatures().len() > pending.archived_lines

@@ -178,7 +178,7 @@ impl Publisher {
         }
     }
 
-    /// Builds the published form of a verified checkpoint.
+    /// Combines a verified checkpoint, its view and its publication time into the state that is served to readers.
     pub(crate) fn published_from(verified: &VerifiedCheckpoint, view: Arc<View>, published_ms: u64) -> PublishedState {
         PublishedState { published_ms, ..PublishedState::new(verified, view) }
     }

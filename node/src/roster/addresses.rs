@@ -63,7 +63,8 @@ impl Addresses {
         self.configured.get(&id).cloned().or_else(|| reported(&self.inner.lock()))
     }
 
-    /// Returns the address to try now. The next attempt uses a different one unless `keep` is called.
+    /// Returns the next address at which to try to reach `node`, with its index in the list of known addresses.
+    /// Successive calls cycle through that list, unless `keep` is called with the index.
     fn attempt(&self, node: NodeId, given: &str) -> Option<(usize, String)> {
         let mut inner = self.inner.lock();
         let mut known: Vec<String> = Vec::new();

@@ -118,8 +118,8 @@ impl NewEpoch {
     }
 }
 
-/// Returns the position after which an epoch's log starts. It is beyond anything that an earlier epoch's log can reach,
-/// and every node computes it independently.
+/// Returns the position that precedes the first Raft log entry of cluster epoch `number`. It is higher than any
+/// position that an earlier epoch can reach. It depends only on `number`, so all nodes agree on it.
 pub(crate) const fn begins_behind(number: u32) -> LogPosition {
     LogPosition { term: (number as u64) << 32, leader: 0, index: (number as u64) << 40 }
 }
@@ -144,8 +144,8 @@ pub(crate) struct Epoch {
 }
 
 impl Epoch {
-    /// Determines the epoch from the ledger, the node's saved decision (`kept`) and the operator's setting (`stated`).
-    /// The setting is for a node that joins later and has no ledger yet.
+    /// Determines the current cluster epoch from three sources: the ledger, a restart decision saved on this node
+    /// (`kept`), and the configuration (`stated`). The last is for a newly joining node that has no ledger yet.
     pub(crate) fn choose(ledger: &Nodes, first: u32, kept: Option<NewEpoch>, stated: Option<u32>) -> Self {
         let known = if ledger.is_empty() { first } else { ledger.cluster_epoch() };
         let kept = kept.filter(|kept| kept.number > known);
@@ -163,7 +163,7 @@ impl Epoch {
         self.decision.clone().filter(|_| ledger.cluster_epoch() < self.number)
     }
 
-    /// Returns whether the ledger has yet to reach this epoch.
+    /// Returns whether the ledger is still in an earlier cluster epoch than this one.
     pub(crate) fn is_ahead_of(&self, ledger: &Nodes) -> bool {
         ledger.cluster_epoch() < self.number
     }

@@ -93,8 +93,8 @@ impl Members {
         Ok(decisions)
     }
 
-    /// Adopts decisions that this node's ledger does not have yet, if the organisations signed them with their current
-    /// keys. A key that leaked and was replaced can no longer decide anything.
+    /// Adopts governance decisions from a peer that are not yet in this node's ledger. Only signatures by the
+    /// organisations' current keys count, so a leaked key is useless once it has been replaced.
     pub(crate) async fn adopt_decisions(self: &Arc<Self>, from: u32, decisions: Vec<Bytes>) {
         if decisions.is_empty() {
             return;
@@ -118,9 +118,9 @@ impl Members {
         self.roster.adopt_decisions(&verified.into_iter().flatten().collect::<Vec<_>>());
     }
 
-    /// Like [`adopt_decisions`](Self::adopt_decisions), for all decisions since the genesis record, on a node that
-    /// knows only that record. Each is verified with the keys that the organisations had when they signed it. Returns
-    /// the valid ones.
+    /// Adopts a peer's list of all governance decisions, on a node that so far knows only the genesis record. Unlike
+    /// [`adopt_decisions`](Self::adopt_decisions), it verifies each decision with the keys that were current when it
+    /// was signed. Returns the valid ones.
     pub(crate) async fn adopt_all_decisions(&self, mut decisions: Vec<Bytes>) -> Vec<SignedDecision> {
         decisions.truncate(DECISIONS_MAX);
         let genesis = Arc::clone(&self.context.trust);

@@ -118,7 +118,8 @@ impl Roster {
             .flat_map(|(id, node)| node.pins().map(move |pin| (pin, NodeId(u64::from(id)))))
     }
 
-    /// Adopts the ledger's list of nodes, dropping peer-supplied nodes whose id or certificate it now contains.
+    /// Switches to the ledger's current list of nodes. A node that was only known from peers is dropped if the ledger
+    /// now has its id or its certificate.
     pub(crate) fn follow(&mut self, ledger: Arc<Nodes>) {
         self.shown.retain(|id, node| !(ledger.get(*id).is_some() || ledger.holds_spki(&node.keys.tls_spki_sha256)));
         self.ledger = ledger;

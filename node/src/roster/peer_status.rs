@@ -31,7 +31,8 @@ impl PeerStatuses {
         self.latest(node).filter(|(age, _)| *age < FRESH).map(|(_, standing)| standing)
     }
 
-    /// Estimates the current clock of each node for which `counts` returns true, from that node's recent status.
+    /// Estimates each node's current time from the status that it sent recently. Skips nodes for which `counts` returns
+    /// false.
     pub(crate) fn clocks(&self, counts: impl Fn(u32) -> bool) -> Vec<u64> {
         let heard = self.heard.lock();
         let is_fresh = |at: &Instant, status: &Standing| at.elapsed() < FRESH && status.clock_ms > 0;

@@ -48,7 +48,7 @@ pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
     channels: Mutex<BTreeMap<u32, Channel>>,
-    /// For each node, when this node started the oldest call that has gone unanswered since the node last responded.
+    /// For each peer, the start time of the first call made to it since its last response.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
     timeout: Duration,

@@ -33,8 +33,8 @@ use crate::shared::ledger::Ledger;
 const TICK: Duration = Duration::from_millis(250);
 /// How long a leader that is low on disk space waits before looking for a successor again.
 const RESIGN_AGAIN: Duration = Duration::from_secs(10);
-/// The delay between attempts to find a node to take over as leader. `SUCCESSOR_ATTEMPTS` limits the attempts, because
-/// waiting longer does not help if there is no other voter.
+/// The delay between attempts to find a node to take over as leader. Only `SUCCESSOR_ATTEMPTS` attempts are made, since
+/// there may be no other Raft voter at all.
 const SUCCESSOR_RETRY: Duration = Duration::from_millis(200);
 const SUCCESSOR_ATTEMPTS: u32 = 3;
 
@@ -135,8 +135,9 @@ impl Reconciler {
         }
     }
 
-    /// Transfers leadership to a voter that recently reported free disk space, because a leader with a full disk stops
-    /// all sequencing. Consensus separately handles space for the log itself.
+    /// Transfers leadership to a Raft voter that recently reported enough disk space. Called when this node is low on
+    /// space for the ledger, since a leader with a full disk cannot sequence records. Consensus monitors the space for
+    /// the Raft log separately.
     async fn resign(&self, consensus: &Consensus, status: &Status) {
         let has_space = |member: &&MemberStatus| {
             let heard = u32::try_from(member.member.id.0).ok().and_then(|id| self.members.peer_status.fresh(id));

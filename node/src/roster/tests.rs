@@ -107,8 +107,8 @@ fn only_a_decision_that_a_quorum_of_organisations_has_signed_is_believed() {
     assert!((0..good.len()).all(|cut| SignedDecision::verify(&good[..cut], &trust).is_none()));
 }
 
-/// Decisions signed before a record key was replaced still determine the voters, a majority of whom a new node must
-/// ask.
+/// A new node must ask a majority of the Raft voters. Governance decisions determine who those are, even if a key that
+/// signed a decision was replaced later.
 #[test]
 fn decisions_count_by_the_keys_that_the_organisations_had_then() {
     let (election, trust) = election();

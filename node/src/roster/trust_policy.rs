@@ -22,8 +22,8 @@ use tamga_platform::blocking::BlockingExt as _;
 use super::members::Members;
 use crate::shared::lock::Lock;
 
-/// The maximum number of archived checkpoints to search for one that proves a governance decision. The first one
-/// searched normally does, unless this node got its archive from peers.
+/// The maximum number of archived checkpoints to examine when looking for one that proves a governance decision. The
+/// first is normally suitable, unless this node copied its archive from peers.
 const SEARCHED_MAX: usize = 256;
 
 /// The trust policy in force, and the history that proves it.
@@ -120,8 +120,8 @@ impl Members {
         Ok(archived.into_iter().find(|archived| trust.verify_due(before, archived.note.as_bytes()).is_ok()))
     }
 
-    /// Fetches and verifies a peer's history, and adopts its policy if that is newer. Returns the history if it is
-    /// valid.
+    /// Fetches and verifies a peer's history of governance decisions. Adopts the resulting trust policy if it is newer
+    /// than this node's. Returns the history if it is valid.
     pub(crate) async fn learn_history(self: &Arc<Self>, peer: u32) -> Option<History> {
         let bytes = match self.peers.history(peer).await {
             Ok(bytes) if bytes.len() <= HISTORY_BYTES_MAX => bytes,

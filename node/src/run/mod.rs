@@ -147,7 +147,7 @@ pub enum RunError {
     /// The witnesses' configuration is invalid.
     #[error(transparent)]
     Witnesses(#[from] WitnessesError),
-    /// The core did not start.
+    /// The node's core failed to start.
     #[error(transparent)]
     Core(#[from] CoreError),
     /// The node must never use its id again, because its data folder was lost or rolled back, or another process has
@@ -167,7 +167,7 @@ pub async fn run(config: Config, deps: NodeDeps, shutdown: impl Future<Output = 
     run_with_address(config, None, deps, shutdown).await
 }
 
-/// Like [`run`], with the address that the site shows in QR codes and commands.
+/// Like [`run`], but also takes the public address that the site shows in QR codes and commands.
 ///
 /// # Errors
 /// As [`run`].
@@ -268,7 +268,7 @@ fn ask_witnesses(
     Some(supervisor.side("witnesses", stop, move || witnesses.clone().ask(Arc::clone(&core), until.clone())))
 }
 
-/// Keeps the TLS pins in line with the roster until `stop`.
+/// Updates the TLS certificate pins whenever the list of nodes changes, until `stop` is signalled.
 async fn follow_nodes(mut nodes: watch::Receiver<Arc<Roster>>, pins: LivePins, stop: Stop) {
     loop {
         let now = nodes.borrow_and_update().pins().collect::<Pins>();

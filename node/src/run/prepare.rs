@@ -96,7 +96,7 @@ fn check_joining(config: &Config, trust: &Trust, identity: &LoadedIdentity) -> R
     Ok(())
 }
 
-/// Returns the genesis node, if any, that has one of these keys.
+/// Returns the id of the node in the genesis record that shares a key with `identity`, if there is one.
 fn owner(trust: &Trust, identity: &LoadedIdentity) -> Option<u32> {
     let own = identity.signers.public();
     let has = |node: &&NodeRegistration| {

@@ -20,7 +20,7 @@ struct Inside {
     by_address: BTreeMap<IpAddr, u32>,
 }
 
-/// A connection's slot, which is released on drop.
+/// A permit that counts one connection towards the listener's limits until it is dropped.
 #[derive(Debug)]
 pub struct Pass {
     address: IpAddr,
@@ -31,8 +31,8 @@ fn locked(inside: &Mutex<Inside>) -> MutexGuard<'_, Inside> {
     inside.lock()
 }
 
-/// Returns the unit by which callers are limited: an IPv4 address, or the /64 of an IPv6 address, because a single
-/// subscriber controls a whole /64.
+/// Returns the address that per-client limits apply to. For IPv4 it is the address itself. For IPv6 it is the /64
+/// prefix, because one subscriber controls a whole /64.
 pub(crate) fn caller_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() >> 64 << 64).into(),

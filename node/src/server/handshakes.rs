@@ -13,7 +13,8 @@ use tokio::sync::oneshot;
 
 use super::gate::caller_network;
 
-/// The maximum number of IP networks remembered as ones from which a node has authenticated.
+/// The listener remembers the IP networks from which nodes have authenticated. This is the maximum number that it
+/// keeps.
 const PROVEN_NETWORKS_MAX: usize = 256;
 
 /// The handshakes in progress on one listener.

@@ -37,7 +37,7 @@ pub trait Listener: Debug + Send + Sync + 'static {
     async fn accept(&self) -> io::Result<(Box<dyn Stream>, SocketAddr)>;
 }
 
-/// The operating system's TCP.
+/// A network that uses the operating system's TCP sockets.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct TcpNetwork;
 

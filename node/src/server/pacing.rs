@@ -24,7 +24,7 @@ const SLICE_BYTES_MAX: usize = 32 * 1024;
 /// The maximum number of slices of one response that may wait in the connection's buffers.
 const UNSENT_SLICES_MAX: usize = 2;
 
-/// Tracks the unsent slices of all responses on one connection.
+/// Tracks the chunks of response data that one connection has buffered but not yet sent.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pacer(Arc<Mutex<Unsent>>);
 
@@ -64,14 +64,14 @@ impl Pacer {
     }
 }
 
-/// Counts the unsent slices of one response.
+/// Counts the chunks of one response that are buffered but not yet sent.
 #[derive(Debug, Default)]
 struct Window {
     unsent: AtomicUsize,
     waker: AtomicWaker,
 }
 
-/// A part of a response. The connection drops it after writing it.
+/// A chunk of a response body. The connection drops it once it has been written to the socket.
 struct Slice {
     bytes: Bytes,
     id: u64,

@@ -48,8 +48,8 @@ impl PeerListener {
     }
 
     /// Adds the protection that a port on an open network needs: at most `handshakes_max` unauthenticated connections,
-    /// and a limit on the warnings about refused ones. Keep `handshakes_max` below the limit of the listener's gate, so
-    /// that the remaining places are reserved for nodes.
+    /// and a limit on the warnings about refused ones. Keep `handshakes_max` below the listener's connection limit, so
+    /// that there is always room for authenticated nodes.
     #[must_use]
     pub fn with_handshake_limit(self, handshakes_max: usize) -> impl Handler {
         GuardedPeerListener { listener: self, handshakes: Handshakes::new(handshakes_max), warnings: Mutex::default() }
@@ -156,7 +156,8 @@ struct WarningLimit {
 }
 
 impl WarningLimit {
-    /// Returns `None` if this warning must be skipped, and otherwise how many were skipped since the last one.
+    /// Decides whether to log a warning. If so, returns the number of warnings suppressed since the last one was
+    /// logged. Otherwise returns `None`.
     fn admit(&mut self, now: Instant) -> Option<u64> {
         if self.period_start.is_none_or(|start| now.duration_since(start) >= WARNING_PERIOD) {
             self.period_start = Some(now);

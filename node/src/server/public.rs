@@ -25,15 +25,16 @@ const TLS_NEEDED: &[u8] =
 /// The maximum number of encrypted bytes buffered for a slow reader, which is one TLS record.
 const TLS_BUFFER_BYTES: usize = 16 * 1024;
 
-/// The client's IP address. Every public request has it in its extensions.
+/// The client's IP address. It is stored in the extensions of every public request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Caller(pub IpAddr);
 
-/// Whether the request arrived over TLS. Every public request has it in its extensions.
+/// Whether the request arrived over TLS. This value is stored in the extensions of every public request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Secure(pub bool);
 
-/// Records whether a submission on this connection has been refused. Every public request has it in its extensions.
+/// Records whether a submission on this connection has been refused. It is stored in the extensions of every public
+/// request.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RefusalMark(Arc<AtomicBool>);
 

@@ -32,7 +32,8 @@ pub struct Config {
     /// The folder for the ledger, the Raft log, the outbox and the last-signed state. Only one process may use it at a
     /// time.
     pub data_dir: PathBuf,
-    /// The signed genesis record (canonical bytes of a submission). The operator vouches for it.
+    /// The path of the signed genesis record, encoded as a submission. The operator must make sure that it is
+    /// authentic.
     pub genesis: PathBuf,
     /// Folder of the node's secret keys and its TLS certificate, as `tamga-node keygen` writes it.
     pub keys_dir: PathBuf,
@@ -57,7 +58,7 @@ pub struct Config {
     /// The outside witnesses to ask for cosignatures on published checkpoints, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub witnesses: Option<Witnesses>,
-    /// The addresses of other nodes, and of this node if others reach it at an address other than `listen.peer`.
+    /// The addresses of the other nodes. Also list this node if others reach it at an address other than `listen.peer`.
     ///
     /// A founding node that starts a cluster needs the addresses of all other founding nodes. A node that joins later
     /// needs one running node, and does not have to be listed itself, because it announces its address.
@@ -150,8 +151,8 @@ impl Default for Limits {
     }
 }
 
-/// The file descriptors reserved for the node itself: its ledger, log and index, its calls to other nodes, and one for
-/// each request that is currently reading.
+/// The number of file descriptors reserved for the node's own use. They cover the ledger, the Raft log, the index,
+/// connections to peers and the files that requests are reading.
 const OWN_FILES_MAX: u64 = 512;
 
 impl Limits {
@@ -208,8 +209,8 @@ pub struct CoreTuning {
     pub ledger_reserve_bytes: Option<u64>,
     /// The software version that the node announces, for rehearsing an upgrade. Defaults to the real version.
     pub announced_software: Option<String>,
-    /// The executable's SHA-256 that the node records in the ledger, in hexadecimal. Defaults to that of the running
-    /// executable.
+    /// The SHA-256 of the executable, in hexadecimal, for the node to record in the ledger. Defaults to the hash of the
+    /// running executable.
     pub executable_sha256: Option<Digest>,
     /// The largest difference between the leader's time and this node's clock at which this node still signs
     /// checkpoints, in milliseconds.
@@ -374,7 +375,8 @@ impl Config {
         Self::from_toml(&read_text(disk, path)?, path)
     }
 
-    /// Like [`Config::load`], for `text` as the contents of `path`.
+    /// Like [`Config::load`], but parses `text` instead of reading the file. `path` is used in errors and to resolve
+    /// relative paths.
     ///
     /// # Errors
     /// Returns a [`ConfigError`] that names the field if the text is invalid.

@@ -458,7 +458,8 @@ fn other_keys(path: &Path, what: &str) -> KeyError {
     io_error("use", path)(io::Error::new(io::ErrorKind::InvalidData, what.to_owned()))
 }
 
-/// Rejects secret files that other users of the machine could read. Meant for `main`: see [`tamga_keys::check_mode`].
+/// Rejects secret files that other users of the machine could read. Intended to be called from `main`; see
+/// [`tamga_keys::check_mode`].
 ///
 /// # Errors
 /// Returns a [`KeyFileError`] if a file's permissions are too wide.

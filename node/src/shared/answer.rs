@@ -95,7 +95,8 @@ pub enum CoreError {
     /// The genesis record is not a valid one.
     #[error(transparent)]
     Trust(#[from] TrustError),
-    /// The node has taken part in the cluster before, but has lost its Raft votes and acknowledgements.
+    /// This node id has taken part in the cluster before, but the data folder no longer records the Raft votes that it
+    /// cast or the entries that it acknowledged.
     #[error(
         "node {node} has lived before: {what}. It must not take part under this id again: the organisations replace it by a \
          node with a new id (docs/OPERATIONS.md, \"A disk is lost\")"

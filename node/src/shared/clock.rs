@@ -23,14 +23,14 @@ use tokio::time::{Instant, sleep};
 use super::context::Context;
 use super::ledger::Ledger;
 
-/// How long a new leader waits for the other nodes' clocks before it dates its first batch.
+/// How long a new leader waits for its peers to report their time before it timestamps its first batch.
 const HEAR_CLOCKS: Duration = Duration::from_secs(3);
 const HEAR_CLOCKS_EVERY: Duration = Duration::from_millis(50);
-/// A batch whose timestamp is more than this far behind the previous batch's sets the ledger time back (RULES.md §1,
-/// "Time").
+/// The ledger time is set back if a batch's timestamp is more than this many milliseconds before that of the previous
+/// batch (RULES.md §1, "Time").
 const SET_BACK_MS: u64 = 600_000;
-/// A clock that was far off only counts as correct again once its offset is below this fraction of the allowed offset,
-/// so that its status does not flap.
+/// A clock that was far off counts as correct again only when its offset falls below 7/8 of the limit. This hysteresis
+/// keeps its status from flapping.
 const NEAR_AGAIN: (u64, u64) = (7, 8);
 
 /// The state of this node's clock comparisons.
@@ -42,8 +42,8 @@ pub(crate) struct Clocks {
     off_ms: AtomicI64,
     /// Whether this node's clock was far off at the last comparison.
     far_off: AtomicBool,
-    /// A Raft term, and the instant since which every batch in that term has had a timestamp far behind the cluster's
-    /// time.
+    /// The Raft term and the instant at which batch timestamps started to lag far behind the cluster's time. `None` if
+    /// the latest batch did not lag.
     behind: Mutex<Option<(u64, Instant)>>,
 }
 
@@ -62,8 +62,8 @@ impl Clocks {
         self.logged_ms.store(if set_back { batch_ms } else { batch_ms.max(logged_ms) }, Ordering::Relaxed);
     }
 
-    /// Returns how long all batches of `term` have been behind the cluster's time. `is_behind` describes the latest
-    /// batch.
+    /// Returns how long the timestamps of the batches in Raft term `term` have continuously lagged behind the cluster's
+    /// time. `is_behind` says whether the latest batch lags.
     fn behind_for(&self, term: u64, is_behind: bool) -> Duration {
         let mut behind = self.behind.lock();
         *behind = behind.filter(|(since, _)| *since == term && is_behind);
@@ -110,7 +110,8 @@ pub(crate) struct TimeKeeper {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) peers: Arc<dyn PeerClocks>,
     pub(crate) clocks: Clocks,
-    /// This node's clock minus the time of the last batch that was recent enough to compare clocks with.
+    /// The clock skew in milliseconds: this node's clock minus the timestamp of the last batch that arrived without
+    /// delay.
     pub(crate) skew_ms: AtomicI64,
 }
 
@@ -132,8 +133,8 @@ impl TimeKeeper {
         if own_ms.abs_diff(cluster_ms) > self.context.tuning.skew_withhold_ms { cluster_ms } else { own_ms }
     }
 
-    /// Waits until another node has reported its clock, but no longer than [`HEAR_CLOCKS`] after `since`. Until then a
-    /// node that has just started cannot know that its own clock is wrong.
+    /// Waits until a peer has reported its time, or until [`HEAR_CLOCKS`] has passed since `since`. A newly started
+    /// node needs such a report to detect that its own clock is wrong.
     pub(crate) async fn wait_for_peer_clock(&self, since: Instant) {
         // `recall` is off only where a node runs without peers.
         while self.context.tuning.recall && since.elapsed() < HEAR_CLOCKS && self.peers.peer_clocks_ms().is_empty() {
@@ -150,8 +151,8 @@ impl TimeKeeper {
         self.corrected_ms(self.context.now_ms())
     }
 
-    /// Returns the time from which a promise's deadline is counted, which is never before the cluster's time. Do not
-    /// call this while the judging state is locked.
+    /// Returns the start time for a promise's deadline. It is never earlier than the cluster's time. Do not call this
+    /// while the judging state is locked.
     ///
     /// A promise backdated by a slow clock could be broken as soon as it is made: a checkpoint without the record may
     /// already have been cosigned after its deadline and published.
@@ -163,7 +164,8 @@ impl TimeKeeper {
         if time.agreed { now_ms } else { now_ms.max(self.ledger.state.read().time_ms()) }
     }
 
-    /// Returns the time for this node's next batch, or `None` while its clock is far off and another node has to lead.
+    /// Returns the timestamp for this node's next batch. Returns `None` if its clock is too far from the cluster's time
+    /// for it to lead.
     pub(crate) fn batch_time_ms(&self) -> Option<u64> {
         let own_ms = self.context.now_ms();
         if self.clocks.far_off.load(Ordering::Relaxed) || self.is_far(own_ms, self.cluster_time(own_ms)) {
@@ -181,7 +183,8 @@ impl TimeKeeper {
         clock_ms.abs_diff(time.now_ms) > self.context.tuning.skew_withhold_ms
     }
 
-    /// Compares this node's clock with the others', and keeps this node from leading while it is far off.
+    /// Compares this node's clock with its peers' clocks, and prevents the node from leading while its clock is far
+    /// off.
     pub(crate) fn compare_clocks(&self, consensus: &Consensus) {
         let own_ms = self.context.now_ms();
         let time = self.cluster_time(own_ms);
@@ -205,8 +208,8 @@ impl TimeKeeper {
         consensus.keep_from_leading(far || self.ledger.damage.is_known() || self.context.is_unfit_to_lead());
     }
 
-    /// Waits until a majority of the Raft voters have reported their clocks. After a restart a leader may be elected
-    /// before then, and a clock with a dead battery would date the first batches.
+    /// Waits briefly for a majority of the Raft voters to report their time. Otherwise, a leader elected just after a
+    /// restart could timestamp its first batches with a wrong clock, such as one whose battery has died.
     pub(crate) async fn hear_clocks(&self, consensus: &Consensus) {
         let since = Instant::now();
         while since.elapsed() < HEAR_CLOCKS && !self.context.is_stopping() {
@@ -221,9 +224,10 @@ impl TimeKeeper {
 
     /// Checks the time of a batch that the leader of `term` is proposing. It must not be far from the cluster's time.
     ///
-    /// There are two exceptions. A batch may repeat a future time left by an earlier wrong clock, because under version
-    /// 1 of the rules the ledger's time stands still until the clocks catch up. A batch may also be late because the
-    /// leader waited for a quorum, unless all batches have been late for as long as a leader may hold records back.
+    /// There are two exceptions. First, a wrong clock may have pushed the ledger time into the future. A batch may
+    /// repeat that time, because rules version 1 freezes the ledger time until the clocks catch up. Second, a batch may
+    /// be late because the leader was waiting for a quorum. This is tolerated only for as long as a leader is allowed
+    /// to delay a record.
     pub(crate) fn check_time(&self, term: u64, payload: &[u8]) -> Result<(), String> {
         // A batch without a time is void, which apply will report.
         let Some(batch_ms) = Batch::stated_time_ms(payload) else { return Ok(()) };

@@ -28,8 +28,8 @@ pub(crate) struct Context {
     /// The reason why this node must stop. Shared with the supervisor.
     pub(crate) fatal: watch::Sender<Option<String>>,
     pub(crate) stop: watch::Sender<bool>,
-    /// Set once, right after consensus has started (starting it applies the committed entries that the ledger's store
-    /// lacks).
+    /// The consensus handle. It is set once, right after consensus has started and applied any committed entries that
+    /// the ledger was missing.
     pub(crate) consensus: OnceLock<Consensus>,
     /// Set until this node has applied everything that was committed when it started.
     pub(crate) catching_up: AtomicBool,
@@ -115,8 +115,8 @@ impl Context {
         let _ = self.stop.subscribe().wait_for(|stop| *stop).await;
     }
 
-    /// Runs `work`, which should do little more than sign with `signer`. A key in memory signs inline, and a hardware
-    /// device signs on a blocking thread.
+    /// Runs `work`, which should do little more than sign with `signer`. It runs inline if the key is in memory, and on
+    /// a blocking thread if the key is on a hardware device.
     pub(crate) async fn signing<T: Send + 'static>(
         &self,
         signer: &NodeSigner,

@@ -145,7 +145,8 @@ impl DiskSpaceMonitor {
         }
     }
 
-    /// Returns the payload bytes that are in the log but not yet in the ledger, counting only those seen since startup.
+    /// Returns the number of payload bytes that are in the Raft log but not yet in the ledger. Batches received before
+    /// startup are not counted.
     fn backlog_bytes(&self) -> u64 {
         let applied = self.ledger.store.position().map(|position| position.index);
         self.verifier.prepared.backlog_bytes(applied)

@@ -9,17 +9,17 @@ use tamga_ledger::submission::{KeyRing, KeySource, RandomnessSource};
 
 use super::lock::Lock;
 
-/// A cache of signers' public keys that locks the judging state only for each lookup. Verifying a signature takes
-/// thirty times as long as a lookup, and must not block a writer.
+/// A cache of signers' public keys. It locks the judging state only during a lookup, so that the much slower signature
+/// verification (about thirty times as long) never blocks a writer.
 ///
-/// Keys are only ever added, and an id is the hash of its key, so lookups at different times agree. A key that has been
-/// found is cached with its curve point.
+/// Cached keys never go stale, because keys are never removed and a key's id is its hash. Each key is cached together
+/// with its decoded curve point.
 #[derive(Debug, Clone)]
 pub(crate) struct KeyCache {
     state: Arc<Lock<State>>,
     found: Arc<Lock<KeyRing>>,
-    /// The rules version, taken from the pinned genesis record because records may be checked before the state has read
-    /// that record.
+    /// The rules version. It comes from the pinned genesis record, because signatures may be checked before the judging
+    /// state has processed any entry.
     rules: u32,
     /// The randomness for batch verification of signatures.
     pub(crate) randomness: RandomnessSource,

@@ -77,8 +77,8 @@ impl Ledger {
         self.context.deps.blocking.run(move || this.read_status(&id, leaf)).await
     }
 
-    /// Returns a record's leaf index if the record is in the ledger. The index holds only half of each id, so this
-    /// reads the entry to compare the full id.
+    /// Returns a record's leaf index if the record is in the ledger. The lookup table holds only half of each record
+    /// id, so this reads the entry to compare the full id.
     pub(crate) fn lookup(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.stored_leaf(id)?;
         match self.read_status(id, leaf).inspect_err(|error| self.read_failed(error)) {
@@ -88,8 +88,8 @@ impl Ledger {
         }
     }
 
-    /// Returns the leaf indexed under the first half of `id`. A leaf that is judged but not yet stored is ignored,
-    /// because the task that applies it will send its verdict to any waiting caller.
+    /// Looks up a record's leaf index by the first half of `id`. Returns `None` if the entry has been judged but is not
+    /// stored yet. In that case, waiting callers get the verdict from the task that is applying it.
     pub(crate) fn stored_leaf(&self, id: &RecordId) -> Option<LeafIndex> {
         let leaf = self.state.read().leaf_of(id)?;
         LeafIndex::new(leaf).ok().filter(|leaf| leaf.within(self.store.size()).is_ok())
@@ -107,14 +107,14 @@ impl Ledger {
         })
     }
 
-    /// Returns whether an unfinished catch-up has taken the ledger ahead of its position in the Raft log, in which case
-    /// no log entry may be applied.
+    /// Returns whether a catch-up is unfinished. If so, the ledger may be ahead of its recorded Raft log position, and
+    /// no Raft entry may be applied.
     pub(crate) fn is_catch_up_unfinished(&self) -> bool {
         self.catch_up_unfinished.load(Ordering::SeqCst)
     }
 
-    /// Stops this node after a failed read from the ledger, unless the error reports corruption, which is handled
-    /// elsewhere.
+    /// Handles a failed read from the ledger by stopping this node. Errors that report corruption are ignored here,
+    /// because they are handled separately.
     pub(crate) fn read_failed(&self, error: &StoreError) {
         if error.damage().is_none() {
             self.context.fail(&error.to_string());

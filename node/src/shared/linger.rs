@@ -30,7 +30,7 @@ impl AdaptiveLinger {
         Self { large, last_large: None }
     }
 
-    /// Records the size of a batch.
+    /// Records how many records went into the latest batch.
     pub(crate) fn took(&mut self, records: usize) {
         if records >= self.large {
             self.last_large = Some(Instant::now());

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use parking_lot::{RwLock, RwLockReadGuard};
 
-/// A lock without poisoning: a panic while applying entries stops consensus, but readers may finish. It is not
-/// reentrant: a second `read` while holding a guard deadlocks if a writer queued in between.
+/// A read-write lock without poisoning. A panic while applying entries stops consensus, but reads in progress can still
+/// finish. The lock is not reentrant: calling `read` twice deadlocks if a writer starts waiting in between.
 pub(crate) type Lock<T> = RwLock<T>;
 
 /// A read-only handle to a lock, for components that must not change its contents.

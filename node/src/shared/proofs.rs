@@ -29,8 +29,8 @@ pub(crate) const SLOTS: usize = 4;
 const RECENT_MAX: usize = 48;
 /// The number of threads that verify cell proofs that are already in the Raft log.
 const SEQUENCED_THREADS: usize = 2;
-/// The longest pause that the verifying thread takes after one cell proof. The pause must be short, because a node
-/// suspects the leader if a proof that it has promised is slow to reach the ledger.
+/// The longest that the verifying thread rests after a cell proof. Long rests would delay proofs on their way into the
+/// ledger, and the nodes that promised them would suspect the leader of withholding them.
 const REST_MAX: Duration = Duration::from_millis(100);
 
 /// Returns whether a record is a CellProof.
@@ -67,7 +67,8 @@ impl ProofVerifier {
         self.identifications.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the copy of this submission that all components share, so that only one of them verifies it.
+    /// Returns a shared instance of this cell proof. All components use the same instance, so the proof is only
+    /// verified once.
     pub(crate) fn share(&self, digest: SubmissionDigest, proof: Authentic) -> Arc<Authentic> {
         let mut recent = self.recent.lock();
         if let Some((_, shared)) = recent.iter().find(|(known, _)| *known == digest) {

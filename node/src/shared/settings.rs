@@ -103,7 +103,8 @@ impl NodeSigners {
         std::iter::once(&self.log).chain(&self.other.logs)
     }
 
-    /// Returns the registered promise key if this node holds it, and the main key otherwise.
+    /// Returns the signer for the promise key that the ledger registers (`registered`). Falls back to this node's
+    /// default promise key if the node does not hold that key.
     #[must_use]
     pub fn promise_for(&self, registered: Option<PublicKey>) -> &NodeSigner {
         let mut others = self.other.promises.iter();
@@ -165,7 +166,8 @@ pub struct Tuning {
     pub admissions_max: usize,
     /// How long a forwarded record may stay unapplied before it is forwarded again.
     pub reforward_after: Duration,
-    /// How long the leader may leave a promised record out of a growing ledger before this node blocks that leader.
+    /// How long the leader may keep adding other records to the ledger while omitting a promised one. After that, this
+    /// node blocks the leader.
     pub starve_after: Duration,
     /// How long this node keeps blocking a leader that has withheld an accepted record.
     pub shun_for: Duration,
@@ -273,6 +275,6 @@ pub struct CoreDeps {
     pub entropy: Arc<dyn Entropy>,
     /// Runs blocking or CPU-heavy work.
     pub blocking: Arc<dyn BlockingExecutor>,
-    /// Connections to peers, for consensus and for this crate's own peer service.
+    /// Opens connections to peers, both for consensus and for this crate's peer service.
     pub dialer: Arc<dyn Dialer>,
 }

@@ -55,7 +55,8 @@ impl CatchUp {
         self.write_part(move || this.integrate_blocking(checked, position)).await
     }
 
-    /// Appends a store frame with no entries, to record the Raft log position after which applying resumes.
+    /// Records the Raft log position from which this node resumes applying entries. It does so by appending an empty
+    /// frame to the ledger's store.
     pub(super) async fn move_to(self: &Arc<Self>, position: LogPosition) -> Result<(), CatchUpError> {
         let this = Arc::clone(self);
         self.write_part(move || Ok(this.ledger.store.append(position, &[]).map(drop)?)).await
@@ -188,7 +189,7 @@ impl CatchUp {
         Ok(())
     }
 
-    /// Sends these records' verdicts to waiting callers, and removes the records from the outbox.
+    /// Sends the verdicts of the entries in `taken` to waiting callers, and removes their records from the outbox.
     fn deliver_verdicts(&self, taken: &[JudgedEntry]) {
         metrics::counter!("tamga_entries_caught_up_total").increment(taken.len() as u64);
         let ids: Vec<_> = taken.iter().map(|(read, _)| read.id()).collect();

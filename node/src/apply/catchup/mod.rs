@@ -190,8 +190,7 @@ impl CatchUp {
         self.transfer(position, target).await.map_err(failed)
     }
 
-    /// Waits for any write of fetched entries to finish. If the node is already stopping, nothing more is written
-    /// afterwards.
+    /// Waits until the catch-up is not writing to the ledger. If shutdown has already begun, it will not write again.
     pub(crate) async fn catch_up_has_stopped(self: &Arc<Self>) {
         let this = Arc::clone(self);
         self.context.deps.blocking.run(move || drop(this.transfers.writing.lock())).await;

@@ -26,7 +26,7 @@ pub(super) const PART_CHECKPOINTS_MAX: usize = 64;
 /// An escape value for a confidential body's 16-bit length prefix: the real length follows as a `u32`.
 const LONG_BODY: u16 = u16::MAX;
 
-/// A defect in a catch-up message that an honest peer would never send.
+/// A defect in a catch-up message. An honest peer never causes one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum InvalidPart {
     #[error("a part begins at leaf {found} where leaf {expected} was due")]
@@ -65,8 +65,8 @@ pub(super) struct Contradiction {
 }
 
 impl Contradiction {
-    /// Builds an accusation against the signers of the contradicting checkpoint, with a consistency proof from the
-    /// ledger's real root at its size to the `target` checkpoint.
+    /// Builds an accusation against the signers of a checkpoint that contradicts the ledger. It includes a consistency
+    /// proof that links the ledger's real root, at the size of that checkpoint, to the `target` checkpoint.
     pub(super) fn claim(self, target: String, proof: &EntriesPart) -> Option<Claim> {
         let sha256 = self.roots.sha256 != self.claimed.sha256;
         let (tree, root, hashes) = if sha256 {
@@ -89,7 +89,8 @@ pub(super) struct ProvenPart {
     pub(super) contradiction: Option<Contradiction>,
 }
 
-/// Verifies that a chunk of entries continues `frontier`, ends no later than `upto` and is consistent with `target`.
+/// Verifies a chunk of entries received during catch-up. It must extend the Merkle trees summarised by `frontier`, end
+/// at or before leaf `upto`, and be consistent with the tree head `target`.
 pub(super) fn prove(
     part: EntriesPart,
     frontier: TwinFrontier,
@@ -143,8 +144,8 @@ fn verify_checkpoints(
     Ok(checkpoints)
 }
 
-/// Appends received entries to both Merkle trees and compares the roots at each checkpoint. A mismatch is only
-/// meaningful if all the entries then prove to belong to the published ledger.
+/// Appends received entries to both Merkle trees, and compares the resulting roots with those of each checkpoint. A
+/// mismatch implicates the checkpoint only if the entries are later proven to belong to the published ledger.
 fn grow(
     mut frontier: TwinFrontier,
     entries: &[&[u8]],

@@ -119,8 +119,8 @@ impl Sources {
         self.give_back(0);
     }
 
-    /// Cancels the request at index `place` and all later ones, so that their entries are requested again. Entries
-    /// already received for them are discarded, which is the cost of a failed peer.
+    /// Cancels the request at index `place` and all later ones after a peer has failed. Any entries already received
+    /// for them are discarded and requested again.
     fn give_back(&mut self, place: usize) {
         self.ranges.truncate(place);
         self.next = self.ranges.back().map_or(0, |range| range.upto);

@@ -205,7 +205,8 @@ fn checkpoints_on_the_way_are_verified_and_compared() {
     assert_eq!(contradiction.size, 9);
 }
 
-/// One of five organisations has left, and another's node was down when the checkpoint was published.
+/// In this scenario, one of five organisations has left. A second organisation's node was down when the checkpoint was
+/// published.
 #[test]
 fn a_checkpoint_that_satisfies_a_later_policy_alone_is_proven_once_that_policy_is_known() {
     let election = TestElection::new(5, 2, 20, NOW_MS);

@@ -42,16 +42,16 @@ use crate::shared::stall::Stall;
 const TICK: Duration = Duration::from_millis(250);
 /// The maximum number of leaders that may be blamed for delaying the same record.
 const LEADERS_MAX: usize = 2;
-/// The maximum number of delayed records for which the blamed leaders are remembered.
+/// The maximum number of delayed records for which this node remembers which leaders it suspected of the delay.
 const ACCUSERS_MAX: usize = 1_024;
-/// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. A record
-/// that finds the queue full fits in once the queue has been drained.
+/// How much data may be sequenced ahead of a waiting record, as a multiple of the leader's queue capacity. It is 2
+/// because a record may have to wait for a full queue to drain before it can join the queue itself.
 const QUEUES: u64 = 2;
-/// Divides the time that a leader may delay a record, if it is still the leader after this node has blocked it. This
-/// makes the periods in which different nodes block it overlap.
+/// If a leader stays in office after this node has blocked it, the time that it may delay a record is divided by this
+/// factor. Each node then blocks it again sooner, so that the nodes' blocks overlap.
 const SOONER: u32 = 4;
-/// Multiplies the time that a leader may delay a record, if this node cannot see the cause: the leader does not report
-/// its commit position, or its last batch is not applied yet.
+/// The leader may delay a record this many times longer if this node cannot determine the cause. That happens when the
+/// leader does not report its commit position, or its last batch has not been applied yet.
 const OUT_OF_SIGHT: u32 = 3;
 
 /// Tracks how long the leader has kept this node's records waiting, for `/status`, and how much the Raft log has grown.
@@ -85,8 +85,8 @@ struct Accusations {
 }
 
 impl Accusations {
-    /// Blames the current leader for delaying the record `one`. Returns false if too many other leaders have already
-    /// been blamed for it.
+    /// Records that the current leader is suspected of delaying the record `one`. Returns false if too many other
+    /// leaders were already suspected of delaying the same record.
     fn add(&mut self, one: &WaitingRecord) -> bool {
         if self.by_record.len() >= ACCUSERS_MAX {
             self.by_record.pop_first();
@@ -115,7 +115,8 @@ pub(crate) struct LeaderWatch {
 }
 
 impl LeaderWatch {
-    /// Monitors this node's outbox and the clocks until the node stops.
+    /// Watches for records that the leader is delaying, and compares this node's clock with its peers' clocks. Runs
+    /// until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) {
         let mut waiting: Option<WaitingRecord> = None;
         let mut accused = Accusations::default();
@@ -183,8 +184,8 @@ impl LeaderWatch {
         }
     }
 
-    /// Returns whether everything committed so far is applied here. If the leader does not report its commit position,
-    /// then after a long wait this node's own commit position is used instead.
+    /// Returns whether this node has applied every committed Raft entry. It asks the leader what is committed. If the
+    /// leader still does not answer after a long wait, it relies on its own commit position.
     async fn has_applied_all(&self, consensus: &Consensus, one: &WaitingRecord, limits: Limits) -> bool {
         let read = tokio::select! {
             read = consensus.read_barrier() => read,

@@ -12,20 +12,20 @@ use tamga_ledger::batch::BATCH_ITEM_BYTES_MAX;
 use tamga_ledger::ids::RecordId;
 use tokio::time::Instant;
 
-/// The number of non-full batches that must omit a record before the leader is suspected. One may already have been in
-/// flight, and one may only create a pending checkpoint.
+/// The leader is suspected once this many batches with spare room have omitted a waiting record. Two are tolerated: one
+/// may already have been in flight, and another may have served only to create a pending checkpoint.
 const LEFT_OUT_MIN: u64 = 3;
 /// A batch up to this size has spare capacity: it has reached neither the size limit nor the item limit.
 const UNDERFULL_BYTES_MAX: usize = BATCH_ITEM_BYTES_MAX / 4;
-/// Divides the time that a leader may delay a record, giving the wait after which this node starts monitoring the
-/// leader closely. Records rarely wait that long.
+/// This node starts watching the leader closely once a record has waited for `1 / CLOSER_AFTER` of the allowed time.
+/// Records rarely wait that long.
 const CLOSER_AFTER: u32 = 2;
 
 /// How far this node's ledger and log have grown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Growth {
-    /// The number of entries in the ledger. Only new entries count as progress, and batches that repeat old records add
-    /// none.
+    /// The number of entries in the ledger. A batch that only repeats old records adds no entries, so it does not count
+    /// as progress.
     pub(super) leaves: u64,
     pub(super) log: LogGrowth,
 }
@@ -33,7 +33,7 @@ pub(super) struct Growth {
 /// Counts of the batches appended to this node's log since startup.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct LogGrowth {
-    /// The number of batches with spare capacity.
+    /// The number of batches in the Raft log that had room for more records.
     underfull: u64,
     bytes: u64,
 }
@@ -53,7 +53,7 @@ pub(super) struct Limits {
     /// How long a record may wait if there may be a cause that this node cannot see, such as a slow disk or a silent
     /// leader.
     pub(super) wait_max: Duration,
-    /// The number of bytes that may be sequenced ahead of a waiting record.
+    /// How many bytes of other records the leader may sequence ahead of a waiting record before it is suspected.
     pub(super) queue_bytes: u64,
 }
 
@@ -66,8 +66,8 @@ pub(super) struct WaitingRecord {
     pub(super) since: Instant,
     /// The ledger's size, and the time at which it last changed.
     leaves: (u64, Instant),
-    /// How far the ledger and log had grown when closer monitoring of the leader began. This node had applied
-    /// everything committed by then.
+    /// How far the ledger and the Raft log had grown when this node started to watch the leader closely. At that time,
+    /// this node had applied all committed entries.
     closer: Option<Growth>,
 }
 
@@ -87,20 +87,20 @@ impl WaitingRecord {
         Self { leader, term, record, since: Instant::now(), leaves: (now.leaves, Instant::now()), closer: None }
     }
 
-    /// Starts monitoring the leader closely. This node has applied all committed entries, so any further batch counts
-    /// as omitting the waiting record.
+    /// Starts watching the leader closely. Call this only after applying all committed entries, because every later
+    /// batch is counted as one that omitted the waiting record.
     pub(super) const fn start_close_watch(&mut self, now: Growth) {
         self.closer = Some(now);
     }
 
-    /// Returns how long the record has waited, or zero if the wait is still normal.
+    /// Returns how long the record has waited for the leader, or zero if the delay is not yet unusual.
     pub(super) fn unusual(&self, limits: Limits) -> Duration {
         let waited = self.since.elapsed();
         if waited < limits.wait / CLOSER_AFTER { Duration::ZERO } else { waited }
     }
 
-    /// Decides what to do next about a waiting record. `has_unapplied` means that the end of this node's log is not
-    /// applied yet, because it is waiting for disks or a quorum.
+    /// Decides what to do about a record that is waiting for the leader. `has_unapplied` is true if this node's Raft
+    /// log ends with entries that are not applied yet, because of slow disks or a missing quorum.
     pub(super) fn step(&mut self, now: Growth, has_unapplied: bool, limits: Limits) -> WatchAction {
         if now.leaves != self.leaves.0 {
             self.leaves = (now.leaves, Instant::now());

@@ -292,7 +292,7 @@ fn registry_at(store: &Store, size: TreeSize, genesis: &Trust) -> Result<Nodes, 
     Ok(nodes)
 }
 
-/// Returns the position after which the new cluster epoch's Raft log starts, converted to the store's `LogPosition`.
+/// Returns the position that precedes the first Raft log entry of the new cluster epoch.
 fn beginning(epoch: &NewEpoch) -> tamga_ledger::store::LogPosition {
     begins_behind(epoch.number)
 }

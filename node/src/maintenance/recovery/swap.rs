@@ -47,7 +47,7 @@ impl RecoveryFolders {
         self.data.join(BUILDING)
     }
 
-    /// Returns the folder that keeps the old ledger and log.
+    /// Returns the folder in which a recovery keeps the old ledger and Raft log.
     pub(super) fn before(&self) -> PathBuf {
         self.data.join(format!("before-epoch-{}", self.number))
     }
@@ -74,8 +74,8 @@ impl RecoveryFolders {
         Ok(Some(self.before()))
     }
 
-    /// Moves the old folders aside and the new ones in. After a crash here the marker remains, and
-    /// [`RecoveryFolders::finish`] resumes.
+    /// Swaps in the rebuilt ledger and Raft folders, and moves the old ones aside. If this crashes, the recovery marker
+    /// remains and [`RecoveryFolders::finish`] completes the swap.
     pub(super) fn change(&self, disk: &dyn Disk) -> Result<(), RecoverError> {
         let building = self.building();
         let before = self.before();
@@ -157,7 +157,8 @@ mod tests {
         NewEpoch { number: 2, size: 7, roots, voters, learners, id: RecordId([byte; 32]), bytes: vec![byte; 9].into() }
     }
 
-    /// Creates old and new ledger and log folders, with the new ones committed.
+    /// Creates the folders as a recovery leaves them just before the swap: the old ledger and Raft log, the rebuilt
+    /// ones, and the commit marker.
     fn laid_out(data: &Path, epoch: &NewEpoch) -> RecoveryFolders {
         let folders = RecoveryFolders::new(data, epoch.number);
         for (folder, what) in [(data.to_owned(), "old"), (folders.building(), "new")] {

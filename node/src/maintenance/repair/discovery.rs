@@ -49,8 +49,8 @@ impl KnownNodes {
         Self { roster, addresses, own: config.node }
     }
 
-    /// Returns whether to ask peers about more nodes. This is needed if the roster lacks this node or a node whose
-    /// address is known, or if an active node has no address.
+    /// Returns whether peers must be asked for more information about the cluster's nodes. That is the case if the
+    /// roster omits this node, if it omits a node with a known address, or if an active node's address is unknown.
     pub(super) fn is_incomplete(&self) -> bool {
         let missing = |id: u32| id != self.own && !self.addresses.contains_key(&id);
         self.roster.get(self.own).is_none()

@@ -170,7 +170,7 @@ impl Repair {
         Ok(examine_log(self.disk.as_ref(), &self.log_place())?)
     }
 
-    /// Checks the files that no peer could replace, and reads the Raft log.
+    /// Checks the irreplaceable files, which cannot be fetched from a peer. Then reads the Raft log.
     fn examine_own_files(&self) -> Result<(OwnFiles, LogReport), RepairFailure> {
         let own = check_own_files(self.disk.as_ref(), &self.data, self.node)?;
         let log = self.examine_log()?;
@@ -271,8 +271,8 @@ impl Repair {
         Ok(())
     }
 
-    /// Archives the peers' newest published checkpoint if this node lacks it, because a new cluster epoch starts from
-    /// the newest one.
+    /// Archives the newest checkpoint that the peers have published, if this node lacks it. A later cluster restart
+    /// would need that checkpoint as its starting point.
     fn take_over_newest(&self) -> Result<(), RepairFailure> {
         let (store, _) = Store::open(Arc::clone(&self.disk), &self.ledger, Options::default())?;
         for peer in 0..self.peers.names().len() {
@@ -323,8 +323,8 @@ fn archive_newer(store: &Store, proofs: &dyn Proofs, note: &str) -> Result<(), S
     Ok(())
 }
 
-/// Predicts how the Raft log would be repaired, for a dry run. A damaged ledger may appear shorter than it was, so
-/// whether this node needs a new id is only certain after the ledger is repaired.
+/// Predicts, for a dry run, how the Raft log would be repaired. If the ledger is damaged, this never predicts that the
+/// node needs a new id, because the ledger's true length is unknown until it is repaired.
 fn predict_remedy(remedy: Result<LogRemedy, NewIdentity>, ledger_is_clean: bool) -> Result<LogRemedy, NewIdentity> {
     match remedy {
         Err(_) if !ledger_is_clean => Ok(LogRemedy::Nothing),

@@ -96,7 +96,7 @@ pub struct LedgerView {
     pub cut_to: Option<u64>,
     /// The peer responses that were rejected, with reasons.
     pub refusals: Vec<String>,
-    /// The number of entries after the repair.
+    /// The number of entries in the ledger after the repair.
     pub size: Option<u64>,
 }
 

@@ -39,16 +39,16 @@ impl Answers {
         self.yes.insert(from, takes_part);
     }
 
-    /// Records the set of Raft voters that results from the first `decisions` governance decisions, unless a set that
-    /// reflects more decisions is already known.
+    /// Updates the set of Raft voters. `decisions` is the number of governance decisions that `voters` reflects. The
+    /// update is ignored if the current set reflects more.
     pub(super) fn voters(&mut self, decisions: usize, voters: BTreeSet<u32>) {
         if decisions >= self.decisions {
             (self.decisions, self.voters) = (decisions, voters);
         }
     }
 
-    /// Returns whether enough voters have confirmed this node's data folder. The module documentation gives the two
-    /// conditions.
+    /// Returns whether enough Raft voters have confirmed this node's incarnation. A majority of the other voters
+    /// suffices if they already take part in consensus. In a new cluster, `at_the_beginning` gives the number required.
     pub(super) fn is_enough(&self) -> bool {
         let others = self.others().count();
         let voter = self.voters.contains(&self.own);
@@ -65,8 +65,8 @@ impl Answers {
     }
 }
 
-/// Returns how many of the other Raft voters must confirm this node's data folder in a new cluster, where nodes that do
-/// not take part in consensus yet also count.
+/// Returns how many of the other Raft voters must confirm this node's incarnation when a new cluster starts. In that
+/// case, confirmations also count from nodes that have not joined consensus yet.
 const fn at_the_beginning(others: usize) -> usize {
     let minority_max = others / 2;
     (others + minority_max).div_ceil(2)

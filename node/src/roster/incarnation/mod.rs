@@ -122,7 +122,8 @@ impl Incarnations {
         confirmed.then_some(self.own)
     }
 
-    /// Describes what this node is waiting for, until peers have confirmed its data folder.
+    /// Returns a description of what this node is waiting for before it can join consensus, or `None` if it is not
+    /// waiting.
     pub(crate) fn waits_for(&self) -> Option<String> {
         self.waits.lock().clone()
     }
@@ -184,8 +185,8 @@ impl Incarnation {
         kept.await
     }
 
-    /// Confirms this node's data folder without asking peers, because a Raft log that has been used proves that the
-    /// folder was not wiped.
+    /// Marks this node's incarnation as confirmed without asking peers. Call it when the Raft log has already been
+    /// used, which proves that the data folder was not wiped.
     pub(crate) async fn confirm_used_log(self: &Arc<Self>) -> Result<(), CoreError> {
         if self.known.is_confirmed() || self.update_table(IncarnationTable::confirm).await.is_some() {
             return Ok(());
@@ -196,7 +197,7 @@ impl Incarnation {
     }
 
     /// Peer service: handles node `from`'s request to confirm its incarnation (the random id of its data folder).
-    /// Returns `None` if that is not possible now.
+    /// Returns `None` if this node cannot answer at the moment.
     pub(crate) async fn witness(self: &Arc<Self>, from: u32, incarnation: IncarnationId) -> Option<BirthReply> {
         // After a crash here, the incarnation may or may not be recorded, but no answer was sent.
         let (known, born, births) = self

@@ -24,7 +24,8 @@ use crate::shared::answer::CoreError;
 
 const MARKER: &str = "rolled-back";
 
-/// The ledger size and last-signed size that a data folder held when the node started.
+/// How up to date a data folder was at startup: the size of its ledger and of the last checkpoint that it records as
+/// cosigned.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FolderProgress {
     /// The number of entries in the ledger at startup.
@@ -34,7 +35,8 @@ pub(crate) struct FolderProgress {
 }
 
 impl FolderProgress {
-    /// Whether a valid cosignature by `key` over `signed_size` proves that the folder of `node` was rolled back.
+    /// Returns whether `node`'s data folder must have been rolled back, given that `key` has cosigned a checkpoint of
+    /// size `signed_size`.
     pub(crate) fn is_refuted_by(self, signed_size: u64, key: &PublicKey, node: u32, trust: &Trust) -> bool {
         let has_key = |nodes: &Nodes| nodes.get(node).is_some_and(|entry| entry.keys.cosigner_key == *key);
         self.is_behind(signed_size, has_key(&Nodes::of_genesis(trust.election())), has_key(trust.registry()))

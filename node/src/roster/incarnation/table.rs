@@ -68,8 +68,8 @@ impl IncarnationTable {
         Self { own, confirmed: false, incarnations: BTreeMap::from([(own, incarnation)]) }
     }
 
-    /// Returns whether enough peers have confirmed this node's data folder, or the node took part in consensus before
-    /// that check was introduced.
+    /// Returns whether this node's incarnation is confirmed. It is once enough peers have confirmed it, or if the node
+    /// already took part in consensus before incarnations were introduced.
     pub(super) const fn is_confirmed(&self) -> bool {
         self.confirmed
     }
@@ -87,7 +87,7 @@ impl IncarnationTable {
     }
 
     /// Records a node's incarnation unless one is already known, and returns the one that is now recorded. Returns
-    /// `None` if the table is full, which no real cluster causes.
+    /// `None` if the table is full, which cannot happen in a cluster of realistic size.
     pub(super) fn learn(&mut self, node: u32, incarnation: IncarnationId) -> Option<IncarnationId> {
         if self.incarnations.len() >= NODES_MAX && !self.incarnations.contains_key(&node) {
             return None;
@@ -220,8 +220,8 @@ mod tests {
         assert!(matches!(IncarnationTable::read(&disk, folder, 3), Err(CoreError::Irreparable { .. })));
     }
 
-    /// The test also tries content with a valid checksum, because a checksum does not prove that the node wrote the
-    /// file.
+    /// Parsing a modified table never panics, and any table that parses serialises back to the same bytes. The inputs
+    /// have valid checksums, because a checksum does not prove that the node wrote the file.
     #[test]
     fn no_content_panics_and_what_is_read_is_written_the_same() {
         let whole = table().to_bytes();

@@ -58,10 +58,10 @@ struct Account {
 struct ConnectionUsage {
     /// Bytes received since the node last wrote to the socket.
     unanswered: usize,
-    /// The largest value of `unanswered` so far. The read buffers may have grown to hold that much.
+    /// The most bytes ever received between two writes to the socket. The read buffers may have grown to this size.
     buffers: usize,
-    /// The bytes received that no handler has read yet. The count includes framing, so it is reset when the last open
-    /// request body ends.
+    /// The number of received bytes that no handler has read yet. It includes HTTP framing, which handlers never read,
+    /// so it is reset when the last open request body ends.
     unread: usize,
     open_bodies: usize,
     /// The sum of all [`request::Reservation`]s.
@@ -129,7 +129,7 @@ impl InboundBudget {
 }
 
 /// Sorts the connections that hold memory into the order in which to close them: idle ones with enlarged buffers first,
-/// then those of the address that holds the most.
+/// then those from the IP address that uses the most memory.
 fn eviction_order<'a>(accounts: impl Iterator<Item = &'a Arc<Account>>) -> Vec<&'a Account> {
     let mut weighted = Vec::new();
     for account in accounts {
@@ -175,7 +175,8 @@ impl Drop for Registration {
     }
 }
 
-/// Reports the bytes that one connection receives to the memory budget. Every public request has it in its extensions.
+/// Charges the bytes received on one connection to the memory budget. It is stored in the extensions of every public
+/// request.
 #[derive(Debug, Clone)]
 pub(crate) struct Meter {
     budget: Arc<InboundBudget>,
@@ -201,7 +202,7 @@ impl Meter {
         is_open
     }
 
-    /// Notes a write to the socket, which shows that the node has worked through its read buffers.
+    /// Records a write to the socket. A write shows that the node has processed the input that it had buffered.
     pub(super) fn count_write(&self) {
         self.update(|usage| usage.unanswered = 0);
     }

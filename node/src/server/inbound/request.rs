@@ -30,7 +30,8 @@ pub(crate) struct Reservation {
 }
 
 impl Meter {
-    /// Counts `bytes` against the connection. This never fails, but may close this or another connection.
+    /// Charges `bytes` of memory to the connection. This never fails, but this or another connection may be closed to
+    /// stay within the memory limit.
     pub(crate) fn reserve(&self, bytes: usize) -> Reservation {
         let reservation = Reservation { meter: self.clone(), bytes: AtomicUsize::new(0) };
         reservation.grow(bytes, 0);
@@ -97,7 +98,8 @@ struct GrpcBuffer {
 }
 
 impl GrpcBuffer {
-    /// Returns the estimated memory. The handler may hold one message while the next one arrives.
+    /// Returns the estimated size of the gRPC buffers. It allows for two messages, because the handler may hold one
+    /// while the next arrives.
     fn bytes(&self) -> usize {
         self.largest.min(GRPC_MESSAGE_BYTES_MAX) * self.messages.min(2)
     }
@@ -128,7 +130,7 @@ struct MeteredBody {
     inner: Incoming,
     reservation: Arc<Reservation>,
     grpc: Option<GrpcBuffer>,
-    /// Whether data for this body can still be waiting in the connection.
+    /// Whether the connection may still hold unread data for this request body.
     is_open: bool,
 }
 

@@ -254,7 +254,8 @@ impl Dialer for TlsDialer {
     }
 }
 
-/// Accepts a certificate by its public key alone; the handshake's signature is still verified with it.
+/// A certificate verifier that only checks whether the public key is pinned. The TLS handshake's signature is still
+/// verified against that key.
 struct PinVerifier {
     allowed: LivePins,
     /// The only node to accept, or `None` to accept any pinned node.
@@ -280,8 +281,8 @@ impl PinVerifier {
     }
 }
 
-/// Implements handshake signature verification. rustls has separate client and server traits with the same three
-/// methods.
+/// Implements the three methods that verify TLS handshake signatures. It is a macro because rustls requires them in
+/// both its client and its server verifier traits.
 macro_rules! handshake {
     () => {
         fn verify_tls12_signature(

@@ -23,7 +23,7 @@ impl fmt::Debug for ReloadableCertificate {
 }
 
 impl ReloadableCertificate {
-    /// Presents `identity` until [`show`](Self::show) replaces it.
+    /// Creates a reloadable certificate that presents `identity` to clients until [`show`](Self::show) replaces it.
     ///
     /// # Errors
     /// [`TlsError`] if the key does not match the certificate, which loading an identity has already ruled out.

@@ -74,8 +74,8 @@ struct OutboxState {
     bytes: u64,
     next: u64,
     unwritten: VecDeque<u64>,
-    /// Every record whose outbox number is below this value must be written to disk, because a promise is waiting for
-    /// that write.
+    /// Records with an outbox number below this one must be written to disk, because a promise cannot be issued until
+    /// they are.
     wanted: u64,
     ready: VecDeque<u64>,
     handed: VecDeque<(Instant, u64)>,
@@ -198,8 +198,8 @@ impl Outbox {
         Ok(writer)
     }
 
-    /// Keeps the records in their old segments and syncs those, for when there is no space for new ones. `places` maps
-    /// each record to its segment.
+    /// Keeps the records in their old segment files and syncs them. Used when the disk is too full to write new
+    /// segments. `places` maps each record's number to its segment.
     fn keep_in_old_segments(&self, old: &[u64], places: BTreeMap<u64, u64>) -> io::Result<()> {
         tracing::warn!(records = places.len(), "the disk is full: the outbox stays in its old files");
         for number in segment::numbers(self.disk.as_ref(), &self.folder)? {
@@ -277,7 +277,8 @@ impl Outbox {
     }
 
     /// Returns whether a checkpoint of `size` omits a record whose promised deadline has passed, so that cosigning it
-    /// would break the promise. `applied` returns the ledger's size, and is called while no record can be removed.
+    /// would break the promise. `applied` must return the ledger's size. It is called with the outbox locked, so no
+    /// record can be removed meanwhile.
     pub(crate) fn is_missed_by(&self, size: TreeSize, applied: impl FnOnce() -> TreeSize, now_ms: u64) -> bool {
         let mut inner = self.inner.lock();
         let oldest_ms = inner.live.values().next().map(|record| record.stored.accepted_ms);
@@ -442,8 +443,8 @@ impl Outbox {
         dead.iter().try_for_each(|number| segment::remove(self.disk.as_ref(), &self.folder, *number))
     }
 
-    /// Runs the writer until `stop`. It writes records that a promise needs or that have waited too long. Any error is
-    /// fatal.
+    /// Runs the outbox's disk writer until `stop` is set. A record is written when a promise depends on it, or when it
+    /// has stayed unapplied for too long. Any error is fatal.
     pub(crate) async fn write_all(
         self: Arc<Self>,
         mut writer: OutboxWriter,
@@ -492,7 +493,7 @@ impl Outbox {
     }
 }
 
-/// The writer's current segment. There is only one writer.
+/// The state of the outbox's only writer: the segment that it is appending to.
 #[derive(Debug)]
 pub(crate) struct OutboxWriter {
     segment: Option<OutboxSegment>,
@@ -523,8 +524,8 @@ impl OutboxState {
         }
     }
 
-    /// Counts the segments that hold at least one unapplied record. Other segments must not count, because only a write
-    /// deletes them, and a write only happens after a record is accepted.
+    /// Counts the segments that hold at least one unapplied record. Fully applied segments are only deleted by the next
+    /// write. Counting them could make the outbox appear full and so prevent that write.
     fn segments_in_use(&self) -> usize {
         self.segments.values().filter(|live| **live > 0).count()
     }

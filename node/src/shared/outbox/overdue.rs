@@ -7,11 +7,11 @@
 
 /// An upper bound on the time between checking a checkpoint for overdue records and cosigning it.
 const SIGNING_MS: u64 = 5_000;
-/// If checkpoints have waited this long for one record, a fault is assumed to be blocking it, and publication
-/// continues.
+/// The longest that one overdue record may hold up checkpoints. After that, the record is assumed to be stuck and
+/// publication resumes without it.
 const HELD_BACK_MS_MAX: u64 = 600_000;
-/// The most waiting time that one gap between checks for overdue records can add. A longer gap means an outage, during
-/// which no record could enter the ledger.
+/// A cap on how much the gap between two checks adds to an overdue record's waiting time. A longer gap indicates an
+/// outage, during which no record could have entered the ledger.
 const CHECK_GAP_MS_MAX: u64 = 100_000;
 
 /// Tracks promises whose deadline has passed.
@@ -19,7 +19,7 @@ const CHECK_GAP_MS_MAX: u64 = 100_000;
 pub(super) struct Overdue {
     /// The time from accepting a record to its deadline.
     deadline_ms: u64,
-    /// Whether a record has entered the ledger after its deadline since a checkpoint was last checked.
+    /// Whether any promised record has entered the ledger late. Reset each time a checkpoint is checked.
     came_late: bool,
     /// The smallest checkpoint size that is sure to include every record that entered the ledger after its deadline.
     from: u64,

@@ -98,7 +98,7 @@ impl OutboxSegment {
         Ok(Self { file, salt, end: HEADER_BYTES as u64, durable: HEADER_BYTES as u32 })
     }
 
-    /// Returns whether `bytes` more bytes of frames fit.
+    /// Returns whether the segment has room for another `bytes` bytes of frames.
     pub(super) const fn fits(&self, bytes: usize) -> bool {
         self.end + bytes as u64 <= SEGMENT_BYTES
     }
@@ -217,8 +217,8 @@ fn written_bytes(bytes: &[u8]) -> usize {
 struct Format {
     salt: u64,
     has_durable: bool,
-    /// Whether the segment's header is intact. A damaged header may still hold the correct salt, and any valid frame
-    /// confirms that.
+    /// Whether the segment's header is intact. A damaged header's salt may still be correct, which one valid frame is
+    /// enough to confirm.
     is_whole: bool,
 }
 
@@ -291,7 +291,8 @@ mod tests {
 
     const FOLDER: &str = "/outbox";
 
-    /// Writes and syncs groups of records with the given lengths, and returns the start of the segment.
+    /// Writes groups of records with the given lengths to a new segment, syncing after each group. Returns the
+    /// segment's first 8 KiB.
     fn written(groups: &[&[usize]]) -> Vec<u8> {
         let disk = MemDisk::default();
         let mut segment = OutboxSegment::create(&disk, Path::new(FOLDER), 0, 77).unwrap();

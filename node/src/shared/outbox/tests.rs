@@ -231,7 +231,8 @@ struct RecordTimeline {
     applied: usize,
 }
 
-/// Runs the outbox twice. Records arrive singly and in groups, some are applied, and the restart replaces a segment.
+/// Simulates two runs of the outbox with a restart in between, and returns the timeline of each record. Records arrive
+/// singly and in groups. Some are applied before the restart, which replaces a segment.
 fn life(disk: &SimDisk) -> Vec<RecordTimeline> {
     let mut told: Vec<RecordTimeline> = Vec::new();
     for life in 0..2 {

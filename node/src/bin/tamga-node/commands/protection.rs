@@ -11,7 +11,8 @@ use tamga_platform::entropy::OsEntropy;
 use crate::arguments::ProtectionArguments;
 use crate::{FAILED, Failure, MISUSED, failure};
 
-/// The key protection that [`ProtectionArguments`] ask for, after any keys on PKCS #11 devices have been created.
+/// The passphrase, PIN and PKCS #11 keys that protect a new key folder, as requested by [`ProtectionArguments`]. Any
+/// new device keys have already been created.
 pub(crate) struct KeyProtection {
     passphrase: Option<Passphrase>,
     /// The PIN of the PKCS #11 devices, if it differs from the passphrase.

@@ -22,8 +22,8 @@ use crate::{FAILED, Failure};
 
 /// How many bytes from the end of the node's log file go into a support bundle.
 const LOG_BYTES: u64 = 512 * 1024;
-/// The minimum length of a secret that is redacted from a support bundle. A four-digit PIN occurs inside many numbers,
-/// so redacting it would reveal it.
+/// Secrets shorter than this are not redacted from a support bundle. A four-digit PIN would match inside many unrelated
+/// numbers, and readers could infer it from the gaps.
 const SECRET_CHARACTERS_MIN: usize = 8;
 const REMOVED: &str = "[removed: a secret]";
 

@@ -15,7 +15,7 @@ const WITHIN: Duration = Duration::from_secs(10);
 /// Maximum response size. Even metrics with many routes are far smaller.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
-/// The admin listener's responses from a running node.
+/// A running node's responses to queries on its admin listener.
 pub(super) struct RunningNode {
     admin: SocketAddr,
     /// The response of `/status`, which is `{"starting": true}` while the ledger is being replayed.
@@ -74,7 +74,8 @@ fn get(address: SocketAddr, path: &str) -> std::io::Result<String> {
     }
 }
 
-/// Finds the process that has files open in the data folder. Only the same user and root can see this.
+/// Finds the process that has files open in the data folder, and returns its path under `/proc`. This only works when
+/// run as root or as the user who owns that process.
 pub(super) fn process_of(data_dir: &Path) -> Option<PathBuf> {
     let data_dir = data_dir.canonicalize().ok()?;
     let processes = std::fs::read_dir("/proc").ok()?.filter_map(Result::ok).map(|entry| entry.path());
