@@ -49,8 +49,8 @@ pub struct MirrorSite {
     moments: Arc<Moments>,
     /// The state that the mirror currently shows.
     shown: Option<Arc<PublishedState>>,
-    /// Whether the state being published is the first after a legal act or stage seal, and so should be kept as a
-    /// snapshot.
+    /// Whether the checkpoint being published is the first one after a legal act or stage seal. If so, its state is
+    /// kept as a historical snapshot.
     follows_decision: bool,
     record_index: Arc<RecordIndex>,
     /// The encoded protocol entries, keyed by leaf index, for the pages that compare protocols with paper copies.
@@ -67,8 +67,8 @@ struct SavedState {
     #[serde(default)]
     has_admitted: bool,
     moments: Vec<SavedSnapshot>,
-    /// A full copy of the state that the site currently shows. It is saved because it may become a historical snapshot
-    /// when the next hour starts.
+    /// A full copy of the state that the site currently shows. It is kept on disk because it may become a historical
+    /// snapshot at the start of the next hour.
     shown: Option<SavedSnapshot>,
 }
 
@@ -82,8 +82,8 @@ struct SavedSnapshot {
 }
 
 impl MirrorSite {
-    /// Creates the site for the mirror with work folder `work`. `address` is the mirror's public URL, if known, for the
-    /// commands shown on its pages.
+    /// Creates a site generator that keeps its state in the mirror's work folder, `work`. `address` is the mirror's
+    /// public URL, if known. It appears in the example commands on the pages.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, work: &Path, address: Option<&str>) -> Self {
         Self {
@@ -123,8 +123,8 @@ impl MirrorSite {
         (self.files, self.has_admitted) = (Some(saved.written), saved.has_admitted);
     }
 
-    /// Writes the files of admitted voters once the Voting seal exists. They let a reader look up a tag without
-    /// revealing it.
+    /// After the Voting seal, writes the files that list the admitted voters. With these files, readers can look up
+    /// their tag without revealing it to the server.
     fn write_admitted(&mut self, state: &State, put: &mut Put<'_>) -> Result<(), MirrorError> {
         // Without the identifications' confidential bodies, the state's set is incomplete and its root differs.
         if self.has_admitted || self.admitted_root.is_none_or(|root| root != state.admitted_root()) {
@@ -165,9 +165,10 @@ impl MirrorSite {
         Ok(())
     }
 
-    /// Indexes new entries, and returns the leaves at which the site keeps a historical snapshot of the preceding
-    /// state. The flag is `false` at the start of a new hour. It is `true` for a legal act or stage seal, for which the
-    /// following state is kept as well.
+    /// Indexes new entries, and returns the leaves at which the site should keep a historical snapshot.
+    ///
+    /// The snapshot holds the state just before the leaf. Each leaf is paired with `false` if it starts a new hour, or
+    /// with `true` if it is a legal act or stage seal. In the latter case, the state after it is kept too.
     fn read(&mut self, opened: &VerifiedSource<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let size = opened.size();
         let mut next = self.record_index.now().size();

@@ -11,22 +11,24 @@ use crate::types::{CommittedEntry, LogPosition};
 /// The replicated state machine. Every replica applies the same entries in the same order.
 #[async_trait]
 pub trait Application: Send + 'static {
-    /// Returns the position up to which entries are applied *durably or recoverably*.
+    /// Returns the position of the last applied entry whose effects will survive a crash, because they are durable or
+    /// can be recovered.
     ///
-    /// After a restart, exactly the entries after this position are applied again. It must never be lower than what
-    /// [`Consensus::compact`](crate::Consensus::compact) was allowed to purge.
+    /// After a restart, all later entries are applied again, and no others. The position must never be lower than an
+    /// index that [`Consensus::compact`](crate::Consensus::compact) was allowed to purge.
     fn applied(&self) -> Option<LogPosition>;
 
     /// Applies committed entries, which arrive in order and without gaps. Returns one response for each
     /// [`Normal`](crate::EntryKind::Normal) entry, in the same order.
     ///
     /// # Errors
-    /// Any error is fatal and shuts consensus down on this node (fail-stop). To reject a payload, return a response
-    /// that says so, the same on every replica, and not an error.
+    /// Any error is fatal and shuts consensus down on this node (fail-stop). Do not return an error to reject a
+    /// payload. Return a response that indicates the rejection, and make it identical on every replica.
     async fn apply(&mut self, entries: Vec<CommittedEntry>) -> Result<Vec<Bytes>, Fatal>;
 
-    /// Returns a snapshot: a position at or before [`applied`](Self::applied), and opaque metadata that lets another
-    /// replica reach that position without the log, such as a published size and its roots.
+    /// Returns a snapshot, which consists of a log position and opaque metadata. The position must be at or before
+    /// [`applied`](Self::applied). The metadata, such as a published size and its root hashes, lets another replica
+    /// reach that position without the log.
     ///
     /// Called before the log is compacted. The metadata is limited to
     /// [`SNAPSHOT_BYTES_MAX`](crate::SNAPSHOT_BYTES_MAX), and the position must never decrease. `None` means that there
@@ -56,8 +58,8 @@ pub trait Application: Send + 'static {
     }
 }
 
-/// A hook that can refuse a payload before it is appended to this node's log, and sees it as soon as it is appended, so
-/// that expensive checks can start before the commit.
+/// A hook that is called before and after a payload is appended to this node's Raft log. The first call can refuse the
+/// payload. The second lets expensive checks start before the payload is committed.
 pub trait Observer: Send + Sync + 'static {
     /// Checks whether this node accepts a payload that the leader `position.leader` is proposing.
     ///

@@ -44,9 +44,9 @@ pub struct Config {
     pub read_timeout_ms: u64,
     /// The size of a log segment, in bytes. Disk space is preallocated in units of this size.
     pub segment_bytes: u64,
-    /// How much of the log's tail is cached in memory, in bytes. Followers that are a few seconds behind are served
-    /// from the cache, and others from disk. Entries received over the network keep their message buffers alive, which
-    /// adds about half again.
+    /// The size of the in-memory cache of recent log entries, in bytes. Followers that lag by a few seconds are served
+    /// from the cache, and slower ones from disk. Actual memory use can be about 50% higher, because received entries
+    /// keep their network buffers alive.
     pub cache_bytes: usize,
     /// The free disk space below which proposals are refused, in bytes, not counting preallocated segments. Below a
     /// quarter of this, entries from the leader are refused too.
@@ -54,23 +54,24 @@ pub struct Config {
     /// How many entries before the snapshot to keep when compacting, so that a replica that was briefly offline can
     /// catch up without a snapshot.
     pub log_entries_kept: u64,
-    /// The maximum size of the entries kept before the snapshot, in bytes. Both limits apply, and neither counts the
-    /// rest of the oldest segment.
+    /// The maximum total size, in bytes, of the entries kept from before the snapshot. `log_entries_kept` applies as
+    /// well. Other entries that remain in the oldest segment count towards neither limit.
     pub log_bytes_kept: u64,
     /// Whether to refuse calls whose connection has no [`PeerIdentity`](crate::PeerIdentity). Only tests disable this.
     pub require_peer_identity: bool,
     /// Whether to refuse to start without a log. Set this for a replica that has had a log before.
     pub log_must_exist: bool,
-    /// Whether a replica whose log has never been written to ignores its peers until
-    /// [`take_part`](crate::Consensus::take_part) is called. This lets the caller first check whether the replica has
-    /// lost earlier votes and acknowledgements.
+    /// If set, a replica with a brand-new log ignores its peers until [`take_part`](crate::Consensus::take_part) is
+    /// called. The caller can first check that the replica has not lost an earlier log, along with the votes and
+    /// acknowledgements in it.
     pub apart_while_new: bool,
     /// Receives payloads as soon as they are appended.
     pub observer: Option<Arc<dyn Observer>>,
 }
 
 impl Config {
-    /// Creates the default settings, with election timeouts that tolerate a stalled fsync and 64 MiB segments.
+    /// Creates the default settings. Log segments are 64 MiB, and the election timeouts are long enough to tolerate a
+    /// stalled fsync.
     #[must_use]
     pub fn new(node: NodeId, cluster: ClusterId, folder: impl Into<PathBuf>) -> Self {
         Self {

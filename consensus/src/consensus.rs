@@ -89,10 +89,13 @@ impl fmt::Debug for Consensus {
 impl Consensus {
     /// Returns the gRPC service that peers call. Mount it on the peer listener.
     ///
-    /// The listener must put the connection's [`PeerIdentity`](crate::PeerIdentity) into each request's extensions. It
-    /// must also set `TCP_NODELAY` on accepted connections: tonic does not when it is given a stream of connections,
-    /// and each write then takes 44 ms. It should allow HTTP/2 windows of a few MiB (`initial_stream_window_size`),
-    /// because messages can be up to 16 MiB.
+    /// The listener must put the connection's [`PeerIdentity`](crate::PeerIdentity) into each request's extensions.
+    ///
+    /// It must also set `TCP_NODELAY` on accepted connections, or each write takes 44 ms. tonic does not set this
+    /// option when it is given a stream of connections.
+    ///
+    /// Messages can be up to 16 MiB, so the listener should allow HTTP/2 windows of a few MiB
+    /// (`initial_stream_window_size`).
     #[must_use]
     pub fn raft_service(&self) -> RaftServer<Service> {
         RaftServer::new(self.service())
@@ -107,9 +110,9 @@ impl Consensus {
         self.0.log_was_new
     }
 
-    /// Returns whether this replica is still waiting to participate
-    /// ([`Config::apart_while_new`](crate::Config::apart_while_new)). Until then it answers no peer and, as it knows no
-    /// members, neither campaigns nor proposes.
+    /// Returns whether this replica is still waiting for permission to join the cluster (see
+    /// [`Config::apart_while_new`](crate::Config::apart_while_new)). While it waits, it ignores its peers, starts no
+    /// elections and makes no proposals.
     #[must_use]
     pub fn is_apart(&self) -> bool {
         self.0.apart.load(Ordering::SeqCst)
@@ -213,8 +216,8 @@ impl Consensus {
         read.unwrap_or_else(|_| Err(ReadError::Unavailable(format!("no answer within {patience:?}"))))
     }
 
-    /// Boxes openraft's deeply nested future. Inlined, it enlarges every submission's future and makes callers exceed
-    /// the compiler's recursion limit.
+    /// Boxes the future of `read_position_applied`. openraft's future is deeply nested. Without boxing, it would bloat
+    /// every submission's future and push callers over the compiler's recursion limit.
     #[inline(never)]
     fn read_position_applied_boxed(&self) -> BoxFuture<'_, Result<LogPosition, ReadError>> {
         Box::pin(self.read_position_applied())

@@ -132,8 +132,8 @@ pub enum MembershipError {
         /// The leader, when this node knows it.
         leader: Option<Member>,
     },
-    /// The request is invalid. For example, the member list is empty, is too long or omits this node, a voting member
-    /// is unknown, or an address is too long.
+    /// The request is invalid. For example, the member list may be empty or too long, or may omit this node. A voter
+    /// may also be unknown, or an address too long.
     #[error("membership refused: {0}")]
     Refused(String),
     /// Another membership change is in progress. Retry later.
@@ -153,7 +153,8 @@ pub enum MembershipError {
     /// leader.
     #[error("leadership is being handed on{}; ask the next leader", .successor.as_ref().map_or(String::new(), |to| format!(" to {to}")))]
     HandingOver {
-        /// The intended new leader. If none was found, retry on this node.
+        /// The node that leadership is being transferred to. If it is `None`, no successor was found, and the caller
+        /// should retry on this node.
         successor: Option<Member>,
     },
     /// The cluster has already been initialized with a different set of members.

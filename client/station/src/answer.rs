@@ -62,7 +62,7 @@ pub enum DeskAnswer {
     OfflineLimit(u32),
     /// The ledger rejected the identification.
     Refused(Refusal),
-    /// Every node rejected the record without adding it to the ledger. Holds the error message.
+    /// Every node refused the submission, so it never entered the ledger. Holds the error message.
     NotTaken(String),
     /// The device's disk has failed or is full. Holds the error message.
     Disk(String),
@@ -131,8 +131,8 @@ impl DeskAnswer {
         }
     }
 
-    /// Returns the headline and the explanation as worded for this desk's election. With only one constituency,
-    /// its number is left out.
+    /// Returns the answer's headline and explanation, adapted to the desk's election. The constituency number is
+    /// omitted if the election has only one constituency.
     pub(crate) fn text_for_desk(&self, desk: &Desk, language: Language) -> [String; 2] {
         let has_one_ballot = desk.has_rules_4() && desk.definition().constituencies().len() == 1;
         let headline = match self.is_ballot() && has_one_ballot {

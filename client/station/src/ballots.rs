@@ -24,8 +24,8 @@ pub(crate) enum ReportBody<'a> {
     Setup(UnitId, Setup),
 }
 
-/// The voter for whom the desk last told the clerk to hand out a ballot. The ballot counts as handed out when the next
-/// voter arrives. Until then, the clerk can report that it was not.
+/// The ballot that the desk most recently told the clerk to hand out. It is assumed to have been handed out once the
+/// next voter arrives. Until then, the clerk can report otherwise.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AnnouncedBallot {
     pub(crate) voter: RollLeaf,
@@ -41,8 +41,8 @@ pub(crate) struct AnswerSubject {
     pub(crate) holds_ballot: bool,
 }
 
-/// Entering the same voter again within this time counts as a retry, for example after a failure or a second press of
-/// Enter. After that, the ballot counts as handed out.
+/// The period during which entering the same voter again counts as a retry, for example after an error or a double
+/// press of Enter. Once it has passed, the voter's ballot is assumed to have been handed out.
 const RETRY_WINDOW_MS: u64 = 2 * 60_000;
 
 impl Desk {
@@ -73,8 +73,8 @@ impl Desk {
         self.last_announced.try_lock().is_ok_and(|last| last.is_some())
     }
 
-    /// Records whether this voter has the ballot, even if another voter has been identified since. Returns `false`
-    /// and changes nothing once the members have closed the unit or signed that the voter has left.
+    /// Records whether `voter` received a ballot. This works even if other voters have been identified since. Returns
+    /// `false` and changes nothing if the unit has closed or the members have reported that the voter left.
     pub(crate) fn record_ballot(
         &self,
         last_announced: &mut Option<AnnouncedBallot>,
@@ -134,10 +134,10 @@ impl Desk {
         })?)
     }
 
-    /// Signs and sends the members' statement that a voter left without the ballot that they were due.
+    /// Signs and sends the members' statement that an admitted voter left without a ballot.
     ///
-    /// Without it the unit's figures do not add up, and its protocol cannot be signed. The figures also fail to add up
-    /// if the voter returns for the ballot afterwards, so sign it just before closing.
+    /// Without this statement, the unit's figures do not add up and its protocol cannot be signed. Sign it just before
+    /// closing: if the voter later returns for the ballot, the figures will not add up either.
     ///
     /// # Errors
     /// Same as [`report`](Self::report).

@@ -121,8 +121,8 @@ impl Desk {
         })?)
     }
 
-    /// Returns whether an already admitted voter was admitted in this unit, on the machine that this one replaced. If
-    /// so, this machine cannot know whether they got a ballot. Returns false if no node answers.
+    /// Asks a node whether this voter was admitted on the failed machine that this one replaced. If so, this machine
+    /// cannot know whether the voter got a ballot. Returns `false` if no node answers.
     pub(crate) async fn was_on_failed_machine(
         &self,
         attested: AttestationResponse,

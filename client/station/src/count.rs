@@ -39,7 +39,7 @@ use tamga_ledger::submission::Submission;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct MemberFigures {
-    /// The member's name at this station.
+    /// The name of the member who entered the figures.
     #[n(0)]
     pub by: String,
     /// The figures that the member entered.
@@ -54,10 +54,11 @@ pub struct Count {
     /// The code of the protocol form that is being filled in.
     #[n(0)]
     pub form: String,
-    /// The figures as each member typed them in independently. At most two members do so.
+    /// The sets of figures entered so far. Two members each enter one set, independently.
     #[n(1)]
     pub typed: Vec<MemberFigures>,
-    /// The figures that the members settled by rechecking the paper protocol.
+    /// The figures that the members entered after rechecking the paper protocol. They override the figures typed
+    /// earlier.
     #[n(2)]
     pub settled: Figures,
     /// The encoded draft that members sign. Empty until it has been drafted.
@@ -212,10 +213,10 @@ impl Desk {
         forms.values().filter(|form| !newer(form)).collect()
     }
 
-    /// Returns the layout of the unit's protocol, or `None` if the election has no form.
+    /// Returns the layout of the unit's protocol, or `None` if the election defines no form.
     ///
-    /// The layout uses the form that members have started to fill in, or else `form`. It covers the constituencies
-    /// whose ballots were handed out, and those in `also`.
+    /// If members have started entering figures, their form is used. Otherwise `form` selects one. The layout covers
+    /// every constituency whose ballots were handed out, plus the constituencies in `also`.
     #[must_use]
     pub fn sheet(&self, form: Option<&str>, also: &[u32]) -> Option<Sheet<'_>> {
         let day = self.day();
@@ -264,7 +265,8 @@ impl Desk {
         Ok(is_accepted)
     }
 
-    /// Stores figures that were checked again on paper. Has no effect once the protocol has been drafted for signing.
+    /// Stores the figures that members have rechecked against the paper protocol. Has no effect once the protocol has
+    /// been drafted for signing.
     ///
     /// # Errors
     /// [`DeskError::Book`] if the journal cannot be written.

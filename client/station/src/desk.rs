@@ -67,7 +67,7 @@ pub struct DeskPlan {
     pub client: DeviceClient,
     /// The client for the registry, or `None` if the station has no connection to it at all.
     pub attestor: Option<Arc<dyn Attestor>>,
-    /// The offline voter list, which has the station's own voters.
+    /// The offline list of the voters registered at this station.
     pub pack: Option<OfflineVoterList>,
     /// The device's disk.
     pub disk: Arc<dyn Disk>,
@@ -109,7 +109,8 @@ pub struct Desk {
     clock_ahead_ms: AtomicU64,
     /// The latest known time on the nodes' clocks (Unix milliseconds), and the local instant at which it was observed.
     last_node_time: Mutex<Option<(u64, Instant)>>,
-    /// Why the nodes rejected the last signed protocol. The members may have gone home before it was sent.
+    /// The reason why the nodes rejected the last signed protocol. It is kept for later display, because the protocol
+    /// may be sent after the members have gone home.
     pub(crate) protocol_refusal: Mutex<Option<String>>,
     /// The first leaf that has not been searched for this unit's reports yet.
     pub(crate) next_unread_leaf: AtomicU64,
@@ -195,7 +196,7 @@ impl Desk {
         self.device.client().trust().election().rules_version >= 4
     }
 
-    /// Whether every station serves every voter, so that a visitor may belong to this station's own constituency.
+    /// Whether voters may vote at any station. If so, a visitor may come from this station's own constituency.
     pub(crate) fn serves_everybody(&self) -> bool {
         self.definition.choices().visitors == Visitors::Everybody
     }
@@ -206,8 +207,8 @@ impl Desk {
         self.station.closes_ms.max(self.journal().day().extended_ms.unwrap_or(0))
     }
 
-    /// Whether a closed unit can reopen. This needs rules version 2 or later, and is only possible before counting has
-    /// begun and before the closing time, which an act may have extended.
+    /// Whether a closed unit can reopen. Reopening requires rules version 2 or later. It must happen before counting
+    /// begins and before the closing time, including any extension by a legal act.
     #[must_use]
     pub fn can_reopen(&self) -> bool {
         let rules = self.device.client().trust().election().rules_version;
@@ -258,8 +259,8 @@ impl Desk {
         self.clock.now_ms()
     }
 
-    /// Estimates the nodes' time by correcting this machine's clock with their answers. Without the correction, a
-    /// machine that is a day slow would send its protocol a day late.
+    /// Estimates the current time on the nodes' clocks, using the clock offset measured from their responses.
+    /// Otherwise, a machine whose clock is a day behind would send its protocol a day late.
     pub(crate) fn node_time_ms(&self) -> u64 {
         self.now_ms().saturating_sub(self.clock_ahead_ms.load(Ordering::Relaxed)).max(self.node_time_lower_bound_ms())
     }
@@ -278,8 +279,8 @@ impl Desk {
         last_node_time.map_or(0, |(time_ms, at)| time_ms.saturating_add(passed_ms(at)))
     }
 
-    /// Learns the nodes' time from a receipt's checkpoint. It uses the earliest cosignature, so that one node with a
-    /// fast clock cannot cause the counts to be sent during the embargo.
+    /// Updates the estimate of the nodes' current time from a receipt's checkpoint. Uses the earliest cosignature time.
+    /// Otherwise, one node with a fast clock could make the station send its counts during the embargo.
     pub(crate) fn observe_node_time(&self, receipt: &VerifiedReceipt) {
         let earliest_s = receipt.checkpoint().cosignatures().iter().map(|one| one.time_s).min();
         let time_ms = earliest_s.unwrap_or(0).saturating_mul(1_000);

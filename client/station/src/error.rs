@@ -23,7 +23,7 @@ pub enum DeskError {
     /// The record could not be built.
     #[error(transparent)]
     Author(#[from] AuthorError),
-    /// Hidden counts cannot be proven, because the holders are not known yet.
+    /// The station cannot create its cell proofs, because it has not yet read the list of holders from the ledger.
     #[error("this machine has not read the holders from the ledger yet: restore the connection and try again")]
     HoldersUnknown,
 }
@@ -37,6 +37,6 @@ pub enum ReportOutcome {
     Kept,
     /// The ledger rejected the report.
     Refused(Refusal),
-    /// The nodes rejected the report without adding it to the ledger.
+    /// The nodes refused the submission, so the report never entered the ledger.
     NotTaken(String),
 }

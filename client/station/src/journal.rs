@@ -78,7 +78,8 @@ impl Visit {
     const ELSEWHERE: u8 = 4;
     pub(crate) const ON_FAILED_MACHINE: u8 = 5;
 
-    /// Whether the ledger said that the voter was admitted elsewhere. The station remembers this while offline too.
+    /// Whether the ledger reported that the voter was already admitted elsewhere. The answer is stored, so it is also
+    /// available offline.
     #[must_use]
     pub const fn was_elsewhere(&self) -> bool {
         self.progress == Self::ELSEWHERE
@@ -189,7 +190,7 @@ pub struct Day {
     /// `[own constituency, other constituencies]`.
     #[n(7)]
     pub before: Option<[u32; 2]>,
-    /// The voters whom other machines admitted here, according to the ledger.
+    /// The number of voters admitted on this unit's other machines, according to the ledger.
     #[n(8)]
     pub elsewhere: Option<Elsewhere>,
     /// Each member's highest sequence number that is known to be in the ledger.
@@ -201,7 +202,7 @@ pub struct Day {
     /// The earlier protocol that is being corrected. It stays in force if the members abandon the correction.
     #[n(11)]
     pub corrected: Option<Count>,
-    /// Identifications that were in flight when the connection failed, and whose voters were then given a ballot
+    /// The identifications that were in flight when the connection failed. Their voters were then given ballots
     /// offline.
     #[n(12)]
     pub unanswered: Option<Vec<RecordId>>,
@@ -264,9 +265,11 @@ impl Day {
         self.last_phase_among(&[Phase::OfflineStart, Phase::OfflineEnd, Phase::Close]) == Some(Phase::OfflineStart)
     }
 
-    /// Returns the seal or serial numbers from earlier reports that the ledger will compare with a new report of
-    /// `phase`. These are the seals applied when the box went out or voting was suspended, or the serial numbers in
-    /// use. Returns `None` if nothing is compared or this machine does not know them.
+    /// Returns the previously reported numbers that the ledger will compare with a new report of `phase`.
+    ///
+    /// If a mobile box returns or voting resumes, these are the numbers of the seals applied earlier. If equipment is
+    /// replaced, they are the serial numbers currently in use. Returns `None` for other phases, or if this machine does
+    /// not know the numbers.
     #[must_use]
     pub fn named_before(&self, phase: Phase) -> Option<Vec<&String>> {
         let mut named: Option<Vec<&String>> = None;
@@ -304,8 +307,8 @@ impl Day {
         self.reports.push(MemberReport { named: listed_numbers(phase), ..report });
     }
 
-    /// Records the members' count of all voters admitted in this unit so far, from its own and from other
-    /// constituencies.
+    /// Stores how many voters were admitted before this machine took over. The argument is the members' total for the
+    /// unit so far, as `[own constituency, other constituencies]`. This machine's admissions are subtracted from it.
     pub(crate) fn set_admitted_before(&mut self, [own, other]: [u32; 2]) {
         let [own_here, other_here] = self.admitted_here();
         self.before = Some([own.saturating_sub(own_here), other.saturating_sub(other_here)]);
@@ -362,8 +365,9 @@ impl Day {
         self.conflicts.extend(conflict.filter(|_| !known));
     }
 
-    /// Like [`apply_verdict`](Self::apply_verdict), for a record that the device is about to discard. It can no longer
-    /// be replaced by an offline identification, so a rejection is a conflict if the voter has a ballot.
+    /// Like [`apply_verdict`](Self::apply_verdict), but for a record that the device is about to discard. After that,
+    /// no offline identification can replace the record. If it was rejected and the voter already has a ballot, a
+    /// conflict is therefore recorded.
     pub(crate) fn apply_final_verdict(&mut self, record: &RecordId, judged: &Judgement) {
         self.forget_unanswered(record);
         self.apply_verdict(record, judged);
@@ -381,8 +385,8 @@ impl Day {
         self.admitted_here_plus(elsewhere.unwrap_or_default())
     }
 
-    /// Returns the number of voters admitted in this unit, taking the count for other machines from the ledger rather
-    /// than from the members. Returns `None` if that count has not been read.
+    /// Returns the number of voters admitted in this unit. The count for the unit's other machines comes from the
+    /// ledger, not from what the members entered. Returns `None` if it has not been read yet.
     #[must_use]
     pub fn in_ledger(&self) -> Option<[u32; 2]> {
         self.elsewhere.map(|elsewhere| self.admitted_here_plus(elsewhere.admitted))
@@ -404,7 +408,7 @@ impl Day {
         admitted
     }
 
-    /// Whether the members have signed that the voter left without a ballot.
+    /// Whether the members have reported that the voter left without a ballot.
     pub(crate) fn has_left(&self, visit: &Visit) -> bool {
         let reports = self.reports.iter().filter(|report| report.refusal == 0);
         reports.filter_map(|report| report.about).any(|identification| visit.records.contains(&identification))
@@ -512,7 +516,8 @@ mod tests {
         assert_eq!(after(Refusal::AttestationExpired), (VisitState::Refused, false), "may be asked about again");
     }
 
-    /// The voter got a ballot offline while the record was in flight, and the ledger then rejected the record.
+    /// Tests the case in which the connection fails while an identification is in flight. The voter gets a ballot
+    /// offline, and the ledger later rejects the identification.
     #[test]
     fn a_refusal_that_no_fact_can_follow_is_a_conflict() {
         let record = RecordId([2; 32]);

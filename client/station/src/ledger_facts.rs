@@ -64,8 +64,8 @@ impl Desk {
         Ok(())
     }
 
-    /// Saves the last Holders record before the Roll seal. Later ones only replace signing keys, and proofs stay bound
-    /// to the earlier record.
+    /// Reads new Holders records and saves the last one that precedes the Roll seal. Records after the seal are
+    /// ignored: they only replace signing keys, and cell proofs still refer to the earlier record.
     async fn read_holders(&self) -> Result<(), DeskError> {
         let from = self.ledger_facts().holders_from;
         let entries = self.read_entries("holders", from).await?;
@@ -110,8 +110,8 @@ impl Desk {
         self.disk().replace(&self.folder().join(HOLDERS_FILE), &[&tag.as_bytes()[..], &content].concat())
     }
 
-    /// Returns the saved holders and their leaf. A missing or altered file gives `None`, and is written again once the
-    /// station has been restarted with a connection.
+    /// Loads the saved holders and the leaf index of their record. Returns `None` if the file is missing or has been
+    /// altered. The station rewrites the file the next time it starts with a connection.
     fn saved_holders(&self) -> Option<(u64, ShareRecipients)> {
         let bytes = self.disk().read(&self.folder().join(HOLDERS_FILE), 2 * RECORD_BYTES_MAX as u64).ok()?;
         let (tag, content) = bytes.split_first_chunk::<32>()?;
@@ -119,8 +119,8 @@ impl Desk {
         Some((u64::from_be_bytes(*leaf), ShareRecipients::from_record(record)?))
     }
 
-    /// Computes the holders file's authentication tag with the device's key. Otherwise someone with access to the disk
-    /// could substitute their own encryption keys and read the unit's shares.
+    /// Computes the authentication tag of the holders file, using the device's key. Without the tag, someone with
+    /// access to the disk could substitute their own encryption keys and then decrypt the unit's shares.
     fn holders_tag(&self, content: &[u8]) -> blake3::Hash {
         let key = Zeroizing::new(blake3::derive_key("tamga station holders v1", self.key.as_bytes()));
         blake3::Hasher::new_keyed(&key).update(self.builder().election().as_ref()).update(content).finalize()

@@ -18,13 +18,13 @@ use tamga_ledger::ids::KeyId;
 
 /// The gap between one machine's consecutive sequence numbers.
 const LANES: u64 = 8;
-/// The number of hours after the station opens during which a machine's minimum sequence number is raised every hour.
+/// A machine's lowest sequence number rises every hour after the station opens. It stops rising after this many hours.
 const HOURS_MAX: u64 = 16;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 
-/// The inputs that determine a machine's lane: the sequence numbers that it picks and the station's other machines
-/// avoid.
+/// Determines which sequence numbers a machine may use. A station's machines use disjoint sets of numbers ("lanes"), so
+/// that they do not collide while offline.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SequenceLane {
     pub(crate) unit: u32,

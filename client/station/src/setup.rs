@@ -98,8 +98,8 @@ impl Desk {
         self.sign(members, ReportBody::Setup(self.unit(), Setup::ScannerFailed)).await
     }
 
-    /// Signs and sends the members' statement that a mobile box never opened. Without it, the result has to allow for
-    /// ballots that the box might hold.
+    /// Signs and sends the members' statement that a mobile box was never used. Without this statement, the results
+    /// must assume that the box may hold uncounted ballots.
     ///
     /// # Errors
     /// Same as [`report`](Self::report).

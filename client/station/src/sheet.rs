@@ -47,7 +47,7 @@ pub(crate) struct DividedVotes {
 /// A control relation of the protocol form that the typed figures violate.
 #[derive(Debug, Clone)]
 pub struct Remark<'a> {
-    /// The field next to which the message is shown.
+    /// The form field beside which the error is displayed.
     pub field: Field,
     /// Whether the control relation is mandatory, so that the protocol cannot be signed until it holds.
     pub hard: bool,

@@ -130,8 +130,9 @@ impl OfflineVoterList {
         if voters.is_empty() { Err(VoterListError::NoVoters(station)) } else { Ok(Self { key, voters, names }) }
     }
 
-    /// Adds names from a table with `pin` and `name` columns, or the headings that registers use for them. Other
-    /// stations' voters are skipped. Returns how many of this station's voters now have a name.
+    /// Adds voters' names from a table with `pin` and `name` columns. The population register's usual headings for
+    /// these columns are also accepted. Other stations' voters are skipped. Returns how many of this station's voters
+    /// now have a name.
     ///
     /// # Errors
     /// [`VoterListError::Names`] if the table cannot be read or lacks those columns.

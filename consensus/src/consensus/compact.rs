@@ -10,10 +10,10 @@ use crate::raft::{TypeConfig, position_from_raft};
 use crate::types::{CompactionOutcome, LogPosition};
 
 impl Consensus {
-    /// Takes the application's [`snapshot`](crate::Application::snapshot) and purges the log up to the snapshot or
-    /// `up_to_index`, whichever is lower. The last entries before that point are kept, as far as
-    /// [`log_entries_kept`](crate::Config::log_entries_kept) and [`log_bytes_kept`](crate::Config::log_bytes_kept)
-    /// allow.
+    /// Compacts the Raft log. Gets the application's [`snapshot`](crate::Application::snapshot), then purges the log up
+    /// to the snapshot's index or `up_to_index`, whichever is lower. Some entries just before that point are retained,
+    /// as set by [`log_entries_kept`](crate::Config::log_entries_kept) and
+    /// [`log_bytes_kept`](crate::Config::log_bytes_kept).
     ///
     /// The caller must have made its state durable up to `up_to_index`. Each replica compacts its own log. The call is
     /// idempotent, and returns without waiting for the purge.
@@ -48,7 +48,7 @@ impl Consensus {
         Ok(CompactionOutcome { snapshot, purging })
     }
 
-    /// Makes the application's snapshot the current one and returns its position.
+    /// Makes openraft adopt the application's latest snapshot, and returns the snapshot's log position.
     async fn build_snapshot(&self) -> Result<LogPosition, CompactError> {
         let position = self.0.raft.with_state_machine(|machine| {
             let position = machine.snapshot_position();

@@ -140,8 +140,8 @@ fn member(id: u64) -> Member {
     Member { id: NodeId(id), address: format!("host-{id}:1") }
 }
 
-/// The expected state after one step of a crash test. The state may survive a crash from disk operation number `asked`
-/// onwards, and must survive one from number `told` onwards.
+/// The expected state after one step of a crash test. `asked` and `told` count disk operations. The state may survive a
+/// crash at or after `asked`, and must survive a crash at or after `told`.
 #[derive(Debug)]
 struct ExpectedState {
     asked: usize,
@@ -375,8 +375,8 @@ impl Follower {
         self.told.push((self.disk.recorded(), index));
     }
 
-    /// Runs the scenario: entries up to 3, uncommitted entries after them, a snapshot at 10, entries up to 20, a local
-    /// compaction, and a snapshot at 30.
+    /// Runs the scenario. The replica receives entries up to index 3, some entries that are never committed, a snapshot
+    /// at index 10, and entries up to index 20. It then compacts its log and receives a snapshot at index 30.
     async fn story() -> Self {
         let disk = SimDisk::new(1);
         disk.record();

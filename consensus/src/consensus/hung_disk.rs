@@ -15,7 +15,7 @@ use crate::types::Role;
 /// followers would otherwise wait for.
 const REPLACED_WITHIN: Duration = Duration::from_secs(2);
 
-/// Starts three replicas and hangs the disk of the leader, whose index is returned with them.
+/// Starts three replicas and makes the leader's disk hang. Returns the replicas and the leader's index.
 async fn start_with_hung_leader(wires: &Arc<Wires>) -> (Vec<Consensus>, usize) {
     let running = cluster(wires, 3).await;
     let hung = leader(&running[0]).await;

@@ -114,8 +114,8 @@ impl Consensus {
         answers.into_iter().filter(|(able, _)| *able).map(|(_, member)| member.clone()).collect()
     }
 
-    /// Picks the successor of a leader that should step down. A replica with a full disk refuses entries afterwards, so
-    /// in that case the others must form a quorum without it.
+    /// Picks a successor for a leader that should step down. If the leader's disk is full, it will refuse entries as a
+    /// follower. In that case, a successor is only picked if the other replicas can form a quorum on their own.
     async fn choose_replacement(&self, status: &Status) -> Option<Member> {
         let voters = status.members.iter().filter(|member_status| member_status.voter).count();
         let able = self.eligible_successors(status, None).await;

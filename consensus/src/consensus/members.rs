@@ -245,8 +245,8 @@ impl Consensus {
         }
     }
 
-    /// Checks that `node` is a voter or can safely become one. It must be reachable, because both the promotion and any
-    /// attempt to undo it need a quorum of the enlarged set of voters, which may depend on its vote.
+    /// Checks that `node` is a voter or can safely become one. The node must be reachable, because its vote may be
+    /// needed to commit the promotion, or to undo it later.
     async fn check_can_vote(&self, status: &Status, node: NodeId) -> Result<(), MembershipError> {
         let member_status = member_status(status, node)?;
         if member_status.voter {

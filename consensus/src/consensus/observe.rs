@@ -17,7 +17,7 @@ pub struct EntrySeen {
 }
 
 impl Consensus {
-    /// Returns a counter that changes on every append, vote, commit mark, truncation and purge.
+    /// Returns a counter that changes whenever the Raft log does: on every append, vote, commit, truncation or purge.
     #[must_use]
     pub fn log_version(&self) -> u64 {
         self.0.wal.with_view(crate::wal::View::version)

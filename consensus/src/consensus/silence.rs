@@ -122,9 +122,12 @@ mod tests {
         let took = replaced(&running[followers[0]], slow).await;
         assert!(took > Duration::from_millis(3_000), "{took:?}");
     }
-    /// Checks that a healthy leader survives being wrongly suspected twice. Once openraft's leader lease has been ended
-    /// early, only the next vote renews it. If replicas did not track the leader's heartbeats themselves, a majority
-    /// would have no lease at the second false alarm, and would depose the leader.
+    /// Checks that a healthy leader stays in office when two followers, one after the other, wrongly suspect that it
+    /// has failed.
+    ///
+    /// A follower that suspects the leader ends the leader's lease, and openraft does not renew it until the next vote.
+    /// After the second false alarm, a majority therefore holds no lease. They would depose the leader if they did not
+    /// also track its heartbeats themselves.
     #[tokio::test(start_paused = true)]
     async fn a_leader_that_lives_survives_one_false_alarm_after_the_other() {
         let wires = Arc::new(Wires::default());

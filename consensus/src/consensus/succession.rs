@@ -19,7 +19,7 @@ use crate::types::{Member, NodeId, Role, Status};
 /// Delays in milliseconds between attempts to connect to the leader after its replication streams have closed. One
 /// attempt is not enough, because an exiting process may close its connections before it stops listening.
 const PROBE_DELAYS_MS: [u64; 5] = [0, 20, 50, 100, 300];
-/// How long each follower gets to replace a lost leader before the next follower starts an election.
+/// After the leader is lost, followers take turns to start an election. This is the length of one turn.
 const TURN: Duration = Duration::from_millis(600);
 /// How many elections a follower starts during its turn to replace a lost leader. The first attempts may fail because
 /// the other followers have not yet noticed that the leader is gone.
@@ -48,8 +48,8 @@ impl Consensus {
         }
     }
 
-    /// Detects that the leader has exited: its replication streams are closed and it refuses connections. If so,
-    /// returns this replica's status and the leader.
+    /// Checks whether the leader's process has exited. That is assumed if its replication streams have closed and it
+    /// refuses connections. If so, returns this replica's status and the former leader.
     async fn lost_leader(&self, streams: &mut watch::Receiver<usize>) -> Option<(Status, Member)> {
         for pause in PROBE_DELAYS_MS {
             tokio::time::sleep(Duration::from_millis(pause)).await;
@@ -87,8 +87,10 @@ impl Consensus {
         Ok(())
     }
 
-    /// Allows this replica to vote for another node before `leader`'s lease expires. openraft permits that during a
-    /// leadership transfer, so this fakes a transfer to the lost leader itself, which triggers no election.
+    /// Lets this replica vote for another node before `leader`'s lease expires.
+    ///
+    /// openraft only allows that during a leadership transfer, so this method simulates one. The transfer's target is
+    /// the lost leader itself, so it does not trigger an election.
     async fn end_lease(&self, leader: NodeId) -> Result<(), Fatal> {
         self.0.last_heard.lose(leader);
         let metrics = self.0.raft.metrics();

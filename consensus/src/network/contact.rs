@@ -15,8 +15,8 @@ use crate::types::NodeId;
 pub const LOG_DIRECTIVES: &str = "openraft=warn,openraft::core::heartbeat=error,openraft::core::raft_core=error,\
                                   openraft::engine::handler::replication_handler=error,openraft::replication=error";
 
-/// A replica counts as recovered after this long without a failed call. The delay ensures that a replica that answers
-/// heartbeats but rejects entries is logged as failing only once.
+/// How long calls to a replica must keep succeeding before it counts as recovered. Without this delay, a replica that
+/// answers heartbeats but rejects entries would be logged as failing over and over.
 const RECOVERED_AFTER: Duration = Duration::from_secs(5);
 
 /// The unreachable replicas, each with the time of its latest failure.

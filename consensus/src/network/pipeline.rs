@@ -26,10 +26,10 @@ type Request = AppendEntriesRequest<TypeConfig>;
 /// Maximum number of unanswered append requests on one stream. This bounds the memory that a slow follower uses.
 const IN_FLIGHT_MAX: usize = 16;
 
-/// Returns whether an append request's commit position comes from a newer leader than the request's sender.
+/// Returns whether an append request's commit position comes from a newer leader than the sender.
 ///
-/// openraft builds such a request if leadership changes between its check of the vote and its read of the commit. A
-/// follower that still has the old vote would apply its own uncommitted entries, which the later leader has replaced.
+/// openraft can build such a request if the leader changes after it checks the vote but before it reads the commit
+/// position. A follower that still has the old vote would then apply stale entries that the new leader has replaced.
 pub(super) fn has_later_commit(request: &Request) -> bool {
     request.leader_commit.is_some_and(|commit| commit.leader_id > request.vote.leader_id)
 }

@@ -23,8 +23,8 @@ impl io::Write for Lines {
     }
 }
 
-/// Regression test: if a connection was refused before the first request had been taken from openraft, it was retried
-/// thousands of times per second. openraft's backoff only applies when its next request is taken.
+/// Regression test for a busy loop: a refused connection used to be retried thousands of times per second. openraft
+/// only backs off when a request is taken from it, and the connection failed before any had been taken.
 #[tokio::test(start_paused = true)]
 async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_reported_once() {
     const SECONDS: usize = 30;

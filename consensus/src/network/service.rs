@@ -91,9 +91,8 @@ impl BlockedPeers {
 
 /// Tracks when entries or heartbeats last arrived from each replica.
 ///
-/// openraft's lease protects a leader from needless elections. Once `end_lease` has ended it, openraft only renews it
-/// with the next vote. So this replica uses these times to refuse vote requests itself while it still hears from its
-/// leader.
+/// openraft's leader lease prevents needless elections. After `end_lease` ends it, openraft does not renew it until the
+/// next vote. To cover that gap, this replica refuses vote requests for as long as it keeps hearing from its leader.
 #[derive(Debug, Clone)]
 pub(crate) struct LastHeard {
     silence_max: Duration,
@@ -121,7 +120,8 @@ impl LastHeard {
         self.with_entry(node, |heard| *heard = LastMessage { at: Instant::now(), lost: false });
     }
 
-    /// Returns the time since the last message from `node`. If there has been none, counting starts at the first call.
+    /// Returns the time since the last message from `node`. If it has never sent one, the time is measured from the
+    /// first call to this method.
     pub(crate) fn silence(&self, node: NodeId) -> Duration {
         self.with_entry(node, |heard| heard.at.elapsed())
     }
@@ -171,7 +171,7 @@ impl Gate {
         Ok(sender)
     }
 
-    /// Refuses a sender that is currently blocked, as if this replica were unreachable.
+    /// Refuses the request if its sender is currently blocked. To the sender, this replica appears unreachable.
     fn refuse_if_blocked(&self, sender: NodeId) -> Result<(), Status> {
         if self.blocked_peers.holds(sender) {
             return Err(Status::unavailable(format!("{sender} is shunned here for a while: see this node's log")));
@@ -188,11 +188,11 @@ impl Gate {
         });
     }
 
-    /// Has the `Observer` hook validate the payloads that `sender` proposes in its own term.
+    /// Passes each payload that `sender` proposes in its own term to the `Observer` hook for validation.
     ///
-    /// Entries from earlier terms, and entries that the sender claims are committed, are not checked: refusing a
-    /// committed entry would stall this replica forever. The claim cannot be verified, so a dishonest leader can bypass
-    /// the check.
+    /// Entries from earlier terms are skipped, as are entries that the sender reports as committed. Refusing a
+    /// committed entry would stall this replica forever. The sender's report cannot be verified, so a dishonest leader
+    /// can bypass the check.
     fn check_proposals(&self, sender: NodeId, request: &AppendEntriesRequest<TypeConfig>) -> Result<(), Status> {
         let Some(observer) = &self.observer else { return Ok(()) };
         let committed = request.leader_commit.map(|id| id.index);

@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use tamga_words::Language;
 use tamga_words::arguments::language;
 
-/// The width at which help text wraps, like `max_term_width` of [`Arguments`].
+/// The column at which help text wraps. It matches the `max_term_width` setting on [`Arguments`].
 const WIDTH_MAX: usize = 100;
 
 /// The program's arguments, with the grouped help screen in place of clap's single list of commands.

@@ -86,8 +86,9 @@ impl RegistryClient {
     }
 }
 
-/// Accepts only status 200 with a JSON object that has the key `voter`. A gateway may pass on an error with a success
-/// status, and reading that as "on no list" would turn voters away.
+/// Parses the registry's response. Only status 200 with a JSON object that has a `voter` key counts as success. A
+/// gateway may return an error with a success status. If that were read as "not on any roll", voters would be turned
+/// away.
 fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<AttestationResponse>, RegistryError> {
     match status {
         StatusCode::OK => {}

@@ -13,11 +13,11 @@ const ASK_NEXT_AFTER: Duration = Duration::from_millis(1_500);
 /// How long to wait for the other registry instances once one has answered without an attestation.
 const SECOND_OPINION_WITHIN: Duration = Duration::from_secs(3);
 
-/// An [`Attestor`] that returns the first attestation from any of several registry instances.
+/// An [`Attestor`] that fails over between several registry instances, and returns the first attestation it gets.
 ///
-/// It starts with the instance that attested last. A voter is only reported as not listed, and a device as refused,
-/// after the other instances have been asked too, because one instance may have missed an amendment or a new key.
-/// Asking twice is safe: the station uses one attestation, and the other is never recorded.
+/// It starts with the instance that last succeeded. If an instance does not know the voter or refuses the device, the
+/// others are asked too, because that instance may have missed a roll amendment or a new key. Asking twice is safe: the
+/// station uses one attestation, and the other is never recorded.
 pub struct RegistryFailover {
     instances: Vec<Arc<dyn Attestor>>,
     preferred: AtomicUsize,

@@ -7,8 +7,8 @@ const MINUTE_MS: u64 = 60_000;
 /// A token bucket that holds one minute's worth of requests and starts full.
 #[derive(Debug, Default)]
 pub(super) struct RequestBudget {
-    /// The amount of the rate limit used so far. Each request adds `MINUTE_MS`, and each elapsed millisecond subtracts
-    /// the number of requests allowed per minute.
+    /// The part of the request budget that has been spent. Each request adds `MINUTE_MS` units. Every millisecond, the
+    /// value drops by the per-minute request limit.
     used: u64,
     updated_ms: u64,
 }

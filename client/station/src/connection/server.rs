@@ -79,10 +79,12 @@ pub(super) struct RunningServer<A> {
 }
 
 impl RegistryServer<LedgerRegistry> {
-    /// Creates a server for any election. The caller keeps `registry` up to date with [`LedgerRegistry::update`].
+    /// Creates a server for a real election or a rehearsal. The caller must keep `registry` up to date with
+    /// [`LedgerRegistry::update`].
     ///
-    /// It answers signed requests from the devices that the ledger has registered. If there are `cards`, only their
-    /// devices can connect, and in a rehearsal those need not be registered or sign.
+    /// The server answers signed requests from devices that are registered in the ledger. If `cards` is not empty, only
+    /// the devices on those cards can connect. In a rehearsal, such devices need not be registered or sign their
+    /// requests.
     ///
     /// # Errors
     /// [`ServerError`] if the TLS key is unusable.
@@ -157,8 +159,8 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         self
     }
 
-    /// Sets whether a rehearsal server with a list of device cards refuses unsigned requests. All other servers always
-    /// refuse them, and an invalid signature is never accepted.
+    /// Sets whether unsigned requests are refused. This only affects a rehearsal server that has a list of device
+    /// cards; every other server always refuses them. Requests with an invalid signature are refused in any case.
     #[must_use]
     pub const fn with_signatures_required(mut self, required: bool) -> Self {
         self.service.requires_signatures = required;

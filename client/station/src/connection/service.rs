@@ -23,13 +23,14 @@ pub(super) struct AttestationService<A> {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) ledger: Option<LedgerRegistry>,
     pub(super) revoked: RevokedKeys,
-    /// Whether requests must be signed, and both the device's key and the registry's must be valid in the ledger. Only
-    /// a rehearsal with a list of cards is exempt.
+    /// Whether strict checks apply. If so, requests must be signed, and the ledger must list the device's key and the
+    /// registry's key as valid. This is only `false` for a rehearsal with a list of device cards.
     pub(super) is_strict: bool,
     pub(super) requires_signatures: bool,
     pub(super) requests_per_minute: NonZeroU32,
-    /// The rate limits, keyed by device and by whether the request was signed. The two are separate so that someone who
-    /// has copied only the TLS key cannot use up the budget of a station that signs.
+    /// The request budgets, keyed by device and by whether the request was signed. Unsigned requests have a separate
+    /// budget. An attacker who has stolen only a station's TLS key therefore cannot exhaust the budget for its signed
+    /// requests.
     pub(super) budgets: Mutex<HashMap<(KeyId, bool), RequestBudget>>,
 }
 
@@ -127,8 +128,8 @@ impl<A: RegistryAdapter> AttestationService<A> {
         !self.is_strict || self.ledger.as_ref().is_some_and(is_valid)
     }
 
-    /// Returns the key and the unit of the device that is asking. A card takes precedence over what the request claims,
-    /// so revocation and the rate limit also apply to requests without a signature.
+    /// Returns the requesting device's key and unit. If the connection matches a device card, the card's key is used
+    /// instead of `claimed`. This makes revocation and rate limiting work for unsigned requests too.
     fn identify_device(
         &self,
         card: Option<&StationCard>,

@@ -46,7 +46,7 @@ pub(super) struct Attachment {
     is_accepted: bool,
     #[n(8)]
     rejections: u8,
-    /// The reason, in English, why the nodes last rejected this record.
+    /// The error message from the last time the nodes rejected this record, in English.
     #[n(9)]
     reason: String,
     /// Whether the ledger has upheld a holder's complaint about this cell proof.
@@ -116,7 +116,7 @@ pub enum ProofStatus {
     Recorded,
     /// A cell has no proof, for example because the holders were not known when the protocol was drafted.
     Missing,
-    /// The nodes rejected a proof, for this reason in English.
+    /// The nodes rejected a cell proof. Holds the reason, in English.
     Rejected(String),
     /// A holder has shown that its share is invalid.
     Complaint,

@@ -61,10 +61,10 @@ impl Desk {
         Ok(drafts)
     }
 
-    /// Signs and sends new proofs for the signed protocol: for its unproven cells or, if there are none, for all its
-    /// hidden cells. A holder asks for the latter when its share is invalid.
+    /// Signs and sends new cell proofs for the signed protocol. If some hidden cells lack a valid proof, only those are
+    /// proven. Otherwise all hidden cells are proven again, which a holder may request if its share is invalid.
     ///
-    /// Does nothing while earlier proofs are pending, because the ledger limits how often a cell can be proven.
+    /// Does nothing while earlier proofs are pending, because the ledger accepts only a few proofs per cell.
     ///
     /// # Errors
     /// [`DeskError::HoldersUnknown`] if this machine has not read the holders yet.
@@ -137,7 +137,8 @@ impl Desk {
     }
 }
 
-/// Returns the commitment openings of the hidden cells whose proofs have a status that `is_wanted` accepts.
+/// Filters the hidden cells' `openings`, keeping those for which `is_wanted` returns `true` for the cell's proof
+/// status.
 fn select_openings(count: &Count, openings: &[Opening], is_wanted: impl Fn(&ProofStatus) -> bool) -> Vec<Opening> {
     let status =
         |opening: &Opening| count.cell_status(opening.constituency, &commit(&opening.counts, &opening.blinding));

@@ -37,8 +37,8 @@ fn invalid(file: &str, error: impl std::fmt::Display) -> io::Error {
 }
 
 impl Desk {
-    /// Reads the holders that were installed in the station's folder. A damaged file is an error, so that the station
-    /// never falls back to writing the openings of its hidden cells unencrypted.
+    /// Reads the list of holders from the station's folder. A damaged file is an error. If it were treated as missing,
+    /// the station would write its hidden cells' counts to disk unencrypted.
     pub(super) fn holders(&self) -> io::Result<Option<ConfirmedHolders>> {
         let Some(bytes) = self.read_if_present(ConfirmedHolders::FILE, HOLDERS_BYTES_MAX)? else { return Ok(None) };
         serde_json::from_slice(&bytes).map_err(|error| invalid(ConfirmedHolders::FILE, error))
@@ -67,8 +67,9 @@ impl Desk {
         Ok(UnitSeed::new(*bytes))
     }
 
-    /// Writes the file that opens a new draft protocol's commitments. Removes an earlier draft's file if one of the two
-    /// is encrypted and the other is not.
+    /// Writes the secret file with the counts and blinding factors of a new draft protocol. The file is encrypted if
+    /// `holders` is given. Encrypted and unencrypted files have different names, so a leftover file of the other kind
+    /// is removed.
     pub(super) fn write_part(
         &self,
         part: &Part,
@@ -86,14 +87,15 @@ impl Desk {
         self.remove_if_present(name(CLEAR))
     }
 
-    /// Removes the file that opens the commitments of a correction which the members have abandoned.
+    /// Deletes the pending correction's secret file of counts and blinding factors. Called when the members abandon the
+    /// correction.
     pub(super) fn discard_next_part(&self) -> io::Result<()> {
         self.remove_if_present(CLEAR.next)?;
         self.remove_if_present(SEALED.next)
     }
 
-    /// Replaces the file that opens the protocol's commitments with the file of an accepted correction. It is safe to
-    /// repeat after a crash.
+    /// Makes the correction's secret file of counts and blinding factors the current one, replacing the earlier
+    /// protocol's file. It is safe to call again after a crash.
     pub(super) fn promote_next_part(&self) -> io::Result<()> {
         let files = self.disk().list(self.folder())?;
         for (names, other) in [(CLEAR, SEALED), (SEALED, CLEAR)] {

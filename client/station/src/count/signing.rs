@@ -78,7 +78,8 @@ impl Desk {
         Ok((sheet.protocol(&figures, votes, cells), openings))
     }
 
-    /// Returns the reason, in English, why the nodes rejected the last signed protocol. It must then be signed again.
+    /// If the nodes rejected the last signed protocol, returns the reason in English. The members must then sign the
+    /// protocol again.
     #[must_use]
     pub fn protocol_refusal(&self) -> Option<String> {
         self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -88,11 +89,10 @@ impl Desk {
         *self.protocol_refusal.lock().unwrap_or_else(PoisonError::into_inner) = reason;
     }
 
-    /// Adds one member's signature to the record with the id `shown`, and to its notice and proofs. Does nothing if
-    /// the draft has changed since.
+    /// Adds one member's signature to the draft protocol, its notice and its cell proofs. `shown` is the id of the
+    /// draft that the member reviewed. Does nothing if the draft has since changed.
     ///
-    /// After the last signature the protocol is sent, provided that the embargo has ended. Returns `None` if it was not
-    /// sent.
+    /// Once all members have signed and the embargo has ended, the protocol is sent. Returns `None` if it was not sent.
     ///
     /// # Errors
     /// [`DeskError::Author`] if the signer is not one of the record's signers.
@@ -148,8 +148,8 @@ impl Desk {
         Ok(Some(outcome))
     }
 
-    /// Once a correction is in the ledger, replaces the file that opens the earlier protocol's commitments with the
-    /// correction's file.
+    /// If the ledger has accepted a correction, makes the correction's secret file of counts and blinding factors the
+    /// current one.
     pub(crate) fn promote_corrected_part(&self) -> io::Result<()> {
         // Hold the lock throughout, so that a new correction cannot start and have its part promoted instead.
         let journal = self.journal();

@@ -203,8 +203,8 @@ impl Desk {
         }
     }
 
-    /// Returns the number of records that no node has accepted yet. This includes a signed protocol that is waiting for
-    /// the embargo to end or was rejected, and the proofs that it still needs.
+    /// Returns the number of records that no node has accepted yet. The count includes a signed protocol that is held
+    /// back by the embargo or was rejected, and any cell proofs that have yet to be sent.
     #[must_use]
     pub fn not_sent(&self) -> usize {
         let protocol = usize::from(self.has_unsent_protocol() || self.protocol_refusal().is_some());

@@ -23,8 +23,8 @@ pub(super) enum BallotState {
     Unconfirmed,
     HandedOut,
     NotHandedOut,
-    /// The ballot's status can no longer be reported through this answer, because the voter was identified again or the
-    /// members' reports have made the status final.
+    /// The ballot's status can no longer be changed from this answer. Either the voter has since been identified again,
+    /// or the members have signed a report that makes the status final.
     Superseded,
 }
 
@@ -63,7 +63,7 @@ impl LoggedAnswer {
 #[derive(Default)]
 pub(super) struct AnswerLog {
     answers: VecDeque<LoggedAnswer>,
-    /// The serial number of the newest request. It has no answer yet while the desk is working on it.
+    /// The serial number of the newest identification request, which may not have been answered yet.
     newest_serial: u64,
     last_for_device: Option<String>,
 }
@@ -78,7 +78,7 @@ impl AnswerLog {
         self.answers.iter().find(|logged| logged.serial == self.newest_serial)
     }
 
-    /// The id of the newest answer about a voter that the identification device received.
+    /// Returns the id of the last answer about a voter that was sent to the identification device.
     pub(super) fn last_for_device(&self) -> Option<String> {
         self.last_for_device.clone()
     }
@@ -126,7 +126,8 @@ impl PageState {
         logged
     }
 
-    /// Logs a disk error as an answer, so that the page shows it in large letters. Returns its id.
+    /// Adds a disk error to the log of the desk's answers, so that the page displays it prominently. Returns the new
+    /// answer's id.
     pub(super) fn log_disk_error(&self, error: &DeskError) -> String {
         let serial = self.answers().next_serial();
         let logged = self.new_answer(serial, DeskAnswer::Disk(error.to_string()));
@@ -146,8 +147,8 @@ impl PageState {
         }
     }
 
-    /// Records whether the ballot was handed out to the voter whom answer `id` is about, and returns whether the logged
-    /// answer now agrees. Nothing changes if the answer is unknown or can no longer be used to report on the ballot.
+    /// Records whether the voter in the desk's answer `id` received a ballot. Returns whether the stored status now
+    /// matches `handed_out`. Does nothing if the answer is unknown or its ballot status can no longer be changed.
     pub(super) async fn record_ballot(&self, id: &str, handed_out: bool) -> Result<bool, DeskError> {
         // Wait for any identification in progress first: it may supersede this answer.
         let mut last_announced = self.desk().last_announced.lock().await;

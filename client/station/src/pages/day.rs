@@ -40,10 +40,10 @@ async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> R
     render_page(&site, language, "/day", &render_day(&site, language, &Fields::new(), notice))
 }
 
-/// Returns the current outcome of the last signed report, and whether it is a success.
+/// Returns the current outcome of the last signed report, and whether to show it as a success.
 ///
-/// A report stored offline may have been delivered since. If it was accepted, this returns `None`, because the list of
-/// reports shows it.
+/// A report that was stored while offline may since have been delivered. If the ledger accepted it, this returns
+/// `None`, because the report then appears in the page's list of reports.
 fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bool, ReportOutcome)> {
     if outcome != ReportOutcome::Kept {
         return Some((true, outcome));

@@ -74,8 +74,8 @@ async fn identify(State(site): State<Arc<PageState>>, Json(mut request): Json<Id
 #[serde(deny_unknown_fields)]
 struct Ballot {
     handed_out: bool,
-    /// The id of the identification response that this report refers to. Defaults to the voter whom the device
-    /// identified last.
+    /// The id from the identification response for this ballot's voter. If omitted, the request applies to the voter
+    /// whom the device identified last.
     id: Option<String>,
 }
 

@@ -47,8 +47,8 @@ async fn script() -> Response {
 struct Fields {
     #[serde(default)]
     number: String,
-    /// The id of the desk's answer that the page shows; empty if it shows none. A request without this field means the
-    /// current answer.
+    /// The id of the desk's answer shown on the page, or an empty string if none is shown. If the field is absent, the
+    /// newest answer is assumed.
     answer: Option<String>,
 }
 

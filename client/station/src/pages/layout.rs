@@ -82,8 +82,8 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
     (headers, whole.into_string()).into_response()
 }
 
-/// Renders whether it is safe to switch the machine off. A record promised by only one node is lost with that node,
-/// unless this machine resends it.
+/// Renders a notice that says whether it is safe to switch the machine off. It is not safe while a record has only one
+/// node's promise. If that node fails, this machine must resend the record.
 fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: Language) -> Markup {
     html! {
         @if not_sent > 0 {

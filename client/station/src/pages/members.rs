@@ -50,7 +50,7 @@ fn is_ticked(sent: Option<&HashMap<String, String>>, place: usize, default: bool
     sent.map_or(default, |sent| sent.contains_key(&format!("signs{place}")))
 }
 
-/// Renders a checkbox per member for choosing the signers. `sent` is as in [`render_signature_fields`].
+/// Renders a checkbox for each member, to select who will sign. `sent` holds the values of a failed form submission.
 pub(super) fn render_signer_choice(
     site: &PageState,
     language: Language,

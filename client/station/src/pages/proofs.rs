@@ -59,8 +59,8 @@ pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Ma
     }
 }
 
-/// Handles the form for signing a new cell proof. A repeated submission is ignored, because a cell can only be proven a
-/// few times.
+/// Handles the form for signing a new cell proof. Duplicate submissions are ignored, because the ledger accepts only a
+/// few proofs per cell.
 pub(super) async fn sign_form(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
     let keys = members::unlock(site, fields, language)?;
     let current = site.desk().day().count.map(|count| count.attachment_count().to_string());

@@ -235,8 +235,9 @@ fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-/// Renders the controls for choosing another form, or adding constituencies whose ballots were not issued at this desk.
-/// Members may find such ballots while typing, so the script resubmits the figures entered so far.
+/// Renders the controls for switching to another protocol form and for adding constituencies. Members add a
+/// constituency if they find ballots that this desk did not issue. That can happen during data entry, so the page's
+/// script preserves the figures typed so far.
 fn render_sheet_choices(site: &PageState, language: Language, sheet: &Sheet<'_>, params: &Fields) -> Markup {
     let forms = site.desk().forms();
     html! {

@@ -256,7 +256,8 @@ fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> 
     )
 }
 
-/// Renders the number of admitted voters for the members to confirm. `entered` is what they entered before.
+/// Renders the fields in which members confirm the number of admitted voters. `entered` holds the values that they
+/// entered previously.
 fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u32; 2]>) -> Markup {
     let language = sheet.language;
     // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
@@ -279,8 +280,8 @@ fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u3
     }
 }
 
-/// Renders the form for correcting a voter count that was mistyped when this machine replaced another. The error would
-/// otherwise carry into every later report.
+/// Renders the form for correcting the number of admitted voters. Members enter that number when this machine replaces
+/// another, and a typo would otherwise affect every later report.
 pub(super) fn render_admitted_correction(site: &PageState, day: &Day, language: Language) -> Markup {
     let sheet = ReportForm { site, language, phase: Phase::Replace, typed: None };
     let title = language.say("Correct the number of voters admitted");
@@ -299,8 +300,8 @@ fn render_balance(sheet: &ReportForm<'_>) -> Markup {
     sheet.form(sheet.language.say("Report the balance"), &html! { (sheet.figures()) (render_figures_override(sheet)) })
 }
 
-/// Renders the "sign anyway" checkbox for seal or serial numbers that differ from earlier ones. It only appears after a
-/// failed submission.
+/// Renders the "sign anyway" checkbox that appears if the seal or serial numbers differ from those reported earlier. It
+/// is only shown after a failed form submission.
 fn render_numbers_override(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     html! {
         @if sheet.typed.is_some() && day.named_before(sheet.phase).is_some() {
@@ -337,8 +338,8 @@ fn render_closing(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     )
 }
 
-/// Renders the admitted voters who have no ballot yet. Members do not report them as having left until closing, because
-/// that report is irreversible and the voters may still return.
+/// Renders the list of admitted voters who have not received a ballot. Members wait until closing to report that these
+/// voters left, because they may still return and the report cannot be undone.
 fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
     let due = day.due().into_iter().filter_map(|visit| Some((visit.at_ms, visit.records.last()?.to_string())));
     let language = sheet.language;
@@ -423,8 +424,8 @@ pub(super) async fn sign_report(
     }
 }
 
-/// Returns the voters recorded as leaving without a ballot: those that the form showed, minus any who have received one
-/// since.
+/// Returns the voters to report as having left without a ballot. These are the voters listed on the submitted form who
+/// still have not received one.
 fn voters_who_left(fields: &Fields, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
     let shown = fields.get("left").map_or("", String::as_str);
     let due = day.due().into_iter().filter_map(|visit| visit.records.last().copied());

@@ -14,8 +14,8 @@ use tamga_words::{Language, say};
 
 const SCANNER_FAILED: &str = "scanner_failed";
 const UNUSED: &str = "unused";
-/// The id that distinguishes the scanner and mobile box form from the phase report forms on the same page, which use
-/// their phase numbers as ids.
+/// The id of the form for reporting a failed scanner or an unused mobile box. It must differ from the ids of the page's
+/// other forms, which are phase numbers.
 const FORM: u8 = 100;
 
 fn box_field(unit: UnitId) -> String {
@@ -60,8 +60,8 @@ pub(super) fn questions(site: &PageState, language: Language, typed: Option<&Fie
     }
 }
 
-/// Renders the questions about a failed scanner and unused mobile boxes for a unit that has closed, in case the members
-/// gave a wrong answer.
+/// Renders the form for reporting a failed scanner or an unused mobile box after the unit has closed. It lets members
+/// correct a wrong answer that they gave earlier.
 pub(super) fn form_after_closing(site: &PageState, language: Language) -> Markup {
     let title = language.say("Report a failed scanner or an unused mobile box");
     html! {
@@ -91,8 +91,8 @@ pub(super) async fn check_last_batch(site: &PageState, fields: &Fields, language
     Ok(())
 }
 
-/// Signs and sends a record for each failed scanner or unused mobile box that the form reports. Stops at the first that
-/// the ledger rejects.
+/// Signs and sends one record for each failed scanner or unused mobile box reported in the form. Stops as soon as the
+/// ledger rejects a record.
 pub(super) async fn sign_answers(
     site: &PageState,
     fields: &Fields,
@@ -117,7 +117,7 @@ pub(super) async fn sign_answers(
     Ok(())
 }
 
-/// Handles the form of [`form_after_closing`].
+/// Handles a submission of the form that [`form_after_closing`] renders.
 pub(super) async fn sign_form(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
     let keys = members::unlock(site, fields, language)?;
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();

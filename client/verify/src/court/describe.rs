@@ -108,7 +108,8 @@ fn section(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -
     }
 }
 
-/// Up to this many identifications are shown in the main table with the other records.
+/// The maximum number of voter identifications that the court report lists in its main table. If there are more, they
+/// are listed separately.
 const VOTERS_IN_TABLE: usize = 20;
 
 /// Lists the entry number and time of each identification, grouped by verdict.
@@ -274,7 +275,7 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
     facts
 }
 
-/// Returns the non-empty background sections for a judge: equipment history and revoked keys.
+/// Returns the court report's background sections: equipment history and revoked keys. Empty sections are omitted.
 fn background_sections(
     verified: &VerifiedCourt,
     time: fn(u64) -> String,
@@ -285,8 +286,8 @@ fn background_sections(
     [(Heading::Equipment, equipment), (Heading::Revoked, revoked)].into_iter().filter(|(_, rows)| !rows.is_empty())
 }
 
-/// Returns the accepted revocations of keys that signed one of the requested entries. All other keys are removed from
-/// each returned revocation.
+/// Returns the accepted key revocations that affect a signer of the requested entries. Each returned revocation is
+/// trimmed to list only those signers' keys.
 fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> {
     let asked = verified.items.iter().filter(|item| item.asked).filter_map(|item| item.record.as_ref());
     let signed: BTreeSet<KeyId> = asked.flat_map(|record| record.signers.iter().copied()).collect();
@@ -299,7 +300,8 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
     verified.items.iter().filter_map(|item| Some((item, of_signers(item)?))).collect()
 }
 
-/// Returns a row per revocation: leaf, time (formatted by `time`), and the key holders and reason.
+/// Returns one table row for each key revocation. The columns are the leaf, the time (formatted by `time`), and a
+/// description that gives the keys' owners and the reason.
 fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let signers = Signers::new(verified);
     let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
@@ -311,8 +313,8 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
     revocations(verified).into_iter().map(to_row).collect()
 }
 
-/// Returns one row for each custody event that was not itself requested, but concerns equipment that is named in a
-/// requested entry or signed one. A row has the leaf, the time (formatted by `time`) and a description.
+/// Returns the rows of the court report's equipment history, one per custody event. Events that were themselves
+/// requested are left out. Each row has the leaf, the time (formatted by `time`) and a description.
 fn equipment(verified: &VerifiedCourt, time: fn(u64) -> String, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
         let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;

@@ -141,8 +141,9 @@ struct GatheredEntries {
     archived: Option<u64>,
 }
 
-/// Gathers the entries that may belong in the bundle: those about the subject, keys, revocations, equipment, the
-/// definition and seals. All entries are verified against the checkpoint, so that a source cannot silently omit one.
+/// Collects the entries that the court bundle may need: the requested entries, key registrations and revocations,
+/// custody events, the definition and the stage seals. Every entry is verified against the checkpoint, so the source
+/// cannot omit one unnoticed.
 fn gather(
     ledger: &VerifiedSource<'_>,
     subject: &Subject,
@@ -196,12 +197,13 @@ fn gather_entries(
     Ok(GatheredEntries { found, archived })
 }
 
-/// Narrows the gathered entries down to those that the requested entries need:
-/// - registrations and revocations of the keys that signed them or the custody events below, and registrations of the
-///   registry's keys if confidential bodies, which hold its attestations, are included;
-/// - the same for the territorial keys that signed those registrations, and the records that name holders who signed;
+/// Keeps the requested entries and the entries that support them:
 /// - the full custody history of the equipment involved;
-/// - the whole definition and all seals.
+/// - the registrations and revocations of the keys that signed a requested entry or one of those custody events;
+/// - the registrations of the registry's keys if `with_bodies` is set, because the bodies hold its attestations;
+/// - the registrations and revocations of the territorial keys that signed any of these registrations;
+/// - the records that appoint any holder who is among the signers;
+/// - the whole definition and all stage seals.
 fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> BTreeMap<u64, GatheredEntry> {
     let asked = found.values().filter(|found| found.asked);
     let mut needed: BTreeSet<KeyId> = asked.flat_map(|found| found.signers.iter().copied()).collect();
@@ -236,9 +238,11 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
     found
 }
 
-/// Returns the serial numbers of the equipment involved in the requested entries: items named in their custody events
-/// or phase reports, and items whose keys signed them. An item's earlier history, or its loss, is recorded under other
-/// places and would otherwise be missed.
+/// Returns the serial numbers of the equipment involved in the requested entries. An item is involved if one of those
+/// entries names it or was signed with its key.
+///
+/// The court bundle needs each item's full history, including any loss. Those records have other scopes, so a search by
+/// scope would miss them.
 fn involved_serials(found: &BTreeMap<u64, GatheredEntry>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
     let mut serials = BTreeSet::new();
     for found in found.values() {
@@ -284,8 +288,9 @@ impl BodyLookup<'_> {
 
 /// Returns a chain of checkpoints, each with a proof that it extends the previous one.
 ///
-/// The chain ends with the latest checkpoint. If the source has an archive, it also has the first checkpoint to cover
-/// each requested record (up to 32) or, for a station or constituency, the last requested entry.
+/// The chain ends with the latest checkpoint. If the source has an archive, the chain also includes the earliest
+/// checkpoint that covers each of the first 32 requested records. For a station or constituency, only its last entry
+/// gets such a checkpoint.
 fn checkpoints(ledger: &VerifiedSource<'_>, subject: &Subject, asked: &[u64]) -> Result<Vec<Link>, MakeError> {
     let leaves: Vec<u64> = match subject {
         Subject::Records(_) => asked.iter().copied().take(32).collect(),
@@ -342,7 +347,7 @@ mod tests {
     const COMMISSION: u8 = 1;
     const NO_SIGNATURE: Signature = Signature([0; 64]);
 
-    /// Returns an accepted entry with a dummy signature, which is enough because choosing entries verifies nothing.
+    /// Builds an accepted entry with a dummy signature. The code under test does not verify signatures.
     fn entry(kind: Kind, scope: Scope, signer: u8, body: Vec<u8>) -> Vec<u8> {
         let record = Record {
             format: RECORD_FORMAT,

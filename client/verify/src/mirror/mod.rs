@@ -79,15 +79,15 @@ pub enum MirrorError {
     /// Some of the source's files are missing or have extra data, but nothing contradicts what was signed.
     #[error("not all could be checked, the mirror stays as it was. The first: {}", first_finding(.0))]
     Incomplete(Box<Report>),
-    /// One of the source's files does not extend the published version of that file.
+    /// A file from the source contradicts the version that the mirror has already published.
     #[error("{0} of the source does not begin with what is published; the mirror stays as it was")]
     Rewritten(String),
     /// The source has fewer entries than the mirror.
     #[error("the source has {there} entries, the mirror {here}: the source lags, nothing was changed")]
     Behind {
-        /// Entries published by the mirror.
+        /// The number of entries that the mirror has published.
         here: TreeSize,
-        /// Entries at the source.
+        /// The number of entries that the source has.
         there: TreeSize,
     },
     /// Another process is updating the same mirror.
@@ -186,15 +186,17 @@ pub struct Mirror {
 }
 
 impl Mirror {
-    /// Creates a handle to the mirror of the pinned election in `folder`. Neither folder has to exist yet.
+    /// Creates a handle to a mirror of the election `pinned`. The mirror is published in `folder`, and updates are
+    /// prepared in `work`. Neither folder has to exist yet.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path, work: &Path, pinned: ElectionId) -> Self {
         Self { disk, folder: folder.to_owned(), work: work.to_owned(), pinned }
     }
 
-    /// Updates the mirror to the source's checkpoint. `progress` receives the stage, the work done and the total work.
+    /// Brings the mirror up to date with the source's checkpoint. `progress` is called with the current stage, the work
+    /// done and the total work.
     ///
-    /// This writes the old, basic set of pages. To publish the same site as the nodes, call
+    /// This method generates only basic pages. To publish the same site as the nodes, call
     /// [`update_with`](Self::update_with) with `tamga_client::site::MirrorSite`.
     ///
     /// # Errors
@@ -329,11 +331,12 @@ impl Mirror {
         })
     }
 
-    /// Checks that the download extends what is published, since the audit skips entries it has already seen.
+    /// Checks that the downloaded files extend the mirror's published files. The audit cannot catch a mismatch, because
+    /// it skips entries that it has already seen.
     ///
-    /// If the mirror ends partway through a bundle, the new bundle must start with the same entries. An archived
-    /// checkpoint may gain cosignatures but must not otherwise change. Returns the file, if any, in which confidential
-    /// bodies that the mirror has were erased.
+    /// If the mirror's last bundle is partial, the new bundle must start with the same entries. An archived checkpoint
+    /// may gain cosignatures but must not otherwise change. If the source has erased confidential bodies that the
+    /// mirror still has, returns the affected file.
     fn check_extends_published(
         &self,
         ledger: &VerifiedSource<'_>,

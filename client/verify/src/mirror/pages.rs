@@ -188,7 +188,7 @@ impl PlainPage<'_> {
         }
     }
 
-    /// Names the elected candidates, or explains why none can be named.
+    /// Returns a sentence that lists the elected candidates, or explains why there are none yet.
     fn seats(&self, known: &Constituency, row: &ConstituencyResult) -> String {
         if let Some(result) = self.certain.and_then(|certain| certain.official(row.constituency)) {
             let lines = outcome_lines(known, result, self.language);

@@ -11,8 +11,8 @@ pub type Put<'a> = dyn FnMut(&str, &[u8]) -> Result<(), MirrorError> + 'a;
 
 /// Generates a mirror's human-readable pages from audited data.
 pub trait SiteGenerator {
-    /// Selects, from the `published` checkpoint sizes, those at which the site needs the ledger's state. Returns them
-    /// in ascending order.
+    /// Chooses the checkpoints for which the site needs a snapshot of the ledger's state. Returns a subset of the sizes
+    /// in `published`, in ascending order.
     ///
     /// `ledger` has not been audited yet. `before` is the mirror's current size, or `None` for a new mirror.
     ///
@@ -28,7 +28,7 @@ pub trait SiteGenerator {
         Ok(Vec::new())
     }
 
-    /// Receives the audited state at one of the checkpoint sizes that the `moments` method selected.
+    /// Called with the audited state at each checkpoint size returned by the `moments` method.
     fn moment(&mut self, ledger: &VerifiedSource<'_>, state: &State) {
         let _ = (ledger, state);
     }
@@ -44,7 +44,8 @@ pub trait SiteGenerator {
     fn forget(&mut self) {}
 }
 
-/// The generator of the mirror's old, basic pages, which the nodes' full site has replaced.
+/// Generates the basic pages that mirrors originally had. Current mirrors publish the same full site as the nodes
+/// instead.
 pub(super) struct PlainSite;
 
 impl SiteGenerator for PlainSite {

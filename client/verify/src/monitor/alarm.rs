@@ -27,8 +27,8 @@ pub enum AlarmKind {
     FalseFiles,
     /// Auditing the entries gives a different result from the one recorded in the ledger.
     Finding,
-    /// An author used a sequence number twice. This is no longer reported, because it also happens to honest authors
-    /// and the ledger rejects the second record.
+    /// An author used a sequence number twice. The monitor no longer raises this alarm, because honest authors can also
+    /// reuse a number. The ledger rejects the second record in any case.
     NumberTwice,
     /// A source cannot be read.
     Unreachable,

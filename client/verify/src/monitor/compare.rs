@@ -55,8 +55,8 @@ pub(super) fn compare(
     }
 }
 
-/// Returns `None` if the larger tree has `old_root` at the smaller size, or else a proof that it has a different root
-/// there.
+/// Checks that the tree of size `new` extends a tree of size `old` whose root is `old_root`. Returns `None` if it does.
+/// Otherwise returns a proof that its root at size `old` is different.
 fn find_conflict<H: TreeHash>(
     files: LedgerFiles<'_>,
     tree: Tree,

@@ -4,13 +4,15 @@
 use super::{AlarmKind, Event, Monitor, SourceView};
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
 
-/// A checkpoint's last entry may be older than the checkpoint's first cosignature by this multiple of the allowed clock
-/// skew. Sequencing entries, creating the checkpoint and cosigning it take time, and cosigners already refuse to sign
-/// once the difference reaches the allowed skew.
+/// The longest allowed delay between a checkpoint's last entry and its first cosignature, as a multiple of the allowed
+/// clock skew.
+///
+/// Some delay is normal, because sequencing, creating the checkpoint and cosigning all take time. Cosigners already
+/// refuse to sign once the delay reaches the allowed skew.
 const LATE_FACTOR: u64 = 2;
 
-/// A gap between polling rounds that exceeds both this and `PAUSE_FACTOR` times the previous gap means that the machine
-/// was asleep.
+/// The shortest gap between polling rounds that suggests that the machine was asleep. The gap must also be more than
+/// `PAUSE_FACTOR` times the previous one.
 const PAUSE_MS: u64 = 900_000;
 const PAUSE_FACTOR: u64 = 3;
 

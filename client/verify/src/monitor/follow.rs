@@ -75,8 +75,8 @@ impl Follower {
         Ok(followed)
     }
 
-    /// Returns whether all entries that no checkpoint had confirmed came from one source. If so, that source is to
-    /// blame for any false ones.
+    /// Returns whether a single source supplied all entries read since the last matching checkpoint. If so, any false
+    /// entry among them came from that source.
     pub(super) fn has_single_source(&self) -> bool {
         self.shown_by.len() == 1
     }

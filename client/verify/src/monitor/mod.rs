@@ -101,8 +101,8 @@ pub struct Monitor {
     standing: BTreeMap<(AlarmKind, String), u64>,
     /// When each condition, such as a lagging source or a missing cosigner, was first seen.
     since_ms: BTreeMap<(AlarmKind, String), u64>,
-    /// The ledger size that each source must reach to count as caught up. It is the largest size that was known when
-    /// that source last caught up.
+    /// For each source, the ledger size that it must reach to count as caught up. Whenever a source reaches its target,
+    /// the target moves to the largest size known.
     due: BTreeMap<String, u64>,
     /// The time of the last polling round, and the interval since the round before it, both in milliseconds.
     last_poll: (u64, u64),

@@ -20,7 +20,7 @@ const FILES_MAX: usize = 100_000;
 pub enum PromiseStatus {
     /// The promise cannot be proven kept or broken yet.
     Pending,
-    /// The ledger has what was promised.
+    /// The promise was kept: the ledger contains the record.
     Kept,
     /// The promise was broken. Holds the evidence.
     Broken(Claim),
@@ -82,11 +82,11 @@ fn is_due(ledger: &VerifiedSource<'_>, promise: &Promise) -> bool {
     late.satisfied && late.organisations.iter().any(|name| Some(name.as_str()) == organisation)
 }
 
-/// Returns the entries that prove that a record is not in the ledger, or `None` if it is. They are verified against the
-/// checkpoint.
+/// Returns the ledger's entries as proof that it lacks `record`, or `None` if it contains the record. The entries are
+/// verified against the checkpoint.
 ///
-/// Only the first half of the id is compared, as in the rules. If an author makes two records that share it, only one
-/// can enter the ledger, and the node is not to blame.
+/// Like the rules, this compares only the first half of the record id. If two of an author's records share that half,
+/// the ledger can take only one, so the node is not to blame.
 fn entries_without(ledger: &VerifiedSource<'_>, record: &RecordId) -> Result<Option<Entries>, VerifyError> {
     over_entries(
         ledger,
@@ -191,7 +191,8 @@ impl Monitor {
         }
     }
 
-    /// Writes an evidence file. Returns `text` with the file's path or the error appended, and the path.
+    /// Writes an evidence file for `claim`. Returns the alarm text and the file's path. The alarm text is `text`,
+    /// followed by the path or by the reason why writing failed.
     pub(super) fn attach_evidence(&mut self, text: &str, claim: Claim, now_ms: u64) -> (String, Option<PathBuf>) {
         match self.write(claim, Vec::new(), now_ms) {
             Ok(path) => (format!("{text}; evidence: {}", path.display()), Some(path)),

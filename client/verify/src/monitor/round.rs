@@ -54,8 +54,8 @@ impl Round {
 }
 
 impl Monitor {
-    /// Fetches every source's checkpoint and checks them in the order given, which the caller should shuffle. `now_ms`
-    /// is the caller's clock.
+    /// Runs one polling round: fetches each source's checkpoint and verifies it. Sources are checked in the order
+    /// given, so the caller should shuffle them. `now_ms` is the current time.
     ///
     /// # Errors
     /// Returns [`MonitorError::Disk`] if the state cannot be saved. The monitor must then stop.

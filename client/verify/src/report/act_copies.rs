@@ -40,8 +40,10 @@ pub fn earlier_copy<'a>(acts: &'a [RecordedAct], scope: Scope, act: &LegalAct) -
     acts.iter().find(|recorded| identity(recorded.scope, &recorded.act, &recorded.act.effect) == wanted)
 }
 
-/// Maps each record to the first copy of its act. A decision that cancels several copies needs one record for each, and
-/// these records count as copies too.
+/// Maps each legal act's record id to the id of the earliest record of the same act.
+///
+/// Cancelling an act that was recorded several times takes one cancellation record per duplicate. Those cancellations
+/// are also treated as duplicates of each other.
 fn first_copies(acts: &[RecordedAct]) -> BTreeMap<RecordId, RecordId> {
     let mut first_by_identity = BTreeMap::new();
     let mut first_by_record = BTreeMap::new();
@@ -56,8 +58,9 @@ fn first_copies(acts: &[RecordedAct]) -> BTreeMap<RecordId, RecordId> {
     first_by_record
 }
 
-/// Returns the duplicate records of a legal act that would remain in force after a cancellation or suspension with this
-/// `effect`. Duplicates that are already cancelled are left out, and so are suspended ones if `effect` only suspends.
+/// Returns the duplicates of a legal act that would stay in force after `effect` cancels or suspends that act.
+///
+/// Duplicates that are already cancelled are excluded. If `effect` is a suspension, so are those already suspended.
 #[must_use]
 pub fn copies_left_by<'a>(acts: &'a [RecordedAct], effect: &ActEffect) -> Vec<&'a RecordedAct> {
     let Some(target) = effect.about() else { return Vec::new() };

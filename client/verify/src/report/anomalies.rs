@@ -15,8 +15,8 @@ use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
-/// A hand-count protocol is late if it arrives this long after its station closed or the embargo ended, whichever is
-/// later.
+/// The time allowed for submitting a hand protocol before it is reported as late. It runs from the station's closing
+/// time or the end of the embargo, whichever is later.
 const PROTOCOL_LATE_MS: u64 = 12 * 3_600_000;
 
 /// A kind of irregularity.
@@ -65,7 +65,8 @@ pub enum AnomalyKind {
     CustodyFlagged,
     /// Keys were revoked, for example those of a lost or replaced device.
     KeysRevoked,
-    /// A legal act or a case conflicts with the computed results, the ranking of issuers, or a deadline.
+    /// A legal act or a case (such as a complaint) was flagged. For example, it contradicts the computed results, its
+    /// issuer lacks the authority, or it missed a deadline.
     ActFlagged,
     /// Voters were added to a sealed roll, or are on several rolls.
     RollFlagged,
@@ -161,8 +162,8 @@ pub struct AnomalyFinding {
     pub code: &'static str,
     /// A number whose meaning depends on the finding's `code`, or 0 if the code has none.
     pub detail: u64,
-    /// The leaves of records that show that the unit was not at fault, because another unit had already identified one
-    /// of its voters.
+    /// The leaves of the records that account for this finding. They show that another unit had already identified one
+    /// of this unit's voters, so this unit was not at fault.
     pub explained_by: Vec<u64>,
 }
 
@@ -173,7 +174,7 @@ pub struct AnomalyGroup {
     pub anomaly: AnomalyKind,
     /// The total number of findings.
     pub count: u64,
-    /// The first findings, in leaf order.
+    /// The earliest findings of this kind, in ledger order. The list may be truncated.
     pub findings: Vec<AnomalyFinding>,
 }
 
@@ -190,13 +191,13 @@ pub struct Anomalies {
     pub without_hand_protocol: Vec<String>,
     /// Units that declared themselves offline and have not reported being back online.
     pub still_offline: Vec<String>,
-    /// Voters who are on two or more rolls, formatted as `leaf: stations`. Under rules version 1 they block the Roll
-    /// seal. Under version 2 they can vote once.
+    /// The voters who are on more than one station's roll, formatted as `roll leaf: stations`. Under rules version 1,
+    /// such voters block the Roll seal. Under version 2, each may vote only once.
     pub on_two_rolls: Vec<String>,
 }
 
-/// Builds the report from entries in leaf order. It keeps `listed` findings of each kind and counts all of them.
-/// `state` is the state after the last entry.
+/// Builds the anomaly report from `entries`, which must be in ledger order. All findings are counted, but only the
+/// first `listed` of each kind are kept. `state` is the state after the last entry.
 ///
 /// Unreadable entries are skipped, because the audit reports them.
 pub fn anomalies<E: AsRef<[u8]>>(
@@ -256,7 +257,8 @@ fn without_hand_protocol(state: &State) -> Vec<String> {
     missing.map(|id| id.to_string()).collect()
 }
 
-/// Returns the leaves of the records that explain a unit's flag by showing that two units identified the same voter.
+/// Returns the leaves of duplicate identifications that account for a unit's flag. A duplicate arises when two units
+/// identify the same voter.
 fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64> {
     let possible = [FlagCode::CountersDiffer, FlagCode::PapersAboveIdentified];
     match (scope, possible.into_iter().find(|flag| flag.slug() == code)) {
@@ -294,7 +296,7 @@ fn entry_anomalies(known: (&State, &Legal), entry: &Entry) -> Vec<(AnomalyKind, 
     found
 }
 
-/// Returns an accepted record's irregularity that the rules do not flag, if it has one.
+/// Checks an accepted record for an irregularity that the rules do not flag, such as a key revocation.
 fn record_anomaly(
     (state, legal): (&State, &Legal),
     time_ms: u64,

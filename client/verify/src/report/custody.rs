@@ -67,7 +67,7 @@ pub struct Event {
     /// The place that the record is about, such as a station or a unit.
     #[serde(serialize_with = "in_words")]
     pub scope: Scope,
-    /// The name of the storage site that the custody event names.
+    /// The storage site given in the custody event.
     pub place: String,
     /// For a handover, the keys of the person who handed the equipment over and the person who received it.
     pub handed: Option<(KeyId, KeyId)>,

@@ -19,11 +19,11 @@ pub const WORKBOOK_FILE: &str = "tables.xlsx";
 /// The election and checkpoint that the figures come from. Every exported row includes them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Stamp {
-    /// The election's id, hexadecimal.
+    /// The election id, in hexadecimal.
     pub election: String,
     /// The number of entries that the figures are based on.
     pub size: u64,
-    /// The checkpoint's SHA-256 root, base64.
+    /// The checkpoint's SHA-256 root hash, in base64.
     pub sha256: String,
     /// Whether the election is a rehearsal.
     pub rehearsal: bool,
@@ -61,8 +61,8 @@ pub fn result_tables(
     TableBuilder { results, certain: None, definition, stamp, language }.tables()
 }
 
-/// Like [`result_tables`], followed by the tables of the certain result. Since rules version 4, the candidates' table
-/// also names each winner as soon as their own seat is certain.
+/// Like [`result_tables`], but appends the tables of the certain result. From rules version 4, the table of candidates
+/// marks a winner as soon as their seat is certain, even if other seats are not.
 #[must_use]
 pub fn all_result_tables(
     results: &ResultsView,
@@ -153,7 +153,7 @@ impl TableBuilder<'_> {
         self.certain.is_some_and(CertainView::is_official)
     }
 
-    /// Returns a constituency's certain result if it is the official result, as it is from rules version 4.
+    /// Returns a constituency's certain result, or `None` before rules version 4, where that result is only advisory.
     fn official(&self, number: u32) -> Option<&CertainResult> {
         self.certain?.official(number)
     }

@@ -83,8 +83,8 @@ pub fn nist_report(
     build_report(results, None, definition, election, stamp, made_ms)
 }
 
-/// Like [`nist_report`]. Since rules version 4, it also names each winner whose own seat is certain, explains in its
-/// notes why other seats are undecided, and reports the territories.
+/// Like [`nist_report`], but uses the certain result from rules version 4 onwards. The report then lists each winner
+/// whose seat is certain, and explains why any other seats are undecided. It also includes the territories.
 #[must_use]
 pub fn nist_report_with(
     results: &ResultsView,
@@ -167,8 +167,8 @@ fn build_report(
     )
 }
 
-/// Returns whether all of a constituency's hand counts are in and no recount is pending. If its certain result is
-/// official, that result must also be decided.
+/// Returns whether a constituency's count is complete: all hand counts are in, and no recount is pending. From rules
+/// version 4, the certain result must also be decided.
 fn is_complete(row: &ConstituencyResult, official: Option<&CertainResult>) -> bool {
     let has_hidden_counts = official.map_or(row.hand.remote_opened, CertainResult::is_decided);
     row.hand.coverage.is_complete() && has_hidden_counts && row.recounts().is_empty()

@@ -7,7 +7,7 @@ use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome};
 use tamga_words::{results as words, say};
 
-/// The most units that one sentence names. The exports and the JSON list all of them.
+/// The maximum number of units listed in one sentence. The exports and the JSON output list all of them.
 const UNITS_NAMED_MAX: usize = 10;
 
 /// Returns whether the whole election fills one office, so that no text should mention constituencies or seats.
@@ -36,10 +36,10 @@ pub fn outcome_lines(known: &Constituency, result: &CertainResult, language: Lan
     lines
 }
 
-/// Summarises the whole election for an audit. Returns nothing before the voting is sealed.
+/// Summarises the election's results for the audit report. Returns no lines before the Voting seal.
 ///
-/// If there are several constituencies, a decided one only lists its winners, because its uncounted ballots no longer
-/// matter.
+/// If the election has several constituencies, only the winners are listed for those that are decided. Uncounted
+/// ballots can no longer change their outcome.
 #[must_use]
 pub fn summary_lines(certain: &CertainView, definition: &Definition, language: Language) -> Vec<String> {
     let results = &certain.constituencies;
@@ -72,7 +72,8 @@ pub const fn advisory_note(language: Language) -> &'static str {
     language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")
 }
 
-/// Names the winners and the remaining contenders. The first line states the outcome.
+/// Returns lines of text that state a constituency's outcome, then list the winners and the candidates who could still
+/// win.
 pub(crate) fn winner_lines(known: &Constituency, result: &CertainResult, language: Language) -> Vec<String> {
     let names = |named: &[ElectedCandidate]| candidate_names(known, named.iter().map(|one| one.position), language);
     let outcome = words::outcome(result.outcome.slug(), language);

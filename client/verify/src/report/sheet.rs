@@ -67,7 +67,7 @@ pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> String
     markup.into_string()
 }
 
-/// Renders a plain-text page, for answers of a few sentences. `said` returns the page's heading and its text.
+/// Renders an HTML page that has only a heading and a short text. `said` returns both in the given language.
 #[must_use]
 pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (String, String)) -> String {
     sheet(&title.ky, |language| {

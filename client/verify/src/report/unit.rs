@@ -20,7 +20,7 @@ use tamga_ledger::summary::{TableCheck, check_table, paper_code, paper_qr};
 pub struct UnitReport {
     /// The unit's id.
     pub unit: String,
-    /// The voting status.
+    /// The unit's voting status, such as open or closed.
     pub status: UnitStatus,
     /// Whether the unit has declared itself offline.
     pub offline: bool,
@@ -38,8 +38,8 @@ pub struct UnitReport {
     pub reported: Option<Counters>,
     /// The reconciliation checks that the unit's last reported counters fail.
     pub discrepancies: Vec<Discrepancy>,
-    /// The discrepancies explained by voters whom another unit had already identified, each with the leaves of the
-    /// second identifications.
+    /// The discrepancies that arose because another unit had already identified some of this unit's voters. Each maps
+    /// to the leaves of the duplicate identifications.
     pub explained: BTreeMap<BalanceCheck, Vec<u64>>,
     /// The voters who were identified both by this unit and by another one.
     pub collisions: Vec<Collision>,
@@ -94,8 +94,8 @@ pub struct Version {
     pub qr: String,
     /// Whether the figures come from the scanner's count or the hand count.
     pub basis: Option<ProtocolBasis>,
-    /// Whether this is the current version of the protocol. Unless a legal act says otherwise, a current hand protocol
-    /// is counted and a current machine protocol is displayed.
+    /// Whether this is the protocol's current version. The current hand protocol is counted in the results, and the
+    /// current machine protocol is displayed. A legal act can override this.
     pub in_force: bool,
     /// The reason code for replacing an earlier version of the protocol (FORMAT.md §5), or 0 if no reason was given.
     pub explanation: u32,
@@ -284,7 +284,8 @@ pub struct TableReport {
     pub constituency: Option<u32>,
     /// The number of protocols and tables that the summary table adds up.
     pub sources: usize,
-    /// Whether every figure matches its sum, every source is in force and every unit is covered.
+    /// Whether the summary table is correct: each total equals the sum of its sources, all sources are in force, and no
+    /// unit is missing.
     pub holds: bool,
     /// The details of any mismatches.
     pub check: TableCheck,

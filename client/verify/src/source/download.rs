@@ -213,7 +213,7 @@ struct Downloader<'a> {
 /// Counters for the files handled so far.
 #[derive(Debug, Clone, Copy, Default)]
 struct FileCounts {
-    /// The number of files written. `bytes` is their total size.
+    /// The number of files written.
     written: u64,
     bytes: u64,
     /// The number of files that were already present.
@@ -235,7 +235,8 @@ impl FileCounts {
 }
 
 impl Downloader<'_> {
-    /// Returns the size of the existing copy, if any. Fails if it is larger than the source's size, `there`.
+    /// Returns the number of entries in the existing copy, if there is one. Fails if the copy has more entries than the
+    /// source, whose size is `there`.
     fn refuse_shrinking(&self, there: TreeSize) -> Result<Option<TreeSize>, DownloadError> {
         let path = self.folder.join(Resource::Checkpoint.to_string());
         let Ok(note) = self.disk.read(&path, Resource::Checkpoint.bytes_max() as u64) else { return Ok(None) };
@@ -245,8 +246,8 @@ impl Downloader<'_> {
         }
     }
 
-    /// Fetches an entry bundle. Unless the download builds on a base copy, also fetches the bundle's hash tiles again
-    /// if they do not match it, since either the bundle or the tiles must be damaged.
+    /// Fetches an entry bundle and checks it against its hash tiles. On a mismatch the tiles are fetched again, because
+    /// they may be the damaged files. The check is skipped if the download builds on a base copy.
     fn copy_entries(&self, path: TilePath) -> Result<FileCounts, DownloadError> {
         let mut taken = self.copy_file(Resource::Entries(path))?;
         let is_plain = self.base.is_none() && path.width() == TileWidth::Full;
@@ -276,11 +277,11 @@ impl Downloader<'_> {
         }
     }
 
-    /// Copies every published checkpoint up to `size`, fetching the newest existing ones again. The index is written
-    /// last, so that it only lists files that exist.
+    /// Copies every published checkpoint up to `size`. The newest ones are fetched again even if they are already on
+    /// disk. The index is written last, so that it only lists files that exist.
     ///
-    /// The partial tiles for those sizes are only written by mirrors. An audit of a copy reads every byte in it, and
-    /// only needs the tiles of the newest checkpoint.
+    /// The partial tiles of older checkpoints are not copied; only mirrors write those. An audit needs just the newest
+    /// checkpoint's tiles, and it reads every byte of a copy.
     fn archive(&self, size: TreeSize, sum: &mut FileCounts) -> Result<Option<BTreeSet<TreeSize>>, DownloadError> {
         let mut sizes = self.archived_before()?;
         let after = sizes.iter().rev().nth(REFETCHED_CHECKPOINTS).copied().unwrap_or(TreeSize::ZERO);
@@ -303,8 +304,8 @@ impl Downloader<'_> {
         Ok(Some(sizes))
     }
 
-    /// Returns the sizes of the checkpoints already present: those in the base's index, or those left by an earlier
-    /// download.
+    /// Returns the sizes of the archived checkpoints that are already on disk. They come from the base copy's index if
+    /// there is a base copy, and otherwise from an earlier download.
     fn archived_before(&self) -> Result<BTreeSet<TreeSize>, DownloadError> {
         let Some(base) = self.base else { return Ok(intact_checkpoints(self.disk, self.folder, self.trust)) };
         let path = base.folder.join(Resource::ArchiveIndex.to_string());
@@ -330,10 +331,11 @@ impl Downloader<'_> {
         }
     }
 
-    /// Returns whether a file is already present and need not be fetched.
+    /// Returns whether a file is already on disk and need not be fetched.
     ///
-    /// Full hash tiles never change, so the right length is enough. In a standalone copy, a full bundle must also match
-    /// its hashes, so that the next download repairs damage. With a base, the audit that follows checks everything.
+    /// Full hash tiles never change, so only their length is checked. A full bundle is checked against its hashes, so
+    /// that downloading again repairs a damaged copy. That check is skipped if there is a base copy, because an audit
+    /// then follows the download.
     fn has(&self, resource: &Resource) -> bool {
         let length_of = |folder: &Path| {
             let file = self.disk.open(&folder.join(resource.to_string()), Open::Read);

@@ -20,8 +20,8 @@ pub struct DraftAnswer {
     /// The flags that the ledger would raise if the record were submitted now.
     #[serde(default, deserialize_with = "or_none")]
     pub flags: Vec<Objection>,
-    /// For an otherwise complete Voting seal, the Merkle root over the admitted voters. It is only disclosed for drafts
-    /// by the commission's key.
+    /// The Merkle root over the admitted voters. A node only returns it if the draft is the commission's Voting seal
+    /// and lacks nothing but this root.
     #[serde(default)]
     pub admitted_root: Option<Digest>,
 }

@@ -19,7 +19,7 @@ pub struct LedgerFiles<'a> {
 pub struct BundleContents {
     /// The entries, always as many as expected. In a damaged bundle, those after the damage are empty.
     pub entries: Vec<Vec<u8>>,
-    /// The number of entries that could be read. This is all of them unless the bundle is damaged or short.
+    /// The number of entries that were read intact. It is lower than expected if the bundle is damaged or truncated.
     pub whole: usize,
     /// The problem with the bundle, if any.
     pub fault: Option<SourceError>,
@@ -54,7 +54,7 @@ impl<'a> LedgerFiles<'a> {
         }
     }
 
-    /// Builds the error for a missing file, noting if the server returned a page instead.
+    /// Builds the error for a missing file. The error says so if the server returned an HTML page instead of the file.
     fn absent(&self, resource: &Resource) -> SourceError {
         match self.source.fetch(resource) {
             Ok(FetchOutcome::Found(_)) => SourceError::Page(self.place(resource)),
@@ -80,8 +80,8 @@ impl<'a> LedgerFiles<'a> {
 
     /// Fetches a file that may be absent or withheld.
     ///
-    /// If a wider file stands in for a partial one, it is truncated, because the rest belongs to a later checkpoint. A
-    /// file found under its own name is returned unchanged, even if it is malformed.
+    /// If a partial tile or bundle is missing, a later, longer version is fetched and truncated to the requested
+    /// length. A file that exists under the requested name is returned unchanged, even if it is malformed.
     ///
     /// # Errors
     /// Returns [`SourceError`] if the source cannot be read.
@@ -215,7 +215,8 @@ impl<'a> LedgerFiles<'a> {
     }
 }
 
-/// Splits a bundle into as many entries as possible, and describes any problem with the rest.
+/// Parses an entry bundle. Returns all entries that are intact, and an error if the bundle is damaged or has the wrong
+/// length.
 fn split_bundle(bytes: &[u8], due: usize, place: &str) -> BundleContents {
     let place = place.to_owned();
     let mut entries = whole_entries(bytes, due);
@@ -243,7 +244,7 @@ pub(super) fn truncate_to_partial(resource: &Resource, mut bytes: Vec<u8>) -> Ve
     bytes
 }
 
-/// Returns up to `due` entries, stopping at the first incomplete one.
+/// Splits up to `due` length-prefixed entries off the front of `bytes`. Stops at the first truncated entry.
 fn whole_entries(bytes: &[u8], due: usize) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
     let mut rest = bytes;

@@ -171,7 +171,7 @@ fn parse_listing(body: &[u8]) -> Option<CheckpointListing> {
     Some(CheckpointListing { notes, next })
 }
 
-/// Parses a node's list of records. Returns `None` if the node has omitted any, because the list is then incomplete.
+/// Parses one page of a node's list of records. Returns `None` if the node reports that it left some records out.
 fn parse_leaf_page(body: &[u8]) -> Option<LeafPage> {
     let page: serde_json::Value = serde_json::from_slice(body).ok()?;
     let leaves = page.get("items")?.as_array()?.iter().map(|item| item.get("leaf")?.as_u64()).collect::<Option<_>>()?;

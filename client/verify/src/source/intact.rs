@@ -59,14 +59,15 @@ fn body_matches(entry: &[u8], body: &[u8]) -> bool {
     }
 }
 
-/// Returns the digest of the confidential body that nodes publish for this entry. They never publish shares.
+/// Returns the digest of this entry's confidential body, or `None` if nodes publish no body for it. For example, they
+/// never publish the holders' encrypted shares.
 fn expected_digest(entry: &[u8]) -> Option<tamga_ledger::ids::Digest> {
     let (class, digest) = stored_body(&Entry::from_bytes(entry).ok()?)?;
     (class == ConfidentialClass::UntilVotingSeal).then_some(digest)
 }
 
-/// Returns the sizes of the archived checkpoints that need not be fetched again, up to the first missing or incomplete
-/// one.
+/// Returns the sizes of the archived checkpoints that are intact on disk, and so need not be fetched again. Stops at
+/// the first checkpoint that is missing or incomplete.
 pub(super) fn intact_checkpoints(disk: &dyn Disk, folder: &Path, trust: &Trust) -> BTreeSet<TreeSize> {
     let index = read(disk, folder, Resource::ArchiveIndex).unwrap_or_default();
     let names = disk.list(&folder.join("checkpoints")).unwrap_or_default();
@@ -88,10 +89,11 @@ fn has_signatures(note: &[u8], size: TreeSize, trust: &Trust) -> bool {
     note.claimed().size == size && logged && policy.evaluate(policy.keys().filter(has)).satisfied
 }
 
-/// Merges signatures that arrived late, from other nodes' logs or from witnesses, into a published checkpoint.
+/// Adds late signatures from `new` to the published checkpoint `old`. They may come from witnesses or from other nodes'
+/// log keys.
 ///
-/// Returns `None` if `new` adds nothing. Signatures by keys in the policy are only kept if they verify. If `old` is
-/// damaged, it is replaced by `new`.
+/// Returns `None` if `new` adds nothing. Invalid signatures by keys in the trust policy are dropped. If `old` is
+/// damaged, returns `new`.
 pub(crate) fn merge_signatures(old: &[u8], new: &[u8], trust: &Trust) -> Option<Vec<u8>> {
     let mut late = UnverifiedCheckpoint::from_bytes(new).ok()?;
     let Ok(mut note) = UnverifiedCheckpoint::from_bytes(old) else { return Some(new.to_vec()) };

@@ -184,8 +184,8 @@ pub trait Source: Send + Sync {
     /// [`SourceError`] if the source cannot be read.
     fn find(&self, record: &RecordId) -> Result<Option<LeafIndex>, SourceError>;
 
-    /// Asks the source for the size of the last checkpoint published by `time`, which the source parses. Returns `None`
-    /// if it cannot say. The answer is unverified.
+    /// Asks the source for the size of the last checkpoint published at or before `time`. The string is passed to the
+    /// source unparsed. Returns `None` if the source cannot answer. The answer is not verified.
     ///
     /// # Errors
     /// [`SourceError`] if the source cannot be read.
@@ -295,7 +295,7 @@ pub enum SourceError {
     /// The file does not exist.
     #[error("{0} is not there")]
     Missing(String),
-    /// The server returned a web page or a text in place of the file.
+    /// The server returned an HTML page or plain text instead of the requested file.
     #[error("{0} gives a web page or a text instead of the file: the server has no such file, or hides it")]
     Page(String),
     /// The file exceeds its size limit.
@@ -338,7 +338,7 @@ pub enum SourceError {
         /// The underlying error.
         error: BundleError,
     },
-    /// A bundle with fewer entries than it must have.
+    /// The entry bundle has fewer entries than expected.
     #[error("{place} has {found} entries where {due} are due")]
     BundleShort {
         /// The file or address.
@@ -359,9 +359,9 @@ pub enum SourceError {
     /// An address that cannot be used.
     #[error("{address:?} is not an http address: {what}")]
     Address {
-        /// The address as given.
+        /// The address that the user supplied.
         address: String,
-        /// Why it cannot be used.
+        /// The reason why the address is unusable.
         what: String,
     },
 }

@@ -23,8 +23,8 @@ fn edge(size: TreeSize) -> impl Iterator<Item = TilePath> {
     kinds.filter_map(last)
 }
 
-/// Writes the missing partial files for checkpoints of these `sizes`, by truncating the files for size `now`. Those
-/// must already exist.
+/// Writes any missing partial tiles and bundles for the checkpoint sizes in `sizes`. Each is a truncated copy of the
+/// corresponding file for size `now`, which must already exist.
 pub(crate) fn write_partial_tiles(
     disk: &dyn Disk,
     folder: &Path,

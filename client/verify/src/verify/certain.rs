@@ -34,7 +34,7 @@ impl CertainView {
         self.constituencies.iter().find(|result| result.constituency == number)
     }
 
-    /// Looks up a constituency's certain result if it is the official one.
+    /// Returns a constituency's certain result, or `None` if that result is only advisory (rules versions 1 to 3).
     #[must_use]
     pub fn official(&self, number: u32) -> Option<&CertainResult> {
         self.constituency(number).filter(|result| !result.advisory)

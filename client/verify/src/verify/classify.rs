@@ -40,8 +40,8 @@ pub(super) const fn failure_kind(error: &VerifyError) -> FailureKind {
     if refuted { FailureKind::Refuted } else { FailureKind::Unchecked }
 }
 
-/// Returns whether a checkpoint error proves the data false. Missing signatures do, because a source that publishes a
-/// checkpoint must also supply the governance decisions needed to verify it.
+/// Returns whether a checkpoint error proves that the source served false data. Missing signatures count as proof,
+/// because a source must supply every governance decision needed to verify its checkpoints.
 const fn checkpoint(error: &CheckpointVerifyError) -> bool {
     matches!(
         error,
@@ -86,8 +86,8 @@ const fn history(error: &HistoryError) -> bool {
     }
 }
 
-/// Returns whether an error proves an evidence file false. A failed verification does, but a malformed file or evidence
-/// about another election does not.
+/// Returns whether an error proves that an evidence file is false. A failed verification counts as proof. A malformed
+/// file, or evidence about another election, does not.
 const fn evidence(error: &EvidenceError) -> bool {
     match error {
         EvidenceError::Codec(_) | EvidenceError::Content(_) | EvidenceError::OtherElection(_) => false,

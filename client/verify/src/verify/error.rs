@@ -23,7 +23,7 @@ pub enum FailureKind {
     Unchecked,
 }
 
-/// Why something does not verify, or could not be checked.
+/// An error from verifying a ledger or a proof. The data is either invalid or could not be checked.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("verify")]
 #[non_exhaustive]
@@ -111,7 +111,7 @@ pub enum VerifyError {
         /// Size of the checkpoint.
         size: TreeSize,
     },
-    /// The entry at the leaf holds another record.
+    /// The entry at this leaf index contains a different record from the one requested.
     #[error("leaf {leaf} holds record {found}, not {asked}: the source named a false leaf")]
     OtherRecord {
         /// The leaf index that was checked.
@@ -135,8 +135,8 @@ impl VerifyError {
         super::classify::failure_kind(self)
     }
 
-    /// Returns the audit check (docs/reference/audit.md) that this error corresponds to, for checks that fail before
-    /// any entry is read.
+    /// Returns the audit check (docs/reference/audit.md) that corresponds to this error, if any. Only checks that run
+    /// before any entry is read have a corresponding error.
     #[must_use]
     pub const fn check(&self) -> Option<Check> {
         match self {

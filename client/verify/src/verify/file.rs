@@ -144,8 +144,8 @@ fn is_mail(bytes: &[u8]) -> bool {
     text.lines().take_while(|line| !line.is_empty()).filter(|line| known(line)).count() >= 3
 }
 
-/// Decodes a proof file, and returns it with the changes that had to be undone. This is unambiguous because the
-/// encoding is canonical, so a wrong guess would fail to decode.
+/// Decodes a proof file, undoing any changes made in transit, such as converted line endings. Returns the proof and the
+/// changes that were undone. Guessing at changes is safe: the encoding is canonical, so a wrong guess fails to decode.
 ///
 /// # Errors
 /// Returns [`NoReceipt`] if the file is not a proof, saying what it appears to be.

@@ -55,7 +55,8 @@ pub struct ResultsView {
     pub units: Vec<UnitResult>,
     /// Units whose machine and hand counts differ, largest difference first.
     pub differences: Vec<Difference>,
-    /// How many units' machine and hand counts could be compared, out of the units that have their own constituency.
+    /// The number of units whose machine and hand counts could be compared, and the total number of units. Units that
+    /// have no shown constituency are not included.
     pub compared: Coverage,
     /// Legal acts, in the order they were recorded.
     pub acts: Vec<ActView>,
@@ -70,8 +71,8 @@ pub struct ResultsView {
 pub struct ConstituencyView {
     /// The constituency's number.
     pub constituency: u32,
-    /// Each candidate's share of the vote, followed by that of "against all". Under rules versions 1 to 3 the
-    /// denominator is the number of valid votes. Since version 4 the definition chooses it.
+    /// The vote share of each candidate, followed by the share of "against all". Under rules versions 1 to 3, the
+    /// denominator is the number of valid votes. From version 4, the election's definition specifies it.
     pub shares: Shares,
     /// How many units the vote shares are based on.
     pub coverage: Coverage,
@@ -96,11 +97,12 @@ pub struct ActView {
     pub recorded_ms: u64,
     /// The reference number assigned by the issuer.
     pub number: String,
-    /// The date given by the issuer.
+    /// The act's date, as stated by the body that issued it.
     pub date: String,
     /// The kind of body that issued the act, or `None` if its code is not recognised.
     pub issuer: Option<Issuer>,
-    /// The number of the issuing body if there are several bodies of its kind, and otherwise 0.
+    /// Identifies the act's issuer among bodies of the same kind, such as several courts. It is 0 if there is only one
+    /// such body.
     pub issuer_number: u32,
     /// The machine-readable name of the act's effect.
     pub effect: &'static str,
@@ -120,7 +122,7 @@ pub struct ActView {
 /// in text and in JSON.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ActSubject {
-    /// Another act.
+    /// Another legal act, identified by its record id.
     Act(RecordId),
     /// The election, or a constituency, station or unit.
     Place(Scope),
@@ -227,8 +229,8 @@ fn turnout(state: &State) -> Vec<HourTurnout> {
     cumulative_turnout(hours, &counts, state.counts().roll, state.time_ms())
 }
 
-/// Returns the cumulative turnout at each official hour, followed by the total. Future hours are included because
-/// programs address rows by index.
+/// Returns the cumulative turnout at each official hour, followed by the total. Future hours are included, because API
+/// clients look up rows by index.
 fn cumulative_turnout(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, now_ms: u64) -> Vec<HourTurnout> {
     let mut local = 0_u64;
     let mut remote = 0_u64;

@@ -74,8 +74,8 @@ impl<'a, H: TreeHash> TileSide<'a, H> {
         Ok(found)
     }
 
-    /// Verifies a tile. A full tile's root must be in its parent tile, and a partial tile is verified as part of the
-    /// right edge.
+    /// Verifies a hash tile. For a full tile, its root hash must appear in its parent tile. Partial tiles form the
+    /// tree's right edge, and are verified together against the published root.
     fn check(&mut self, path: TilePath) -> Result<Option<Vec<Hash>>, SourceError> {
         let TileKind::Hashes(level) = path.kind() else { return Ok(None) };
         let hashes = match self.files.hashes(self.tree, &path) {

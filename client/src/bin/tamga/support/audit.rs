@@ -39,7 +39,8 @@ fn format_failed_audit(report: &Report, language: Language) -> String {
     lines.join("\n  ")
 }
 
-/// Names the first bad entry, then lists the findings. Each has a plain sentence with the technical detail below it.
+/// Formats an audit's findings, starting with the index of the first invalid entry. Each finding takes two lines: a
+/// plain-language summary and the technical detail.
 pub(crate) fn finding_lines(report: &Report, listed: usize, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
     // A finding about a checkpoint or a hash file does not point to a bad entry.
@@ -90,7 +91,7 @@ pub(crate) fn require_audit_with(
     Err(report_failed_audit(command, checkpoint, audited.report, language, output))
 }
 
-/// Prints the reason why a command shows no output: the ledger failed its audit.
+/// Reports that the ledger failed its audit. This is printed instead of the command's normal output.
 pub(crate) fn report_failed_audit(
     command: &str,
     checkpoint: CheckpointView,

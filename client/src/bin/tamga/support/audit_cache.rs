@@ -95,8 +95,8 @@ pub(crate) fn resume_audit_with_earlier(
     Ok((audited, checkpoint))
 }
 
-/// Audits the ledger, resuming from the audit cache if possible. The returned checkpoint view says when the cached
-/// entries were audited.
+/// Audits the ledger, resuming from the audit cache if possible. Also returns a summary of the checkpoint for display,
+/// which includes the time of the earlier audit.
 pub(crate) fn audit_quietly(
     opened: &VerifiedSource<'_>,
     cache: &AuditCacheArgs,

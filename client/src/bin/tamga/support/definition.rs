@@ -21,7 +21,7 @@ struct DefinitionErrors<'a> {
     problems: &'a Problems,
 }
 
-/// Reads and validates a definition, printing any errors under the name of `command`.
+/// Reads and validates an election's definition. Any errors are printed as the output of `command`.
 pub(crate) fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Output) -> Result<ElectionPlan, Failure> {
     let result = match path.to_str().and_then(shipped_election) {
         Some(shipped) => ElectionPlan::from_shipped(shipped.code),

@@ -16,8 +16,8 @@ use tamga_words::Language;
 /// The election's definition and legal acts. They are read only once, because one command may check a hundred records.
 static SCHEDULE: OnceLock<(Definition, Vec<RecordedAct>)> = OnceLock::new();
 
-/// Returns the later of the local time and the checkpoint's earliest cosignature time. This corrects a slow local
-/// clock, and the earliest cosignature is not expected to be in the future.
+/// Returns the current time, corrected for a slow local clock. The result is never earlier than the checkpoint's
+/// earliest cosignature, which is assumed to be in the past.
 fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
     let cosigned_s = opened.checkpoint.cosignatures().iter().map(|one| one.time_s).min().unwrap_or(0);
     SystemClock.now_ms().max(cosigned_s.saturating_mul(1_000))

@@ -51,7 +51,8 @@ impl LocalizedMessage {
 }
 
 impl Failure {
-    /// Appends `known`, the built-in names that can be given instead of a file, to an error about an unreadable file.
+    /// Extends an error about an unreadable file with `known`, a list of built-in names that the user could pass
+    /// instead.
     pub(crate) fn with_builtin_names(self, known: &str) -> Self {
         match self {
             Self::Usage(message) => {
@@ -90,8 +91,8 @@ pub(crate) fn localized_error(code: &'static str, say: impl Fn(Language) -> Stri
     Failure::Usage(LocalizedMessage { code, source: source_english(say), ky, ru, en })
 }
 
-/// Joins usage failures, one per line, under the first one's code. If there is any other kind of failure, returns that
-/// alone.
+/// Combines several usage failures into one, with one message per line and the first failure's code. If any failure is
+/// not a usage failure, it is returned instead.
 pub(crate) fn join_errors(failures: impl IntoIterator<Item = Failure>) -> Failure {
     let mut messages = Vec::new();
     for failure in failures {
@@ -154,7 +155,7 @@ pub(crate) fn describe_failure(failure: &Failure, language: Language) -> String 
     }
 }
 
-/// Translates an error. Text from third-party programs is left unchanged.
+/// Translates a verification error into `language`. Any quoted text from third-party software stays untranslated.
 pub(crate) fn describe_verify_error(error: &VerifyError, language: Language) -> String {
     describe_proof_error(error, language)
         .or_else(|| describe_source_error(error, language).filter(|_| language != Language::En))
@@ -186,7 +187,7 @@ pub(crate) fn draft_error(error: DraftError) -> Failure {
     }
 }
 
-/// Returns the failure for counts that are still under embargo.
+/// Returns the error for an attempt to submit vote counts during the embargo.
 pub(crate) fn embargo_error(ends_ms: u64) -> Failure {
     draft_error(DraftError::Embargo { ends_ms })
 }
@@ -196,9 +197,9 @@ pub(crate) fn embargo_error(ends_ms: u64) -> Failure {
 struct ErrorOutput {
     /// The stable code that programs should compare.
     code: &'static str,
-    /// The English message for people. Its wording may change.
+    /// The human-readable message, in English. Its wording may change between releases.
     message: String,
-    /// The English message in its original wording, for programs that predate error codes.
+    /// The English message in its original wording. It is kept for scripts that were written before errors had codes.
     error: String,
     /// The number of the audit check that failed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -260,8 +261,8 @@ impl Output {
     }
 }
 
-/// Explains a file or checkpoint that fails verification or belongs to another election, giving the cause and what to
-/// do. Returns `None` for other errors.
+/// Explains why a file or checkpoint failed verification or belongs to another election, and what the user can do.
+/// Returns `None` for all other errors.
 fn describe_proof_error(error: &VerifyError, language: Language) -> Option<String> {
     match error {
         VerifyError::OtherElection { pinned, found, title, rehearsal } => {
@@ -317,8 +318,8 @@ fn describe_checkpoint_error(error: &CheckpointVerifyError, language: Language) 
     })
 }
 
-/// Describes another ledger by its origin (its name in checkpoints), which shows whether it is a rehearsal and how its
-/// election id starts.
+/// Formats the error for a checkpoint that belongs to another election. The message quotes the ledger's origin, which
+/// includes the start of the election id, and says whether that election is a rehearsal.
 fn describe_other_ledger(origin: &KeyName, language: Language) -> String {
     let what = election_kind(origin.as_str().starts_with("rehearsal."), language);
     say!(language, "this belongs to another election: {origin}, {what}", origin, what)

@@ -115,8 +115,8 @@ pub(crate) const fn anomaly_label(kind: AnomalyKind, language: Language) -> &'st
     }
 }
 
-/// Formats the note that a unit's discrepancy is explained by a voter who was also identified elsewhere, citing the
-/// entries at `leaves`.
+/// Formats a note saying that a unit's discrepancy was caused by a voter who was also identified elsewhere. The note
+/// cites the entries at `leaves`.
 pub(crate) fn describe_explanation(leaves: &[u64], language: Language) -> String {
     let leaves = leaves.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
     let what = language.say("explained by a voter who was also identified elsewhere: entry");

@@ -46,9 +46,10 @@ pub(crate) struct AcceptedRecord {
     pub(crate) record: Record,
 }
 
-/// Reads the accepted, published records of one kind. They are not verified, because they are only used to catch
-/// mistakes, like a node's preview of a draft's verdict. A node lists the records' leaves; a copy or a mirror has to be
+/// Reads the accepted, published records of one kind. A node can list where they are, but a copy or a mirror must be
 /// scanned in full.
+///
+/// The records are not verified. They are only used to warn the user about mistakes.
 pub(crate) fn read_accepted_records(
     opened: &VerifiedSource<'_>,
     kind: Kind,

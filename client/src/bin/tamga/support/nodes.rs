@@ -14,8 +14,8 @@ use tamga_platform::entropy::OsEntropy;
 /// A node's id and its `HOST:PORT`.
 pub(crate) type NodeAddress = (u32, String);
 
-/// Returns the nodes that are pinned together with the named source, starting with that source. The result is empty if
-/// the source is pinned alone or not at all.
+/// Finds the pinned election that lists `source`, and returns all its nodes, with `source` first. Returns an empty list
+/// if `source` is not pinned or is the election's only address.
 pub(crate) fn pinned_nodes(trust: &Trust, source: &str, disk: &dyn Disk) -> Vec<NodeAddress> {
     let pins = Pins::read(disk).unwrap_or_default();
     let mut lists = pins.0.values().filter(|pin| pin.genesis == *trust.election_id()).map(Pin::all_servers);
@@ -31,8 +31,10 @@ pub(crate) fn assign_nodes(trust: &Trust, servers: &[PinnedServer]) -> Vec<NodeA
     assign_ids(&members, servers)
 }
 
-/// Assigns node ids to servers. A server with an unknown or removed id was down when it was pinned, or has since been
-/// replaced. It is tried last, once under each node id that has no address.
+/// Pairs node ids with server addresses.
+///
+/// A server's id may be unknown because it was down when it was pinned, or out of date because the node was replaced.
+/// Such servers are listed last, once for each node id that still has no address.
 fn assign_ids(members: &[u32], servers: &[PinnedServer]) -> Vec<NodeAddress> {
     let mut nodes = Vec::new();
     let mut unidentified = Vec::new();

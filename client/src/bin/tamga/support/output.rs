@@ -88,8 +88,7 @@ pub(crate) fn advance(bar: &ProgressBar, done: u64, all: u64) {
     bar.set_position(done);
 }
 
-/// Returns the headline for a command's result: VERIFIED if everything was verified, or REFUTED if something proved
-/// false.
+/// Returns the headline for a command's result: "VERIFIED" if `holds` is true, and "REFUTED" otherwise.
 pub(crate) const fn headline(holds: bool, language: Language) -> &'static str {
     if holds { language.say("VERIFIED") } else { language.say("REFUTED") }
 }

@@ -114,7 +114,8 @@ impl Pins {
     }
 }
 
-/// Returns a name under which this election is pinned with an address. The name can be opened as a source.
+/// Returns a name under which the user has pinned this election. Pins without an address are ignored, so the name can
+/// be opened as a source.
 pub(crate) fn pinned_name(election: &ElectionId, disk: &dyn Disk) -> Option<String> {
     let mut pins = Pins::read(disk).ok()?.0.into_iter();
     pins.find(|(_, pin)| pin.genesis == *election && !pin.all_servers().is_empty()).map(|(name, _)| name)
@@ -125,8 +126,8 @@ pub(crate) fn resolve_address(place: &str, disk: &dyn Disk) -> Result<String, St
     Ok(resolve_addresses(place, disk)?.into_iter().next().unwrap_or_default())
 }
 
-/// Resolves a pinned name to its addresses and folders, and returns anything else unchanged. `./NAME` is always a
-/// folder. The error says what is missing.
+/// If `place` is the name of a pinned election, returns that election's addresses and folders. Otherwise returns
+/// `place` unchanged. `./NAME` is always treated as a folder. Fails if the pinned election has no address.
 pub(super) fn resolve_addresses(place: &str, disk: &dyn Disk) -> Result<Vec<String>, String> {
     let is_name = !place.contains("://") && Path::new(place).components().count() == 1 && !place.starts_with('.');
     let servers = is_name.then(|| Some(Pins::read(disk).ok()?.get(place)?.all_servers())).flatten();

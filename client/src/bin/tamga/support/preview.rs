@@ -87,8 +87,8 @@ pub(crate) fn number_draft(
     Ok((draft.with_sequence(answer.sequence).map_err(library_error)?, outlook))
 }
 
-/// Like [`number_draft`], but assigns consecutive numbers to one author's drafts, which are signed later one by one.
-/// The expected verdicts are returned rather than printed.
+/// Like [`number_draft`], but assigns consecutive sequence numbers to several drafts by one author. Returns the
+/// expected verdicts instead of printing them.
 pub(crate) fn number_drafts(
     opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
@@ -133,8 +133,8 @@ const fn is_proof(record: &Record) -> bool {
     record.kind == Kind::CellProof as u16
 }
 
-/// Creates a record builder for a list of records that one key signs and submits together, starting at an unused
-/// sequence number. The inner error is the reason why the ledger would reject the first record.
+/// Creates a record builder that starts at an unused sequence number, for a list of records signed by one key. Returns
+/// `Ok(Err(reason))` if the ledger would reject the first record.
 pub(super) fn builder_for_list(
     opened: &VerifiedSource<'_>,
     due: &[Draft],
@@ -174,8 +174,8 @@ pub(super) fn builder_for_list(
     Ok(Ok(builder))
 }
 
-/// Asks a node for a draft's expected verdict, and silently returns `None` if none answers. `number_draft` warns in
-/// that case.
+/// Asks a node for a draft's expected verdict. Returns `None` if no node answers. Unlike `number_draft`, it prints no
+/// warning in that case.
 pub(crate) fn preview_quietly(
     opened: &VerifiedSource<'_>,
     draft: &Draft,
@@ -218,8 +218,8 @@ pub(crate) fn request_preview(
     preview_draft(opened, &request).map_err(draft_error)
 }
 
-/// Assigns a draft's sequence number based on the published entries. Concurrent drafts by one author get the same
-/// number, and the ledger will reject one of them.
+/// Gives a draft its author's next sequence number, based on the published entries. If an author creates two drafts
+/// concurrently, both get the same number and the ledger rejects one.
 fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
     let Some(author) = draft.record().author_key() else { return Ok(draft) };
     let next = next_published_sequence(opened, &author, output)?;

@@ -76,8 +76,8 @@ impl NodeClient {
         Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
     }
 
-    /// Waits for a published checkpoint that covers the record, reporting whose signatures are missing in the meantime.
-    /// Until then, only one node vouches for the verdict.
+    /// Waits until a published checkpoint covers the record. Before that, only one node vouches for the verdict. While
+    /// waiting, prints which organisations have not cosigned yet.
     pub(crate) fn wait_for_publication(
         &self,
         record: &RecordId,
@@ -103,8 +103,8 @@ impl NodeClient {
     }
 }
 
-/// Creates a client for the nodes given with `--node`. Without that option, uses the nodes pinned together with
-/// `source`, or failing that, `source` itself. Must be called inside a Tokio runtime.
+/// Creates a client for the nodes given with `--node`. Without that option, it uses the nodes of the pinned election
+/// that includes `source`. If there are none, it uses `source` itself. Must be called inside a Tokio runtime.
 fn connect_to_nodes(
     trust: Trust,
     nodes: &NodeArgs,

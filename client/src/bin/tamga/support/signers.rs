@@ -31,7 +31,7 @@ pub(crate) fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn
     find_key_in_files(who, disk).ok_or_else(|| unknown_signer(opened, who))
 }
 
-/// Resolves `who` as a literal key id, or as in [`resolve_key`].
+/// Parses `who` as a key id. If it is not one, looks up the key with [`resolve_key`].
 pub(crate) fn resolve_key_id(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
     who.parse().or_else(|_| resolve_key(opened, who, disk).map(|key| key.id()))
 }

@@ -141,8 +141,8 @@ pub(crate) fn submit_all(
     }
 }
 
-/// Reports that a list of records was not signed or sent because the ledger would reject it. The output is the same as
-/// if the first record had been rejected.
+/// Reports that the records were neither signed nor sent, because the ledger would reject the first one. The output has
+/// the same format as for an actual rejection.
 pub(crate) fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
     let verdict = format!("refused: {refusal}");
     let stopped = RejectedRecord { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };
@@ -179,7 +179,7 @@ fn format_verdicts(content: &SubmitAllOutput, language: Language) -> String {
     format!("{text}\n  {at} {}{id}: {verdict}", position + 1)
 }
 
-/// Formats whether a published checkpoint covers the submitted records yet.
+/// Formats the output line that says whether the submitted records have been published yet.
 fn format_list_publication(content: &SubmitAllOutput, language: Language) -> String {
     match (content.published, language) {
         (Some(size), _) => say!(language, "  published: the checkpoint of size {size} covers them", size),

@@ -7,7 +7,7 @@ use tamga_ledger::time::StepBack;
 use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
-/// Returns the name of the class of guarantee that a finding violates.
+/// Returns the display name of an audit finding's category, such as "completeness" or "authenticity".
 #[must_use]
 pub const fn class_name(class: Class, language: Language) -> &'static str {
     match class {

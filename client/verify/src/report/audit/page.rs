@@ -53,7 +53,7 @@ pub fn page_with_steps(about: &AuditPage<'_>, programs: &[Program], steps_back: 
     sheet(&about.title.ky, |language| section(about, programs, steps_back, &[], language))
 }
 
-/// Renders the audit page with everything that the audited state shows, including the result if the audit passed.
+/// Renders the full audit page from the audited state. The election's result is included only if the audit passed.
 #[must_use]
 pub fn page_with_result(about: &AuditPage<'_>, state: &State, certain: &CertainView) -> String {
     let programs = programs(state);

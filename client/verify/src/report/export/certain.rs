@@ -13,8 +13,8 @@ fn labelled_cell(slug: &str, word: fn(&str, Language) -> &str, language: Languag
 }
 
 impl TableBuilder<'_> {
-    /// Builds the tables of the certain result and of the territories, where they apply. A certain result that is only
-    /// advisory (rules versions 1 to 3) is exported only if it has uncounted ballots to report.
+    /// Builds the tables for the certain result and, if the election has any, for the territories. Under rules versions
+    /// 1 to 3 the certain result is only advisory, so its tables are omitted unless there are uncounted ballots.
     pub(super) fn certain_tables(&self, certain: &CertainView) -> Vec<(&'static str, Sheet)> {
         let mut tables = Vec::new();
         if certain.constituencies.iter().any(|result| !result.advisory || !result.bound.causes.is_empty()) {

@@ -35,7 +35,7 @@ use tamga_platform::disk::{Disk, Open};
 const FILE_BYTES_MAX: u64 = 16 << 20;
 /// The buffer size for reading the audit cache's `journal` file.
 const READ_BYTES: usize = 1 << 20;
-/// The number of entries between saves, which is a few seconds of work.
+/// How many entries are audited between saves of the cache. This many take a few seconds to audit.
 const SAVE_INTERVAL_ENTRIES: u64 = 1 << 18;
 const CONTEXT: &str = "tamga 2025 audit memory v1";
 const VERSION: u32 = 1;
@@ -147,7 +147,7 @@ impl AuditCache {
         self.file().ok().flatten()?.time_ms
     }
 
-    /// Saves progress after every `entries` entries, not counting those that are still being processed.
+    /// Sets how many entries the audit reads between saves of its progress.
     #[must_use]
     pub const fn saving_every(mut self, entries: u64) -> Self {
         self.every = entries;

@@ -45,7 +45,7 @@ pub struct AuditOutcome {
     pub earlier: Option<State>,
     /// Whether confidential bodies were available.
     pub confidential: bool,
-    /// A sentence that explains why the given cache was not used or is no longer being saved.
+    /// A message that explains why the audit cache was ignored or could not be saved, if either happened.
     pub memory_unused: Option<String>,
 }
 
@@ -97,7 +97,8 @@ pub fn audit_with_cache(
     audit_cached(ledger, cache, None, progress)
 }
 
-/// Like [`audit_with_cache`], but also keeps the state at an earlier size, unless the cache is already past it.
+/// Like [`audit_with_cache`], but also returns the state at the ledger size `earlier`. That state is unavailable if the
+/// cached audit has already passed that size.
 fn audit_cached(
     ledger: &VerifiedSource<'_>,
     cache: &mut AuditCache,
@@ -126,7 +127,8 @@ fn audit_cached(
     Ok(audited)
 }
 
-/// Audits a source that extends the last checkpoint seen. Judges only new entries, or all if the cache is unusable.
+/// Resumes an audit from the cache, so that only new entries are judged. Starts from the beginning if the cache is
+/// unusable. The source must extend the last checkpoint seen.
 fn resume(
     ledger: &VerifiedSource<'_>,
     fresh: Auditor,
@@ -178,8 +180,8 @@ fn resume(
 struct CacheUse<'m> {
     /// The cache to save progress to.
     cache: Option<&'m mut AuditCache>,
-    /// An earlier run's state, if that run read more entries than the source has now. The records that both have are
-    /// compared.
+    /// The state from an earlier audit, if that audit covered more entries than the source now has. The entries that
+    /// both have are compared to detect a split view.
     known: Option<(State, Progress)>,
 }
 
@@ -257,8 +259,8 @@ fn has_unpublished_entries(auditor: &Auditor) -> bool {
     auditor.findings().iter().any(|finding| other.contains(&finding.check))
 }
 
-/// Fails if an I/O error has occurred on the audit's temporary file, so that nothing is reported or saved based on a
-/// faulty disk.
+/// Fails if an I/O error has occurred on the audit's temporary file. The audit's results would then be unreliable, so
+/// they must not be reported or saved.
 fn check_scratch(auditor: &Auditor) -> Result<(), VerifyError> {
     auditor.state().ids_failure().map_or(Ok(()), |why| Err(VerifyError::Scratch(why.to_owned())))
 }

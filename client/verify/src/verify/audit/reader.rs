@@ -10,8 +10,8 @@ use tamga_ledger::tree::{Blake3Tree, LeafHashes, Sha256Tree, TILE_WIDTH, TreeSiz
 
 /// Maximum number of entry bundles that are read in one chunk, which is enough to keep all cores busy.
 const BUNDLES_AT_ONCE: u64 = 16;
-/// The size limit for a chunk of entries, so that memory use does not depend on entry size. With two chunks in flight,
-/// memory use is about eight times this. A single bundle of roll chunks can be 14 MB.
+/// The maximum size of a chunk of entries, in bytes. It bounds memory use even if entries are large: a single bundle of
+/// voter roll records can be 14 MB. With two chunks in flight, memory use is about eight times this limit.
 const BYTES_AT_ONCE: usize = 4 << 20;
 
 /// The reader's position and status.
@@ -44,10 +44,10 @@ impl ReadPosition {
         Self { next: 0, confidential: true, unsound: false, ended: false }
     }
 
-    /// Reads the next chunk of entries, or returns `None` after the last.
+    /// Reads the next chunk of entries. Returns `None` once all entries have been read.
     ///
-    /// `remainder` carries a partly read bundle between calls. File problems that would not be visible in the entries
-    /// themselves are added to `found`.
+    /// `remainder` holds the unread part of a bundle between calls. Problems with the files themselves, which judging
+    /// the entries would not reveal, are added to `found`.
     pub(super) fn chunk(
         &mut self,
         remainder: &mut Option<BundleRemainder>,

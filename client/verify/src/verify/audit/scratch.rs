@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-/// How many file names to try before giving up.
+/// The maximum number of names to try when creating a temporary file.
 const NAMES: u32 = 1_000;
 
 /// A folder for an audit's temporary files.

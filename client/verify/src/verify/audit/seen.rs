@@ -51,10 +51,11 @@ impl AuditCache {
         }
     }
 
-    /// Returns the tree head seen by earlier runs.
+    /// Returns the newest tree head that an earlier run has seen.
     ///
-    /// The cache folder is trusted, so the checkpoint is not verified again: a source could hide the decisions needed
-    /// to verify it. Older caches do not have this file, and the head of their audited state is used instead.
+    /// The saved checkpoint is not verified again, because the cache folder is trusted. Verifying it would also need
+    /// governance decisions that the source could withhold. Older caches have no saved checkpoint, so the head of their
+    /// audited state is used instead.
     fn last_seen_head(&mut self, ledger: &VerifiedSource<'_>) -> Option<TreeHead> {
         if let Ok(note) = self.disk.read(&self.folder.join(NAME), NOTE_BYTES_MAX as u64) {
             let seen = UnverifiedCheckpoint::from_bytes(&note).ok()?;

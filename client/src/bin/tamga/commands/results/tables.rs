@@ -77,8 +77,8 @@ pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output)
     Ok(())
 }
 
-/// Builds the report, with a row for each wrong total, invalid source record and missing unit in the summary tables. A
-/// correct summary table gets one row.
+/// Builds a spreadsheet of the errors in the summary tables. It has one row for each wrong total, invalid source record
+/// or missing unit. A summary table without errors gets a single row.
 fn build_table(content: &TablesOutput, language: Language) -> Table {
     let columns = [
         Column::from(language.say("Constituency")).name(),

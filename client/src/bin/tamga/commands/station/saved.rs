@@ -38,15 +38,15 @@ pub(super) struct SavedElection {
     /// The id and address of the node that the ledger was read from.
     #[n(3)]
     pub(super) node: Option<(u32, String)>,
-    /// The BLAKE3 digest of the last offline voter list whose signer was found in the ledger. Once it is set, unsigned
-    /// lists are rejected.
+    /// The BLAKE3 digest of the last offline voter list whose signing key was verified against the ledger. Once this is
+    /// set, the station rejects unsigned lists.
     #[n(4)]
     pub(super) verified_pack: Option<Digest>,
 }
 
 impl SavedElection {
-    /// Reads the saved election from the station's folder. A damaged file, or one from another device or election,
-    /// gives [`io::ErrorKind::InvalidData`].
+    /// Reads the saved election data from the station's folder. Fails with [`io::ErrorKind::InvalidData`] if the file
+    /// is damaged or belongs to another device or election.
     pub(super) fn read(disk: &dyn Disk, folder: &Path, key: &SigningKey, election: &ElectionId) -> io::Result<Self> {
         let bytes = disk.read(&folder.join(SAVED_ELECTION_FILE), BYTES_MAX)?;
         let decode = || {

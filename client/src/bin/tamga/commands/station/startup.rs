@@ -129,8 +129,8 @@ fn read_saved(arguments: &StationRunArgs, key: &SigningKey, disk: &dyn Disk, out
     saved.ok()
 }
 
-/// Decrypts the offline voter list. An unsigned list is rejected if signatures are required, or if this folder has
-/// used a signed one.
+/// Decrypts the offline voter list. Rejects an unsigned list if signatures are required, or if the station has used a
+/// signed list before.
 fn load_pack(
     path: &Path,
     arguments: &StationRunArgs,

@@ -24,8 +24,8 @@ struct BundleOutput<'a> {
     file: &'a Path,
     bytes: usize,
     entries: usize,
-    /// The number of entries about the station, constituency or records that the court bundle was requested for. The
-    /// other entries are keys, the definition and stage seals.
+    /// The number of entries in the court bundle that match the request. The rest are supporting entries: keys, the
+    /// definition and stage seals.
     asked: usize,
     /// The number of confidential bodies included.
     bodies: usize,

@@ -31,9 +31,10 @@ struct CheckpointOutput {
     checkpoint: CheckpointView,
     /// The ledger time of the last entry that the checkpoint covers, in milliseconds since the Unix epoch.
     sequenced_ms: u64,
-    /// A sentence that gives the time in `sequenced_ms` and the number of cosigning organisations.
+    /// A human-readable summary, such as "confirmed to 14:05 UTC by 3 of 4 organisations".
     confirmed: String,
-    /// Seconds since the latest cosignature by this machine's clock, or `None` if it is dated in the future.
+    /// The age of the latest cosignature in seconds, according to this machine's clock. It is `None` if the cosignature
+    /// is dated in the future.
     age_s: Option<u64>,
     /// The proof that this checkpoint extends an earlier one, if requested.
     extends: Option<ConsistencyView>,

@@ -78,8 +78,8 @@ pub(super) fn verify_evidence(
     Ok(())
 }
 
-/// Returns the trusted keys and policy that an evidence file proves. If the file belongs to another election, the error
-/// names that election.
+/// Derives the election's keys and trust policy from an evidence file. If the file belongs to another election, the
+/// error names that election.
 fn evidence_trust(file: &Evidence, pinned: &ElectionId) -> Result<Trust, VerifyError> {
     let error = match file.trust(pinned) {
         Ok(trust) => return Ok(trust),

@@ -188,8 +188,8 @@ fn downgrade_if_altered(error: VerifyError, changes: &[TransitChange]) -> Verify
     error
 }
 
-/// Loads the election's trusted keys and policy from the given files or source, or else from the files next to the
-/// proof.
+/// Loads the election's keys and trust policy from the files or the source named on the command line. Falls back to the
+/// files stored next to the proof file.
 fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
     let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());

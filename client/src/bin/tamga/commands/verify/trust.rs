@@ -177,8 +177,8 @@ fn probe_all(
     Ok(true)
 }
 
-/// Reads the server's node id and the election's title, which is verified against the genesis digest. Returns the ids
-/// of the voting nodes.
+/// Contacts a server and stores its node id in `server`. Also stores the election's title in `pin`, after verifying it
+/// against the genesis digest. Returns the ids of the cluster's voting nodes.
 fn probe(server: &mut PinnedServer, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Result<Vec<u32>, VerifyError> {
     let source = open_source_without_waiting(&server.address, disk)?;
     let opened = VerifiedSource::open(&*source, &pin.genesis)?;

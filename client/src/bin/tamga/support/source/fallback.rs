@@ -45,8 +45,8 @@ impl FallbackSource {
         self.servers.iter().enumerate().cycle().skip(self.current.load(Ordering::Relaxed)).take(self.servers.len())
     }
 
-    /// Returns the first checkpoint to arrive and switches to its server. Requests overlap, so that a server that hangs
-    /// costs seconds rather than a whole timeout.
+    /// Requests the checkpoint from the servers in turn, and switches to the first one that supplies it. The requests
+    /// overlap, so an unresponsive server causes a delay of a few seconds rather than a full timeout.
     fn fetch_checkpoint(&self) -> Result<FetchOutcome, SourceError> {
         let (sender, replies) = mpsc::channel();
         let mut failures = BTreeMap::new();
@@ -148,7 +148,8 @@ impl Source for FallbackSource {
         self.request(|server| server.leaves_of_kind(kind, from))
     }
 
-    /// Mirrors and copies do not review drafts, so the other servers are also tried when the current one has no answer.
+    /// Asks the current server to preview a draft. Mirrors and copies cannot do that, so the other servers are tried if
+    /// it gives no answer.
     fn draft(&self, question: &DraftQuestion<'_>) -> Result<Option<DraftAnswer>, SourceError> {
         let reply = self.current().draft(question);
         if matches!(reply, Ok(Some(_))) {

@@ -14,7 +14,7 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 use waiting::WaitingSource;
 
-/// The HTTP sources opened so far, whose certificates are reported before the program exits.
+/// The HTTP sources opened so far. Before it exits, the program warns about any that presented an unknown certificate.
 static SERVERS: Mutex<Vec<Arc<HttpSource>>> = Mutex::new(Vec::new());
 
 /// Returns the scratch space where audits spill large data, in the system's temporary folder (`TMPDIR`).

@@ -87,8 +87,8 @@ impl DifferingCopy {
 }
 
 impl MatchingProtocol {
-    /// Describes the unit's other protocol that matches an observer's copy. The text does not judge whether the
-    /// difference is justified.
+    /// Tells the user that the observer's copy matches the unit's machine protocol or a superseded protocol. The
+    /// message does not say whether the difference from the current protocol is justified.
     fn in_words(self, language: Language) -> String {
         let leaf = self.leaf;
         match self.basis {
@@ -175,11 +175,10 @@ fn home_constituency(unit: UnitId, state: &State) -> u32 {
     state.definition().station(unit.station).map_or(0, |station| station.constituency)
 }
 
-/// Returns the figures in which an observer's copy differs from a protocol's lines, counts and home-constituency
-/// ballots.
+/// Returns the figures that differ between an observer's copy and a protocol.
 ///
-/// When there are few ballots, the ledger shows only their number. In that case the copy's total is compared instead,
-/// and lines that show how ballots were filled in are skipped.
+/// If a unit has very few ballots, the ledger hides its vote counts and shows only the number of ballots. In that case
+/// only the totals are compared, and form lines that would reveal votes are skipped.
 fn differing_figures(
     copy: &TypedProtocol,
     form: &Form,
@@ -214,8 +213,8 @@ fn differing_figures(
     figures
 }
 
-/// Checks whether a ledger entry is another protocol of the same unit that matches every figure of an observer's
-/// differing copy. If so, records that protocol in the copy's `same_as` field.
+/// Compares the protocol in one ledger entry with the observers' copies in `differing`. If it belongs to a copy's unit
+/// and all figures match, stores it in that copy's `same_as` field.
 fn find_matching_protocol(
     differing: &mut [DifferingCopy],
     copies: &[TypedProtocol],

@@ -37,8 +37,8 @@ use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
 const NAME: &str = "protocols";
-/// The maximum number of drafts per run. Nodes reserve up to 128 sequence numbers ahead, and the ledger rejects a
-/// number that is 256 behind the author's latest.
+/// The maximum number of drafts per run. It must stay within two limits. Nodes reserve at most 128 sequence numbers in
+/// advance, and the ledger rejects a number that is 256 or more below the author's highest.
 const DRAFTS_MAX: usize = 100;
 /// The name of the file that holds all drafted protocols. It does not end in `.cbor`, because scripts submit every
 /// `.cbor` file.

@@ -13,7 +13,8 @@ use tamga_ledger::tally::{
 };
 use tamga_words::{Language, results as words, say};
 
-/// Returns a constituency's heading. An election for one office has no constituency to mention.
+/// Returns the heading for a constituency's results. If the election fills a single office, the heading omits the word
+/// "Constituency" and the number.
 pub(super) fn constituency_heading(constituency: &Constituency, definition: &Definition, language: Language) -> String {
     let title = language.select(&constituency.title.ky, &constituency.title.ru, &constituency.title.en);
     match is_single_office(definition) {
@@ -217,7 +218,7 @@ fn format_seat_holders(
     text
 }
 
-/// Describes the elected candidate with the smallest margin.
+/// Says which elected candidate has the narrowest winning margin, and how many votes that margin is.
 fn format_closest_margin(view: &ConstituencyView, language: Language) -> String {
     let margins = view.margins.iter().flatten();
     let elected = margins.filter(|margin| margin.elected);
@@ -231,8 +232,10 @@ fn format_closest_margin(view: &ConstituencyView, language: Language) -> String 
     )
 }
 
-/// Returns the vote shares to print, and a sentence that names their denominator. Where a majority is needed, these are
-/// the shares that decide the seat: a candidate can have more than half of the valid votes and still miss the majority.
+/// Returns the vote shares to print, and a sentence that explains their denominator.
+///
+/// If a majority is required, the denominator is all ballots, because that is what decides the seat. A candidate can
+/// win more than half of the valid votes and still fall short of a majority.
 fn shares_with_base(
     row: &ConstituencyResult,
     view: &ConstituencyView,

@@ -22,7 +22,7 @@ struct ChangesOutput {
     checkpoint: CheckpointView,
     /// The number of entries that the ledger had at the requested time.
     since_size: u64,
-    /// The time of the last entry recorded by the requested time, in milliseconds since the Unix epoch.
+    /// The timestamp of the last entry at or before the requested time, in milliseconds since the Unix epoch.
     since_ms: u64,
     /// The acts that were recorded after the requested time.
     acts: Vec<ActView>,
