@@ -112,5 +112,5 @@ pub fn step_back_sentence(step: &StepBack, language: Language) -> String {
 /// Describes something that an audit cannot prove.
 #[must_use]
 pub const fn not_proven(what: NotProven, language: Language) -> &'static str {
-    language.localize(what.text())
+    language.say(what.text())
 }

@@ -1,6 +1,6 @@
 //! Renders the audit report as one HTML file in three languages, without scripts, images or external links.
 
-use super::describe::{check_name, class_name, not_proven, sentence, step_back_sentence};
+use super::describe::{check_name, class_name, sentence, step_back_sentence};
 use crate::evidence::Language;
 use crate::report::programs::{Program, programs};
 use crate::report::sheet::{details, facts, head, sheet, verify_command};
@@ -129,7 +129,7 @@ fn section(
             }
         }
         h2 { (language.say("What this does not prove")) }
-        ul { @for what in &report.not_proven { li { (not_proven(*what, language)) } } }
+        ul { @for what in &report.not_proven { li { (language.localize(what.text())) } } }
         h2 { (language.say("Technical details")) }
         (details(&digests(about, language)))
         @if !programs.is_empty() { (program_table(programs, language)) }

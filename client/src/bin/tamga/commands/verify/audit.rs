@@ -154,6 +154,6 @@ fn format_audit(
         lines.extend(result.iter().map(|line| format!("  {line}")));
     }
     lines.push(format!("{}:", language.say("this audit does not prove")));
-    lines.extend(report.not_proven.iter().map(|what| format!("  - {}", not_proven(*what, language))));
+    lines.extend(report.not_proven.iter().map(|what| format!("  - {}", language.localize(what.text()))));
     lines.join("\n  ")
 }
