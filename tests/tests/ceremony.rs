@@ -81,7 +81,7 @@ impl Organisation {
         let id = self.id.to_string();
         let folder = self.secret("node");
         let asked = run(tamga_node(), &["init", &folder, "--node", &id]).await.ended_with(2);
-        assert!(asked.err.contains("--organisation, --address is required"), "{asked:?}");
+        assert!(asked.err.contains("missing --organisation, --address"), "{asked:?}");
         let address = self.port.address().to_string();
         let place = ["--address", &address, "--public", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
         let made = [&["init", &folder, "--node", &id, "--organisation", &self.name][..], &place].concat();

@@ -115,7 +115,7 @@ async fn extended(desk: &Desk<'_>, court: &[&str]) {
     let place = ["act", "draft", &desk.url, "--genesis", &desk.genesis, "--by", "org-1", "--document", &document];
     let before = time_in_words(now_ms + 3_600_000);
     for (until, why) in
-        [("3600000", "1970-01-01 07:00"), (&before[..16], "closes at"), ("tomorrow", "a time is written 20:45")]
+        [("3600000", "1970-01-01 07:00"), (&before[..16], "closes at"), ("tomorrow", "write the time as 20:45")]
     {
         let what = [&["--out", &out, "--station", "2"], court, &["extend", until]].concat();
         let refused = desk.tamga(&[&place[..], &what].concat()).await.ended_with(2);

@@ -326,10 +326,10 @@ pub(crate) const fn class_word(class: Option<HolderClass>, language: Language) -
 #[must_use]
 pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
     match stage {
-        Stage::Roll => language.say("Roll seal"),
-        Stage::Voting => language.say("Voting seal"),
-        Stage::Results => language.say("Results seal"),
-        Stage::Archive => language.say("Archive seal"),
+        Stage::Roll => language.say("seal of the voters' roll"),
+        Stage::Voting => language.say("seal of the voting"),
+        Stage::Results => language.say("seal of the results"),
+        Stage::Archive => language.say("seal of the archive"),
     }
 }
 
@@ -337,10 +337,10 @@ pub const fn stage_word(stage: Stage, language: Language) -> &'static str {
 #[must_use]
 pub const fn sealed_in_words(stage: Stage, language: Language) -> &'static str {
     match stage {
-        Stage::Roll => language.say("after this, no voter can be removed or moved"),
-        Stage::Voting => language.say("after this, nobody can vote anywhere, and everybody can see who has voted"),
-        Stage::Results => language.say("after this, no protocols, totals or tables are accepted"),
-        Stage::Archive => language.say("after this, no legal acts or complaints are accepted"),
+        Stage::Roll => language.say("after it no voter is struck off or moved"),
+        Stage::Voting => language.say("after it nobody votes anywhere, and everybody sees who has voted"),
+        Stage::Results => language.say("after it no protocol, no total and no table is taken"),
+        Stage::Archive => language.say("after it no act and no complaint is taken"),
     }
 }
 
@@ -348,8 +348,12 @@ fn seal(body: &VotingSeal, language: Language) -> String {
     let VotingSeal { seal, units } = body;
     let Some(stage) = Stage::from_number(seal.stage) else { return "?".to_owned() };
     let entries = language.say("entries");
-    let mut text =
-        format!("{}: {}\n  {entries}: {}", stage_word(stage, language), sealed_in_words(stage, language), seal.size);
+    let mut text = format!(
+        "{}: {}\n  {entries}: {}",
+        language.localize(stage_word(stage, Language::En)),
+        language.localize(sealed_in_words(stage, Language::En)),
+        seal.size
+    );
     if let Some(root) = seal.admitted_root.0 {
         let what = language.say("root hash of admitted voters");
         text += &format!("\n  {what}: {root}");
@@ -379,9 +383,9 @@ fn keys(body: &KeyRegistration, language: Language) -> String {
 #[must_use]
 pub const fn rotation_word(reason: Option<RotationReason>, language: Language) -> &'static str {
     match reason {
-        Some(RotationReason::Routine) => language.say("planned replacement"),
-        Some(RotationReason::Lost) => language.say("a key or its last-signed state is lost"),
-        Some(RotationReason::Compromised) => language.say("a key may be compromised"),
-        None => language.say("for an unknown reason"),
+        Some(RotationReason::Routine) => language.say("in good order"),
+        Some(RotationReason::Lost) => language.say("a key or its memory is lost"),
+        Some(RotationReason::Compromised) => language.say("a key may be in other hands"),
+        None => language.say("for no reason that is known here"),
     }
 }

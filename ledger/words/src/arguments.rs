@@ -34,7 +34,7 @@ pub fn parse<A: Parser>(words: &[OsString]) -> Result<A, Error> {
 /// Prints the help or usage error and exits.
 pub fn end(error: &Error, words: &[OsString]) -> ! {
     let language = language(words);
-    if language == Language::En {
+    if language == Language::En && error.kind() != ErrorKind::ValueValidation {
         error.exit();
     }
     let text = render_error(error, language);
@@ -115,6 +115,10 @@ fn render_error(error: &Error, language: Language) -> String {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             let text = error.render();
             translate_labels(if coloured { text.ansi().to_string() } else { text.to_string() }, language)
+        }
+        ErrorKind::ValueValidation if language == Language::En => {
+            let cause = error.source().map(ToString::to_string).unwrap_or_default();
+            error.to_string().replacen(&cause, &language.translate_error(&cause), 1)
         }
         _ => {
             let usage = match error.get(ContextKind::Usage) {

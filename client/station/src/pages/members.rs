@@ -4,7 +4,6 @@
 use super::PageState;
 use maud::{Markup, html};
 use std::collections::HashMap;
-use std::fmt::Display;
 use std::path::PathBuf;
 use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -99,8 +98,8 @@ fn require_quorum<T>(site: &PageState, keys: Vec<T>, language: Language) -> Resu
     if keys.len() < quorum { Err(say!(language, "At least {quorum} members must sign.", quorum)) } else { Ok(keys) }
 }
 
-fn signing_error(member: &SigningMember, error: &dyn Display, language: Language) -> String {
-    let error = language.translate_error(&error);
+fn signing_error(member: &SigningMember, error: &impl tamga_words::ToMessage, language: Language) -> String {
+    let error = language.translate_error(error);
     say!(language, "{name} has not signed: {error}", name = member.name, error)
 }
 

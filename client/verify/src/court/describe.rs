@@ -306,7 +306,7 @@ fn revocation_rows(verified: &VerifiedCourt, time: fn(u64) -> String, language: 
     let signers = Signers::new(verified);
     let to_row = |(item, revocation): (&VerifiedItem, KeyRevocation)| {
         let keys = revocation.keys.iter().map(|key| format!("{} ({key})", signers.name(key, language)));
-        let why = rotation_word(RotationReason::from_number(revocation.reason), language);
+        let why = language.localize(rotation_word(RotationReason::from_number(revocation.reason), Language::En));
         let what = format!("{}: {why}", keys.collect::<Vec<_>>().join("; "));
         vec![format!("№ {}", item.leaf), time(item.entry.time_ms), what]
     };

@@ -117,7 +117,7 @@ impl Extractor {
                 [Word(call), Mark('('), Text(context), Mark(','), Text(english), ..] if call == "say_as" => {
                     (context.as_str(), english)
                 }
-                [Word(call), Mark('!'), Mark('('), ..] if call == "say" => {
+                [Word(call), Mark('!'), Mark('('), Word(_), ..] if call == "say" => {
                     match suffixes(rest).find(|rest| matches!(rest[0], Text(_))) {
                         Some([Text(context), Mark('='), Mark('>'), Text(english), ..]) => (context.as_str(), english),
                         Some([Text(english), ..]) => ("", english),

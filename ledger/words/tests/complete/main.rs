@@ -160,7 +160,6 @@ const LETTERS: &[(&str, &str)] = &[
     ("node/site/src/hyphens.rs", "letters of syllables"),
     ("node/site/src/lang.rs", "names of languages"),
     ("node/site/src/names.rs", "words by which a station's generic title is recognised"),
-    ("node/site/src/words.rs", "the scanner's short name, in English too"),
 ];
 
 #[test]

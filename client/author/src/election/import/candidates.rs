@@ -111,7 +111,13 @@ const COLUMNS: [Column<'static>; 12] = [
     ),
     Column::optional(
         "title of the constituency",
-        &["Название округа", "Наименование округа", "Округдун аталышы", "Title of the constituency"],
+        &[
+            "Название округа",
+            "Наименование округа",
+            "Округдун аталышы",
+            "Title of the constituency",
+            "Constituency name",
+        ],
     ),
     Column::optional(
         "order of registration",

@@ -335,7 +335,7 @@ fn accepted_headings(known: &Definition, form: &Form) -> Vec<Vec<String>> {
         "Station",
         "Precinct",
     ];
-    let mut all = vec![owned(&station), owned(&["Бирдик", "Единица", "Unit"])];
+    let mut all = vec![owned(&station), owned(&["Пункт", "Бирдик", "Единица", "Unit"])];
     all.extend(form.lines.iter().map(|line| {
         let code = &line.code;
         let title = &line.title;

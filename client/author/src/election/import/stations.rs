@@ -66,6 +66,7 @@ const COLUMNS: [Column<'static>; 12] = [
             "Address",
             "Title",
             "Title of the station",
+            "Station name",
         ],
     ),
     Column::optional("kind", &["Вид", "Тип", "Вид участка", "Тип участка", "Түрү", "Kind", "Type"]),

@@ -55,9 +55,8 @@ impl Failure {
     /// instead.
     pub(crate) fn with_builtin_names(self, known: &str) -> Self {
         match self {
-            Self::Usage(message) => {
-                message.map(|what, language| say!(language, "{what}; built in: {known}", what, known))
-            }
+            Self::Usage(message) => message
+                .map(|what, language| say!(language, "{what}; those that come with the program: {known}", what, known)),
             other => other,
         }
     }

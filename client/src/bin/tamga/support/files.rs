@@ -22,7 +22,11 @@ pub(crate) fn write_file(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> Cli
 
 /// Writes pretty-printed JSON.
 pub(crate) fn write_json(disk: &Arc<dyn Disk>, path: &Path, content: &impl Serialize) -> CliResult {
-    write_file(disk, path, (serde_json::to_string_pretty(content).map_err(library_error)? + "\n").as_bytes())
+    write_file(
+        disk,
+        path,
+        (serde_json::to_string_pretty(content).map_err(|error| library_error(error.to_string()))? + "\n").as_bytes(),
+    )
 }
 
 /// Reads a text file that an editor may have saved as UTF-16, with a byte order mark or with CR LF line endings.

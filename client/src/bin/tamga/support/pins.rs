@@ -98,7 +98,7 @@ impl Pins {
             usage_error!("cli.no_settings_folder", "this system names no folder for settings: set the variable HOME")
         })?;
         let path = folder.join(PINS_FILE);
-        let text = toml::to_string(self).map_err(|error| write_error(&path, error))?;
+        let text = toml::to_string(self).map_err(|error| write_error(&path, error.to_string()))?;
         disk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
         disk.replace(&path, format!("{FILE_HEADER}{text}").as_bytes()).map_err(|error| write_error(&path, error))?;
         Ok(path)

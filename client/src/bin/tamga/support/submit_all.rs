@@ -208,7 +208,7 @@ fn write_records(path: &Path, submissions: &[Submission], disk: &dyn Disk) -> Cl
     let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
     for submission in submissions {
         let bytes = submission.to_bytes();
-        let length = u32::try_from(bytes.len()).map_err(library_error)?;
+        let length = u32::try_from(bytes.len()).map_err(|error| library_error(error.to_string()))?;
         writer.write_all(&length.to_be_bytes()).and_then(|()| writer.write_all(&bytes)).map_err(unwritten)?;
     }
     let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;

@@ -84,7 +84,8 @@ fn print_written(out: &Path, output: &Output, next: &str) {
 }
 
 fn read_json<T: for<'de> Deserialize<'de>>(path: &Path, disk: &Arc<dyn Disk>) -> Result<T, Failure> {
-    serde_json::from_str(&read_text(&**disk, path, FILE_BYTES_MAX)?).map_err(|error| invalid_file(path, error))
+    serde_json::from_str(&read_text(&**disk, path, FILE_BYTES_MAX)?)
+        .map_err(|error| invalid_file(path, error.to_string()))
 }
 
 fn read_holders(path: &Path, disk: &Arc<dyn Disk>) -> Result<HolderList, Failure> {
@@ -310,7 +311,7 @@ pub(super) fn unlock(
     {
         return Err(Failure::Usage(why));
     }
-    let text = Zeroizing::new(serde_json::to_vec(&contributions).map_err(library_error)?);
+    let text = Zeroizing::new(serde_json::to_vec(&contributions).map_err(|error| library_error(error.to_string()))?);
     write_file(disk, out, &text)?;
     let language = output.language();
     if lacks_embargo {
@@ -360,7 +361,7 @@ pub(super) fn decrypt_parts(
     let key = OpeningKey::from_record_key(&*load_signing_key(key, disk)?);
     let contributions = Zeroizing::new(read_text(&**disk, with, CONTRIBUTIONS_BYTES_MAX)?);
     let contributions: Vec<Contribution> =
-        serde_json::from_str(&contributions).map_err(|error| invalid_file(with, error))?;
+        serde_json::from_str(&contributions).map_err(|error| invalid_file(with, error.to_string()))?;
     let mut units = DecryptionOutput { open: Vec::new(), closed: Vec::new() };
     if let Some(out) = out {
         disk.create_dir_all(out).map_err(library_error)?;

@@ -106,7 +106,7 @@ fn describe_node_keys(keys: &NodeKeys) -> String {
 }
 
 fn rotation_reason_label(reason: u8, language: Language) -> &'static str {
-    rotation_word(RotationReason::from_number(reason), language)
+    language.localize(rotation_word(RotationReason::from_number(reason), Language::En))
 }
 
 fn describe_revocation(revocation: &KeyRevocation, language: Language) -> String {
@@ -277,7 +277,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
     match Kind::from_number(record.kind)? {
         Kind::Seal => {
             let seal = VotingSeal::of_record(record).ok()?.seal;
-            Some(sealed_in_words(Stage::from_number(seal.stage)?, language))
+            Some(language.localize(sealed_in_words(Stage::from_number(seal.stage)?, Language::En)))
         }
         Kind::TotalOpening => Some(language.localize("everybody will see these counts")),
         Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),

@@ -18,7 +18,6 @@ use crate::support::preview::{preview_or_warn, print_invalid_field};
 use crate::support::sender::{NodeClient, NodeVerdict, Publication};
 use crate::support::source::open_source;
 use serde::Serialize;
-use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_client::author::Draft;
@@ -159,7 +158,7 @@ fn ensure_acceptable(
 }
 
 /// Returns the error for a file that is not a signed record, with a hint if it is an unsigned draft.
-fn not_signed_error(bytes: &[u8], error: impl Display) -> Failure {
+fn not_signed_error(bytes: &[u8], error: impl tamga_words::ToMessage) -> Failure {
     if Draft::from_bytes(bytes).is_err() {
         return library_error(error);
     }

@@ -39,7 +39,7 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     let certain = CertainView::new(&state);
     let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
     let nist = nist_report_with(&view, &certain, state.definition(), opened.trust.election(), &stamp, state.time_ms());
-    let nist = serde_json::to_vec_pretty(&nist).map_err(library_error)?;
+    let nist = serde_json::to_vec_pretty(&nist).map_err(|error| library_error(error.to_string()))?;
     disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
     let mut files = Vec::new();
     let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };

@@ -70,7 +70,7 @@ struct CardOutput<'a> {
 fn write_card(arguments: &StationCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let StationCardArgs { device, out } = arguments;
     let card = StationCard::make(device.unit(), &device.open(disk)?, device.tls(disk)?.spki_sha256());
-    write_file(disk, out, &serde_json::to_vec_pretty(&card).map_err(library_error)?)?;
+    write_file(disk, out, &serde_json::to_vec_pretty(&card).map_err(|error| library_error(error.to_string()))?)?;
     let content = CardOutput { unit: device.unit().to_string(), file: out };
     output.print(NAME, "written", &content, || {
         let file = out.display();
@@ -109,7 +109,8 @@ fn connect_registry(
         let known = registry.split_once('#').and_then(|(address, pin)| Some((address, pin.parse().ok()?)));
         let (address, pin) = known
             .ok_or_else(|| usage_error!("cli.invalid_registry_address", "{registry} is not HOST:PORT#KEY", registry))?;
-        let connection = RegistryClient::new(address, pin, &identity).map_err(library_error)?;
+        let connection =
+            RegistryClient::new(address, pin, &identity).map_err(|error| library_error(error.to_string()))?;
         let election = arguments.place.pinned.genesis;
         instances.push(Arc::new(connection.with_signing_key(election, key.clone(), Arc::new(SystemClock))));
     }

@@ -63,7 +63,7 @@ impl SavedElection {
         key: &SigningKey,
         election: &ElectionId,
     ) -> CliResult {
-        let body = minicbor::to_vec(self).map_err(library_error)?;
+        let body = minicbor::to_vec(self).map_err(|error| library_error(error.to_string()))?;
         write_file(
             disk,
             &folder.join(SAVED_ELECTION_FILE),

@@ -41,8 +41,8 @@ impl SettingsFile {
     /// Serialises the plan's genesis settings as JSON. Returns the name of the settings file and its contents.
     pub(crate) fn render(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
         let stated = GenesisValues::by_plan(&plan.file().genesis_plan(Vec::new()));
-        let text =
-            serde_json::to_string_pretty(&Self { parts: part_digests(plan.parts()), stated }).map_err(library_error)?;
+        let text = serde_json::to_string_pretty(&Self { parts: part_digests(plan.parts()), stated })
+            .map_err(|error| library_error(error.to_string()))?;
         Ok((SETTINGS_FILE, text + "\n"))
     }
 
@@ -108,7 +108,7 @@ impl CeremonyInputs {
             return self.plan.clone().ok_or_else(|| library_error("a plan or a definition is needed"));
         };
         let text = read_text(&**disk, path, PLAN_BYTES_MAX)?;
-        let file: PlanFile = toml::from_str(&text).map_err(|error| invalid_file(path, error))?;
+        let file: PlanFile = toml::from_str(&text).map_err(|error| invalid_file(path, error.to_string()))?;
         let decree = file.decree.as_ref().map(|decree| decree.read(disk, path)).transpose()?;
         if let Some(stated) = &self.stated
             && let Some(contradiction) = file.stated(decree.as_ref()).contradiction(stated)

@@ -59,7 +59,7 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
     let main = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
     let mut files = DefinitionFiles::new();
     files.insert(main.clone(), read_text(&**disk, &path, DOCUMENT_BYTES_MAX)?);
-    for name in includes(&files[&main]).map_err(|error| invalid_file(&path, error))? {
+    for name in includes(&files[&main]).map_err(|error| invalid_file(&path, error.to_string()))? {
         let text = read_text(&**disk, &folder.join(&name), DOCUMENT_BYTES_MAX)?;
         files.insert(name, text);
     }
@@ -72,7 +72,7 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
         problems: Problems::default(),
     };
     let put = |files: &mut DefinitionFiles, list, file, text| {
-        with_list(files, &main, (list, file, text)).map_err(|error| invalid_file(&path, error))
+        with_list(files, &main, (list, file, text)).map_err(|error| invalid_file(&path, error.to_string()))
     };
     let open = |table: &Path| {
         let file = FileReader::open(&**disk, table).map_err(|error| read_error(table, error))?;

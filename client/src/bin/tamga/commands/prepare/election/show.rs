@@ -144,7 +144,7 @@ impl<'a> DefinitionSummary<'a> {
             let _ = write!(text, "\n{line}");
         }
         for notice in &self.notices {
-            let _ = write!(text, "\n{}: {}", language.say("notice"), language.translate_error(&notice));
+            let _ = write!(text, "\n{}: {}", language.say("notice"), language.translate_error(&notice.to_string()));
         }
         text
     }

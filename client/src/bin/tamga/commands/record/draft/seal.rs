@@ -61,7 +61,12 @@ pub(super) fn draft_seal(
     let (_, state) = require_audit("day", opened, Language::En, output)?;
     if let Some(leaf) = state.seal(stage) {
         return Err(localized_error("cli.seal_exists", |language| {
-            say!(language, "the {seal} is there already, leaf {leaf}", seal = stage_word(stage, language), leaf)
+            say!(
+                language,
+                "the {seal} is there already, leaf {leaf}",
+                seal = language.localize(stage_word(stage, Language::En)),
+                leaf
+            )
         }));
     }
     let now_ms = SystemClock.now_ms();
@@ -70,7 +75,7 @@ pub(super) fn draft_seal(
     let (refusing, lost): (Vec<Lack>, Vec<Lack>) = lacking(stage, &state, now_ms).into_iter().partition(Lack::refuses);
     if !refusing.is_empty() {
         return Err(localized_error("cli.seal_prerequisites_missing", |language| {
-            let seal = stage_word(stage, language);
+            let seal = language.localize(stage_word(stage, Language::En));
             let lacking = format_prerequisites(&refusing, language);
             say!(language, "the {seal} cannot be made yet:{lacking}", seal, lacking)
         }));
@@ -85,7 +90,7 @@ pub(super) fn draft_seal(
         eprintln!("tamga: {prefix}:{}", format_prerequisites(&lost, language));
     }
     if !lost.is_empty() || !survivors.is_empty() {
-        confirm(yes, sealed_in_words(stage, language), language)?;
+        confirm(yes, language.localize(sealed_in_words(stage, Language::En)), language)?;
     }
     let head = opened.checkpoint.checkpoint().head();
     let builder = record_builder(opened);
@@ -164,7 +169,7 @@ fn format_prerequisites(lacks: &[Lack], language: Language) -> String {
 fn describe_prerequisite(lack: &Lack, language: Language) -> String {
     match lack {
         Lack::Stage { due } => {
-            let seal = stage_word(*due, language);
+            let seal = language.localize(stage_word(*due, Language::En));
             say!(language, "the {seal} comes first", seal)
         }
         Lack::RollParts { stations } => {

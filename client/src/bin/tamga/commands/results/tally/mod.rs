@@ -272,7 +272,7 @@ fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
 /// Formats each unit's counts for its own constituency.
 fn format_units(results: &ResultsView, certain: &CertainView, language: Language) -> String {
     let explain = if certain.is_official() { withheld_word_v4 } else { withheld_word };
-    let own = language.say("Units (home constituency's ballots)");
+    let own = language.say("Units (local ballots)");
     let mut text = format!("{own}\n");
     let by_hand = language.say("hand");
     let by_machine = language.say("machine");
