@@ -143,20 +143,20 @@ pub struct Review {
     pub organisations: Vec<(String, String)>,
     /// A plain-language description of the genesis draft in English, line by line.
     pub lines: Vec<String>,
-    /// The genesis draft's description in Kyrgyz and in Russian.
+    /// The description as it is displayed, in the order of [`Language::ALL`].
     #[serde(skip)]
-    translated: [Vec<String>; 2],
+    translated: [Vec<String>; 3],
 }
 
 impl Review {
     /// Returns the lines of the plain-language description in `language`.
     #[must_use]
     pub fn lines_in(&self, language: Language) -> &[String] {
-        let [ky, ru] = &self.translated;
+        let [ky, ru, en] = &self.translated;
         match language {
             Language::Ky => ky,
             Language::Ru => ru,
-            Language::En => &self.lines,
+            Language::En => en,
         }
     }
 }
@@ -201,8 +201,7 @@ pub fn review(
         lines: tamga_words::source_english(|english| {
             description::describe_draft(election, &definition, quorum, english)
         }),
-        translated: [Language::Ky, Language::Ru]
-            .map(|language| description::describe_draft(election, &definition, quorum, language)),
+        translated: Language::ALL.map(|language| description::describe_draft(election, &definition, quorum, language)),
     })
 }
 
