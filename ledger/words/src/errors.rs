@@ -120,6 +120,10 @@ impl Pattern {
     /// Returns the values of the placeholders if `text` matches this pattern.
     fn match_values<'a>(&self, text: &'a str) -> Option<Vec<&'a str>> {
         let [first, between @ ..] = &self.pieces[..] else { return None };
+        // A translation may move a placeholder, so none may swallow other lines or a prefix such as `file:7: `.
+        if text.contains('\n') && !self.template.contains('\n') {
+            return None;
+        }
         let mut rest = text.strip_prefix(first)?;
         let [between @ .., last] = between else { return rest.is_empty().then(Vec::new) };
         rest = rest.strip_suffix(last)?;
@@ -130,7 +134,7 @@ impl Pattern {
             rest = after;
         }
         values.push(rest);
-        Some(values)
+        (!first.is_empty() || !values[0].contains(": ")).then_some(values)
     }
 }
 
@@ -165,6 +169,12 @@ mod tests {
         assert_eq!(error_code("a.toml: expected `=`"), "other");
         assert_eq!(Language::Ky.translate_error("{path}: {error}"), "{path}: {error}");
         assert_eq!(Language::Ky.translate_error(&": ".repeat(100_000)).len(), 200_000);
+    }
+
+    #[test]
+    fn a_placeholder_swallows_neither_a_prefix_nor_another_line() {
+        assert_eq!(Pattern::new("test", "{0} is empty").match_values("a.toml:7: title is empty"), None);
+        assert_eq!(Pattern::new("test", "no column {0}").match_values("no column 7\nno rows"), None);
     }
 
     #[test]
