@@ -22,7 +22,7 @@ const SCRIPTS: [Asset; 4] = [assets::BLAKE3, assets::VERIFY, assets::COURT, asse
 
 /// Embeds the verification script's translated messages as a non-executable JSON element.
 pub(super) fn embed_script_messages(lang: Lang) -> Markup {
-    html! { script #messages type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
+    html! { script #said type="application/json" { (PreEscaped(script_messages(lang).to_string())) } }
 }
 
 /// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
