@@ -74,7 +74,7 @@ mod sources;
 
 /// The manual's placeholders for arguments that must be a number or a key, each with a valid value. All other words in
 /// capitals are text or file names.
-const PLACEHOLDERS: [(&str, &str); 12] = [
+const PLACEHOLDERS: &[(&str, &str)] = &[
     ("NEW_DIGEST", DIGEST),
     ("DIGEST", DIGEST),
     ("SHA256", DIGEST),
@@ -87,6 +87,17 @@ const PLACEHOLDERS: [(&str, &str); 12] = [
     ("NUMBER", "7"),
     ("SECONDS", "7"),
     ("N", "7"),
+    ("ROUND", DIGEST),
+    ("NODE", "7"),
+    ("TERRITORY", "7"),
+    ("STATION", "7"),
+    ("LISTED", "7"),
+    ("LOCAL", "7"),
+    ("VISITORS", "7"),
+    ("VOTERS", "7"),
+    ("SCANNED", "7"),
+    ("LINES", "7"),
+    ("COUNTS", "7"),
 ];
 const DIGEST: &str = "abababababababababababababababababababababababababababababababab";
 const KEY_ID: &str = "cdcdcdcdcdcdcdcdcdcdcdcdcdcdcdcd";
@@ -228,7 +239,9 @@ fn every_command_of_the_manual_is_one_that_the_programs_take() {
     let mut whole = 0;
     let mut faults = Vec::new();
     for page in pages() {
-        let commands = commands(&page, &std::fs::read_to_string(repository().join(&page)).unwrap());
+        let mut commands = commands(&page, &std::fs::read_to_string(repository().join(&page)).unwrap());
+        // Hash contexts begin with `tamga 2025`.
+        commands.retain(|command| command.words.get(1).is_none_or(|word| word != "2025"));
         whole += commands.iter().filter(|command| !command.in_passing).count();
         faults.extend(commands.iter().filter_map(fault));
     }

@@ -283,7 +283,7 @@ pub(crate) enum DayRecord {
         /// The protocol's record.
         #[arg(long, value_name = "RECORD")]
         target: Option<RecordId>,
-        /// A line as it appears on the copy.
+        /// A form line as it appears on your copy of the protocol.
         #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
         lines: Vec<(String, u64)>,
         /// The home constituency's counts by position, as they appear on the copy.
