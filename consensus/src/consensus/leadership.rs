@@ -145,7 +145,7 @@ impl Consensus {
             if hands_on && let Some(successor) = self.choose_replacement(&now).await {
                 let disk_low = now.disk_low;
                 let unfit = is_unfit;
-                tracing::warn!(%successor, disk_low, unfit, "this replica should not lead: leadership is handed on");
+                tracing::warn!(%successor, disk_low, unfit, "this replica should not lead; transferring leadership");
                 if self.transfer_leadership(successor.id).await.is_err() {
                     return;
                 }

@@ -69,7 +69,7 @@ impl Consensus {
             } else if since.elapsed() < time_limit || self.0.last_heard.silence(leader.id) < silence_max {
                 tokio::time::sleep(PAUSE).await;
             } else {
-                tracing::warn!(%leader, ?silence_max, "the leader is silent and fails its health check; its lease ends");
+                tracing::warn!(%leader, ?silence_max, "the leader is silent and fails its health check; expiring its lease");
                 tried = Some((leader.id, now.term));
                 if self.replace(&now, &leader).await.is_err() {
                     return;

@@ -40,7 +40,7 @@ impl Consensus {
                 changed = streams.changed() => if changed.is_err() { return },
             }
             if let Some((lost, leader)) = self.lost_leader(&mut streams).await {
-                tracing::warn!(%leader, "the leader's process has ended; its lease ends with it");
+                tracing::warn!(%leader, "the leader's process has exited; expiring its lease");
                 if self.replace(&lost, &leader).await.is_err() {
                     return;
                 }

@@ -29,7 +29,7 @@ impl Contact {
         let mut silent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let news = silent.insert(node, Instant::now()).is_none();
         if news {
-            tracing::warn!(%node, %why, "a replica does not take calls; it is tried again until it does");
+            tracing::warn!(%node, %why, "a replica is unreachable; retrying");
         }
         news
     }
@@ -40,7 +40,7 @@ impl Contact {
         let news = silent.get(&node).is_some_and(|failed| failed.elapsed() >= RECOVERED_AFTER);
         if news {
             silent.remove(&node);
-            tracing::info!(%node, "the replica takes calls again");
+            tracing::info!(%node, "the replica is reachable again");
         }
         news
     }

@@ -204,7 +204,7 @@ impl Gate {
                 continue;
             }
             if let Err(why) = observer.check(position, &payload.0) {
-                tracing::error!(%position, why, "a leader's entry is refused, and the leader shunned for a while");
+                tracing::error!(%position, why, "rejected an entry from the leader; blocking the leader for a while");
                 self.blocked_peers.set(sender, Instant::now() + self.shun_for);
                 return Err(Status::unavailable(format!("{position} is refused: {why}")));
             }

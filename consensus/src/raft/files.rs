@@ -94,7 +94,7 @@ impl MetadataFiles {
             Err(error) => Err(error.to_string()),
         };
         read.inspect_err(|error| {
-            tracing::warn!(path = %shown.display(), %error, "unusable; what it said is looked for in the log");
+            tracing::warn!(path = %shown.display(), %error, "the file is unusable; recovering its contents from the log");
         })
         .ok()
     }

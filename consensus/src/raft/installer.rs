@@ -83,13 +83,13 @@ impl Installer {
     async fn install(&self, vote: Vote, snapshot: Snapshot) -> OfferOutcome {
         let position = snapshot.meta.last_log_id.map(position_from_raft);
         let bytes = snapshot.clone();
-        tracing::info!(?position, "the leader's log begins behind this node's: installing its snapshot");
+        tracing::info!(?position, "the leader has purged entries that this node needs; installing its snapshot");
         let prepared =
             self.raft.with_state_machine(move |machine| Box::pin(async move { machine.prepare(&bytes).await }));
         match prepared.await {
             Ok(Ok(())) => self.notify_raft(vote, snapshot).await,
             Ok(Err(InstallError::Interrupted(why))) => {
-                tracing::warn!(?position, why, "the snapshot was not installed; it is tried again when offered again");
+                tracing::warn!(?position, why, "failed to install the snapshot; will retry when it is offered again");
                 OfferOutcome::Later(why)
             }
             Ok(Err(InstallError::Fatal(fatal))) => OfferOutcome::Stopped(fatal.to_string()),

@@ -49,7 +49,7 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
             Ok(()) => {}
             // The file only saves work at the next start. A full disk must not prevent the purge that frees space.
             Err(error) if error.kind() == io::ErrorKind::StorageFull => {
-                tracing::warn!(%error, "the snapshot's file could not be written; it is kept in memory");
+                tracing::warn!(%error, "failed to write the snapshot file; keeping the snapshot in memory");
             }
             Err(error) => return Err(io::Error::other(self.files.fatal("snapshot", &error))),
         }

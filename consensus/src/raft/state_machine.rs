@@ -168,7 +168,7 @@ impl StateMachine {
     }
 
     fn fail(&self, fatal: Fatal) -> Fatal {
-        tracing::error!(%fatal, "applying has failed");
+        tracing::error!(%fatal, "failed to apply committed entries");
         self.signals.failed.send_replace(Some(fatal.clone()));
         fatal
     }
@@ -241,7 +241,7 @@ impl StateMachine {
         }
         let (position, bytes) = self.application.get_mut().snapshot()?;
         if Some(position) > self.applied || bytes.len() > SNAPSHOT_BYTES_MAX {
-            tracing::error!(%position, bytes = bytes.len(), "the application offers an impossible snapshot; ignored");
+            tracing::error!(%position, bytes = bytes.len(), "ignoring an invalid snapshot from the application");
             return None;
         }
         let newest =
@@ -424,7 +424,7 @@ fn drop_uncommitted(wal: &Wal, applied: Option<LogPosition>) -> Result<(), Fatal
     let divergent = here.is_some_and(|here| here < applied);
     let overtaken = last.is_some_and(|last| last.index < applied.index && last > applied);
     if (divergent || overtaken) && !live.is_empty() {
-        tracing::warn!(%applied, "the application was brought beyond entries that were never committed; they are dropped");
+        tracing::warn!(%applied, "the application has caught up past entries that were never committed; dropping them");
         // Drop all entries: each one is either covered by the application or uncommitted.
         wal.truncate(live.start.checked_sub(1))?;
     }

@@ -103,7 +103,7 @@ impl WalState {
         self.failed.send_if_modified(|failed| {
             let first = failed.is_none();
             if first {
-                tracing::error!(%fatal, "the log has failed; nothing more is written or acknowledged");
+                tracing::error!(%fatal, "the Raft log has failed; no more writes will be acknowledged");
                 *failed = Some(fatal.clone());
             }
             first

@@ -218,7 +218,7 @@ fn cut(segment: &WalSegment, range: Range<usize>) -> Result<(), WalError> {
     let path = &segment.path;
     tracing::warn!(
         path = %path.display(), offset = range.start, bytes = range.len(),
-        "the last write to the log was not finished before the last stop; it was never acknowledged and is cut"
+        "truncating an unfinished write at the end of the Raft log; it was never acknowledged"
     );
     let zeros = vec![0; range.len()];
     segment.file.write_all_at(&zeros, range.start as u64).map_err(io("cutting the unfinished tail of", path))?;

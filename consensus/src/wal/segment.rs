@@ -200,7 +200,7 @@ pub(crate) fn renew(disk: &dyn Disk, spare: Spare) -> Result<Spare, WalError> {
     zero(spare).inspect_err(|error| {
         // A partly written file would keep the disk full.
         if let Err(also) = disk.remove(&path) {
-            tracing::warn!(%error, %also, path = %path.display(), "an unfinished spare stays behind");
+            tracing::warn!(%error, %also, path = %path.display(), "failed to remove an unfinished spare segment");
         }
     })
 }

@@ -187,7 +187,7 @@ impl SegmentPool {
             return Ok(made);
         }
         if let Some(reserve) = self.reserve.take_if(|reserve| reserve.capacity() >= need) {
-            tracing::warn!("the log goes on in its reserve: the disk is full");
+            tracing::warn!("the disk is full; the Raft log is using its reserved space");
             self.lacks.reserve = true;
             self.publish();
             return Ok(reserve);
@@ -291,7 +291,7 @@ impl SegmentPool {
             DiskSpace { low: true, .. } => {
                 tracing::warn!(free = self.free, "the disk that holds the log is nearly full: proposals are refused");
             }
-            DiskSpace { .. } => tracing::info!(free = self.free, "the disk that holds the log has room again"),
+            DiskSpace { .. } => tracing::info!(free = self.free, "the disk that holds the log has free space again"),
         }
     }
 

@@ -297,7 +297,7 @@ impl Site {
                     Ok(true) => continue,
                     Ok(false) => {}
                     // The ledger's own checks handle damaged files. The lists merely fall behind.
-                    Err(error) => tracing::warn!(%error, "the lists of published records cannot be continued now"),
+                    Err(error) => tracing::warn!(%error, "failed to update the lists of published records"),
                 }
             }
             tokio::select! {
@@ -321,7 +321,7 @@ impl Site {
             return (advanced, saved);
         }
         if let Err(error) = lists.save(disk, &path, store) {
-            tracing::warn!(%error, "the lists of published records are not saved; after a start they come later");
+            tracing::warn!(%error, "failed to save the lists of published records; they will be rebuilt after a restart");
         }
         (advanced, size)
     }

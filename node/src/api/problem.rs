@@ -204,7 +204,7 @@ impl Problem {
 
     /// Logs an internal failure for the operator, and tells the caller to try another node.
     pub(crate) fn internal(reason: &impl Display) -> Self {
-        tracing::error!(%reason, request = middleware::request_id(), "a public request failed inside");
+        tracing::error!(%reason, request = middleware::request_id(), "internal error in a public request");
         let detail = "This node cannot read its ledger now. Every other node holds the same ledger: ask another one.";
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "This node has a problem", detail)
     }

@@ -36,7 +36,7 @@ impl DamageWatch {
                 () = self.context.stopped() => return,
             }
         };
-        tracing::error!(%damage, "this node's ledger is damaged: until it is repaired it neither leads nor cosigns nor serves");
+        tracing::error!(%damage, "this node's ledger is damaged; it will not lead, cosign or serve until it is repaired");
         metrics::gauge!("tamga_damaged").set(1.0);
         self.context.announce_now.notify_one();
         self.ledger.damage.save(&self.context, damage).await;

@@ -52,7 +52,7 @@ impl DiskIndexWriter {
     pub(crate) fn sweep(&self, state: &Lock<State>) {
         let kept = [state.read().files(), self.named.clone()].concat();
         if let Err(error) = self.folder.sweep(&kept) {
-            tracing::warn!(%error, "files of earlier saved states stay on the disk until the next save");
+            tracing::warn!(%error, "failed to remove the files of earlier saved states; will retry at the next save");
         }
     }
 }

@@ -270,7 +270,11 @@ impl Apply {
             Ok(authentic) => authentic,
             Err(rejection) => {
                 // The proposer signed a batch with an item that no honest node would admit.
-                tracing::warn!(proposer = batch.proposer, code = rejection.slug(), "an unauthentic item in a batch");
+                tracing::warn!(
+                    proposer = batch.proposer,
+                    code = rejection.slug(),
+                    "a batch contains an unauthentic item"
+                );
                 self.evidence.accuse_proposer(state, payload, number, &item.0);
                 if let Ok(submission) = Submission::from_bytes(&item.0) {
                     outcome.dropped.push((submission.signed.id(), item.clone()));
@@ -320,7 +324,7 @@ impl Apply {
     }
 
     fn void_batch(&self, position: LogPosition, why: &str, payload: &[u8]) {
-        tracing::error!(%position, why, "a void batch was committed; it yields no leaves");
+        tracing::error!(%position, why, "a void batch was committed; it adds no entries");
         metrics::counter!("tamga_batches_void_total").increment(1);
         self.evidence.files.keep_raw("void-batch", self.context.now_ms(), payload);
     }

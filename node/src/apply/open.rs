@@ -147,7 +147,7 @@ async fn load_state(
 fn begin_with(saved: Saved, state: &Lock<State>, setup: &CoreSetup, deps: &CoreDeps, store: &Store) -> Saver {
     let (begun, mark, folder) = saved.unwrap_or_else(|why| {
         if !store.size().is_empty() {
-            tracing::warn!(%why, "the saved state is not used: every entry of the ledger is judged again");
+            tracing::warn!(%why, "not using the saved state; replaying the whole ledger");
         }
         (State::empty(), Mark::new(), state_folder(setup, deps))
     });

@@ -102,7 +102,7 @@ impl Replay<'_> {
         let index_writer = self.index_writer.clone();
         let state = Arc::clone(state);
         let moved = self.blocking.run(move || index_writer.move_to_disk(&state)).await;
-        moved.inspect_err(|error| tracing::warn!(%error, "the judging state stays in memory for now")).is_ok()
+        moved.inspect_err(|error| tracing::warn!(%error, "keeping the judging state in memory for now")).is_ok()
     }
 
     const fn rejudge(&self) -> Rejudge<'_> {

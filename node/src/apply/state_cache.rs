@@ -114,7 +114,7 @@ pub(crate) fn load(folder: &Arc<StateFolder>, election: &ElectionId, store: &Sto
 pub(crate) fn nodes(disk: &dyn Disk, folder: &Path, election: &ElectionId) -> Option<Arc<Nodes>> {
     let head = disk.read(&folder.join("head"), state_cache::HEAD_BYTES_MAX).ok()?;
     let nodes = state_cache::nodes(&head, election);
-    nodes.inspect_err(|why| tracing::info!(%why, "the saved state does not tell who the nodes are")).ok()
+    nodes.inspect_err(|why| tracing::info!(%why, "failed to read the node list from the saved state")).ok()
 }
 
 /// Why the judging state could not be saved. The previously saved state remains valid.
@@ -198,7 +198,7 @@ impl StateSaver {
             Ok(false) => Ok(()),
             Err(error) => {
                 // Nothing is lost; the next startup just replays more entries.
-                tracing::error!(%error, "the judging state could not be saved; a start would take longer");
+                tracing::error!(%error, "failed to save the judging state; the next start will take longer");
                 metrics::counter!("tamga_state_save_failures_total").increment(1);
                 Err(error)
             }

@@ -66,7 +66,7 @@ pub(crate) async fn load_view(
         caught(Path::new("index"), || Ok(views.load(&head)?.zip(views.load_supplement(&head)?)))
     });
     loaded.await.unwrap_or_else(|error| {
-        tracing::warn!(%error, "the published view is computed again: the index does not have it");
+        tracing::warn!(%error, "the index has no published view; recomputing it");
         None
     })
 }

@@ -230,7 +230,7 @@ fn open_cosigning(
     let cosigning = CosignerState::new(cosigners, keys.logs().cloned().collect(), published, confirmed);
     if !cosigning.cosigns_under(trust.policy()) {
         tracing::info!(
-            "the trust policy does not name this node's cosigner: it judges and serves, and does not cosign"
+            "the trust policy does not name this node's cosigner; the node will judge and serve, but not cosign"
         );
     }
     Ok(cosigning)

@@ -165,7 +165,7 @@ async fn begin(parts: &Parts, consensus: &Consensus, members: &[Member]) -> Resu
         return Ok(None);
     }
     let Some(first) = first_members(&parts.context.trust, parts.context.node, members)? else {
-        tracing::info!(node = parts.context.node, "not a node of the genesis record: it waits until the others add it");
+        tracing::info!(node = parts.context.node, "this node is not in the genesis record; waiting to be added");
         return Ok(None);
     };
     if consensus.is_apart() {

@@ -87,7 +87,11 @@ impl EvidenceFiles {
         metrics::counter!("tamga_evidence_total", "what" => what.to_owned()).increment(1);
         if !self.places.take(against) {
             let against = against.join(", ");
-            tracing::warn!(what, against, "evidence is not kept: {FILES_MAX} such files were written since the start");
+            tracing::warn!(
+                what,
+                against,
+                "not saving evidence: {FILES_MAX} such files have been written since startup"
+            );
             return None;
         }
         let number = self.written.fetch_add(1, Ordering::Relaxed);
@@ -162,7 +166,11 @@ impl EvidenceCollector {
                 self.files.keep(what, &verified, now_ms, &file)
             }
             Err(error) => {
-                tracing::warn!(what, error, "what was seen convicts no key by itself; its bytes are kept");
+                tracing::warn!(
+                    what,
+                    error,
+                    "this incident alone does not prove that a key misbehaved; saving the raw data"
+                );
                 self.files.keep_raw(what, now_ms, raw)
             }
         }
@@ -209,7 +217,7 @@ impl EvidenceCollector {
         match self.files.file(claim, Vec::new()) {
             Ok((file, verified)) => self.files.keep("unauthentic-item", &verified, now_ms, &file),
             Err(error) => {
-                tracing::warn!(error, "the item convicts no key by itself; the batch is kept");
+                tracing::warn!(error, "the item alone does not prove that a key misbehaved; saving the batch");
                 self.files.keep_raw("unauthentic-item", now_ms, batch)
             }
         }

@@ -116,10 +116,10 @@ impl OwnRecords {
         let Some(summary) = self.intake.refusals.take(self.context.node, self.context.now_ms()) else { return };
         match self.write_own(&summary).await {
             Some(Answer::Promise(_)) => {
-                tracing::info!(refused = summary.total(), rows = summary.rows.len(), "refusals are summarised")
+                tracing::info!(refused = summary.total(), rows = summary.rows.len(), "recorded a summary of refusals")
             }
             Some(Answer::Refusal { code, .. }) => {
-                tracing::warn!(code, "the summary of refusals is not taken; its counts wait for the next");
+                tracing::warn!(code, "the summary of refusals was not accepted; its counts will go into the next one");
                 self.intake.refusals.give_back(summary);
             }
             Some(Answer::Unavailable { .. }) | None => self.intake.refusals.give_back(summary),

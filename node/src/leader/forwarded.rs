@@ -93,7 +93,7 @@ impl ForwardedRecords {
             Err(rejection) if rejection.wants_key() => Some(item),
             Err(rejection) => {
                 // An honest node forwards only what it has admitted.
-                tracing::warn!(from, code = rejection.slug(), "a node forwarded an unauthentic record; it is dropped");
+                tracing::warn!(from, code = rejection.slug(), "dropping an unauthentic record that a peer forwarded");
                 metrics::counter!("tamga_forwarded_unauthentic_total").increment(1);
                 None
             }

@@ -157,7 +157,7 @@ impl Relay {
             let Some((leader, term)) = found.filter(|_| confirmed && !planted::is("unreachable-leader-stays")) else {
                 continue;
             };
-            tracing::warn!(leader, term, "most nodes cannot connect to the leader; they elect another one");
+            tracing::warn!(leader, term, "most nodes cannot connect to the leader; electing another one");
             metrics::counter!("tamga_leader_unreachable_total").increment(1);
             consensus.shun(NodeId(u64::from(leader)), period);
             suspected = None;

@@ -122,12 +122,12 @@ impl Sequencer {
             sleep(BACKOFF).await;
         }
         self.time.hear_clocks(consensus).await;
-        tracing::info!(term, "this node leads");
+        tracing::info!(term, "this node is now the leader");
         let mut term = LeaderTerm::new(term);
         while self.leads(consensus, term.term) {
             self.next_batch(consensus, &mut term).await;
         }
-        tracing::info!(term = term.term, batches = term.number - 1, "this node leads no more");
+        tracing::info!(term = term.term, batches = term.number - 1, "this node is no longer the leader");
     }
 
     /// Proposes one batch, or waits if there is nothing to propose.

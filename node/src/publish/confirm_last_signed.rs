@@ -66,7 +66,7 @@ impl Checkpoints {
             }
             if !self.cosigning.is_confirmed() && self.are_enough(&heard) {
                 self.cosigning.standing.write().confirmed = true;
-                tracing::info!(heard = heard.len(), "the cosigning memory agrees with what others remember");
+                tracing::info!(heard = heard.len(), "the last-signed state agrees with the peers' records");
                 self.sign_newest().await;
                 self.register_tail_again().await;
             }
@@ -112,7 +112,7 @@ impl Checkpoints {
     ) {
         let Ok(note) = UnverifiedCheckpoint::from_bytes(note.as_bytes()) else { return };
         if note.claimed().origin != *self.context.trust.origin() || !has_signed(&note, key) {
-            tracing::warn!(peer, "a peer shows a note that this node's key has not signed");
+            tracing::warn!(peer, "a peer presented a note that this node's key did not sign");
             return;
         }
         let mut inner = self.cosigning.inner.lock().await;
@@ -126,7 +126,7 @@ impl Checkpoints {
             PeerNoteCheck::Known => {}
             PeerNoteCheck::Higher(write) => {
                 let size = checkpoint.size;
-                tracing::warn!(peer, %size, "this node's key has signed more than its last-signed state says: adopted");
+                tracing::warn!(peer, %size, "this node's key has signed a later checkpoint than its last-signed state shows; adopting that checkpoint");
                 metrics::counter!("tamga_cosigning_memory_adopted_total").increment(1);
                 // After a crash before this is durable, nothing has been signed and the next start asks again.
                 if let Err(error) = self.context.deps.blocking.run(move || write.perform()).await {

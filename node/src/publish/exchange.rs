@@ -35,7 +35,7 @@ impl Checkpoints {
                 self.signatures(size).await
             }
             Err(error) => {
-                tracing::warn!(from, %error, "a peer offered something that is no checkpoint");
+                tracing::warn!(from, %error, "a peer offered an invalid checkpoint");
                 String::new()
             }
         }
@@ -158,7 +158,7 @@ impl Checkpoints {
         let size = ours.size;
         let standing = cleaned.standing(trust.policy_at(size), trust.origin());
         let quorum = standing.is_ok_and(|standing| standing.evaluation.satisfied);
-        tracing::error!(?from, %size, quorum, "a peer has signed other roots than this node has");
+        tracing::error!(?from, %size, quorum, "a peer has signed different root hashes from this node's");
         metrics::counter!("tamga_roots_differ_total").increment(1);
         let own = inner.pending_checkpoints.get(size.get()).map(|pending| pending.note.note().clone());
         let kept = self.evidence.suspect(&cleaned, own).await;
@@ -245,7 +245,7 @@ impl Checkpoints {
             }
             match UnverifiedCheckpoint::from_bytes(note.as_bytes()) {
                 Ok(theirs) => self.merge(Some(peer), &theirs).await,
-                Err(error) => tracing::warn!(peer, %error, "a peer answered something that is no checkpoint"),
+                Err(error) => tracing::warn!(peer, %error, "a peer replied with an invalid checkpoint"),
             }
         })
     }

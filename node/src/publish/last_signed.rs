@@ -107,7 +107,7 @@ impl LastSignedState {
         let damaged = |what: &str| CoreError::Damaged { path: path.to_owned(), what: what.to_owned() };
         if is_absent(disk, path).map_err(io("look for"))? {
             if floor > 0 {
-                tracing::warn!(path = %path.display(), floor, "the cosigning memory is new although the ledger is not");
+                tracing::warn!(path = %path.display(), floor, "the last-signed state is empty although the ledger is not");
             }
             // A crash here leaves either no file or a complete one, and nothing has been signed yet.
             disk.replace(path, &first_bytes(key)).map_err(io("create"))?;

@@ -279,7 +279,7 @@ impl Checkpoints {
         let skew = pending.skew_ms;
         let warn = self.context.tuning.skew_warn_ms;
         if skew_ms < self.context.tuning.skew_withhold_ms {
-            tracing::warn!(skew_ms = skew, "this clock and sequenced time differ by more than {warn} ms");
+            tracing::warn!(skew_ms = skew, "this node's clock and the ledger time differ by more than {warn} ms");
             return None;
         }
         tracing::error!(skew_ms = skew, "the cosignature is withheld: clocks differ too much");

@@ -132,7 +132,7 @@ impl Publisher {
                     Ok(_) => continue,
                     Err(error) => return self.ledger.read_failed(&error),
                 }
-                tracing::info!(peer, %size, "took over the checkpoint at which the trust policy changed");
+                tracing::info!(peer, %size, "adopted the checkpoint at which the trust policy changed");
                 self.archive(verified, None).await;
                 inner.published = size.get();
             }
@@ -291,7 +291,7 @@ impl Publisher {
         if let Some(pending) = inner.pending_checkpoints.get(size.get())
             && note.merge(pending.note.note()).is_err()
         {
-            tracing::warn!(%size, "the archived note and the one in hand cannot be joined");
+            tracing::warn!(%size, "failed to merge the archived note with the current one");
         }
         join(&mut note, &lines);
         // Verify with the log keys and cosigners in force at that size, not those of the genesis record.
@@ -312,7 +312,7 @@ fn join(note: &mut UnverifiedCheckpoint, lines: &[NoteSignature]) {
     for line in lines {
         // A full note keeps its existing lines, because the organisations' signatures take priority.
         if let Err(error) = note.add(line.clone()) {
-            tracing::warn!(%error, "an outside cosignature could not be joined");
+            tracing::warn!(%error, "failed to add a witness's cosignature");
         }
     }
 }

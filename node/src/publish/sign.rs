@@ -59,7 +59,7 @@ impl CheckpointSigner {
         let lacks = self.outbox.is_missed_by(checkpoint.size, || self.ledger.store.size(), now_ms);
         self.cosigning.standing.write().lacks_promised = lacks;
         if lacks {
-            tracing::info!(size, "not cosigned: records that this node has promised come first");
+            tracing::info!(size, "not cosigning until the records that this node promised are in the ledger");
             metrics::counter!("tamga_cosignatures_withheld_total").increment(1);
             return false;
         }
@@ -200,7 +200,7 @@ impl CheckpointSigner {
         what: String,
         evidence: String,
     ) {
-        tracing::error!(what, "a cosigner key of this node is silent");
+        tracing::error!(what, "one of this node's cosigner keys has stopped signing");
         metrics::counter!("tamga_cosigner_silenced_total").increment(1);
         let this = Arc::clone(self);
         let time_ms = self.context.now_ms();
@@ -266,7 +266,7 @@ pub(super) fn join(note: &mut UnverifiedCheckpoint, lines: &SignedNote, origin: 
             continue;
         }
         if let Err(error) = note.add(line.clone()) {
-            tracing::warn!(size = %note.claimed().size, %error, "signatures of a peer could not be joined");
+            tracing::warn!(size = %note.claimed().size, %error, "failed to merge a peer's signatures");
             break;
         }
     }

@@ -122,7 +122,7 @@ impl Announcer {
         let earlier = self.members.peer_status.keep(from, standing);
         if earlier.is_none_or(|earlier| earlier.software != software) {
             let own = &self.context.tuning.software;
-            tracing::info!(node = from, software, own, rules_version, "a node says what it runs");
+            tracing::info!(node = from, software, own, rules_version, "a node announced its software version");
         }
     }
 }

@@ -111,7 +111,7 @@ impl Members {
             tracing::warn!(
                 from,
                 bad,
-                "a peer has shown decisions that the organisations, as known here, have not signed"
+                "a peer presented decisions that the organisations known to this node have not signed"
             );
             self.learn_history(from).await;
         }
@@ -190,7 +190,7 @@ impl Members {
         if own.removed.is_some() && !self.context.removed.swap(true, Ordering::Relaxed) {
             tracing::error!(
                 node = self.context.node,
-                "the organisations have removed this node; stop it once its status counts it among the voters no more"
+                "the organisations have removed this node; stop it once its status no longer lists it as a voter"
             );
         }
     }

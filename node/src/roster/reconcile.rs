@@ -145,9 +145,9 @@ impl Reconciler {
         };
         let others = status.members.iter().filter(|member| member.member.id != status.id);
         let Some(successor) = others.filter(has_space).max_by_key(|member| member.matched) else { return };
-        tracing::warn!(successor = %successor.member, "this node leads and its disk is nearly full: it hands over");
+        tracing::warn!(successor = %successor.member, "the leader's disk is nearly full; transferring leadership");
         if let Err(error) = consensus.hand_over(Some(successor.member.id)).await {
-            tracing::warn!(%error, "leadership is not handed over");
+            tracing::warn!(%error, "failed to transfer leadership");
         }
     }
 
@@ -179,7 +179,7 @@ impl Reconciler {
         match taken {
             Ok(position) => {
                 metrics::counter!("tamga_membership_changes_total").increment(1);
-                tracing::info!(%position, ?what, "the members follow the organisations' decisions");
+                tracing::info!(%position, ?what, "updated the cluster's membership to match the organisations' decisions");
                 true
             }
             Err(MembershipError::Fatal(fatal)) => {
@@ -220,7 +220,7 @@ impl Members {
                 }
             }
             if without_successor >= SUCCESSOR_ATTEMPTS || Instant::now() + SUCCESSOR_RETRY >= deadline {
-                tracing::warn!("leadership was not handed over; the others elect a leader by themselves");
+                tracing::warn!("failed to transfer leadership; the other nodes will elect a leader");
                 return consensus.status().role != Role::Leader;
             }
             sleep(SUCCESSOR_RETRY).await;

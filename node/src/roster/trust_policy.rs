@@ -58,7 +58,7 @@ impl TrustTracker {
         match genesis.with_nodes(ledger) {
             Ok(trust) => *self.now.write() = Arc::new(trust),
             // This should not happen: the rules refuse decisions that would leave an invalid policy.
-            Err(error) => tracing::error!(%error, "the ledger's registry makes no trust policy"),
+            Err(error) => tracing::error!(%error, "failed to build a trust policy from the ledger's node registry"),
         }
     }
 }
@@ -142,7 +142,7 @@ impl Members {
                 let known = self.trust_now().registry().last_leaf();
                 let proven = trust.registry().last_leaf();
                 if proven > known {
-                    tracing::info!(peer, leaf = proven, "learned of decisions ahead of this node's own ledger");
+                    tracing::info!(peer, leaf = proven, "learned of decisions that are not in this node's ledger yet");
                     *self.trusted.now.write() = Arc::new(trust);
                 }
                 Some(history)

@@ -222,7 +222,9 @@ pub async fn run_with_address(
     join_all([public_task]).await;
     let drain = Duration::from_millis(config.limits.drain_ms);
     if core.watch_fatal().borrow().is_none() && !core.settle_promises(drain).await {
-        tracing::warn!("records that this node promised are not sequenced yet; it takes them up again when it starts");
+        tracing::warn!(
+            "some records that this node promised are not sequenced yet; it will resubmit them when it restarts"
+        );
     }
     // A crash before this point is like a power cut: everything acknowledged is already durable.
     core.shutdown().await;

@@ -65,7 +65,7 @@ pub async fn accept_connections(
     drop(listener);
     let all = async { while connections.join_next().await.is_some() {} };
     if tokio::time::timeout(drain, all).await.is_err() {
-        tracing::info!(listener = handler.name(), "connections that did not finish in time are cut");
+        tracing::info!(listener = handler.name(), "closing connections that did not finish in time");
     }
     connections.shutdown().await;
 }

@@ -225,7 +225,7 @@ impl CertificateStore {
                 None
             }
             Err(error) => {
-                tracing::warn!(%error, "the TLS key to come cannot be read yet");
+                tracing::warn!(%error, "the next TLS key cannot be read yet");
                 None
             }
         };
@@ -237,10 +237,10 @@ impl CertificateStore {
         }
         match self.peer.show(due) {
             Ok(()) => {
-                tracing::info!(spki_sha256 = %due.spki_sha256(), "nodes are shown the TLS key that is registered now");
+                tracing::info!(spki_sha256 = %due.spki_sha256(), "now presenting the newly registered TLS key to peers");
                 now.peer = due.clone();
             }
-            Err(error) => tracing::error!(%error, "the registered TLS key cannot be shown"),
+            Err(error) => tracing::error!(%error, "cannot present the registered TLS key"),
         }
     }
 
@@ -254,7 +254,7 @@ impl CertificateStore {
             Ok(found) if found.certificate_pem() == now.public.certificate_pem() => None,
             Ok(found) => match self.public.show(&found) {
                 Ok(()) => {
-                    tracing::info!(spki_sha256 = %found.spki_sha256(), "readers are shown another certificate");
+                    tracing::info!(spki_sha256 = %found.spki_sha256(), "reloaded the public certificate");
                     (now.public, now.warned_s) = (found, 0);
                     None
                 }
@@ -264,7 +264,7 @@ impl CertificateStore {
             Err(error) => Some(error.to_string()),
         };
         if let Some(fault) = fault.as_ref().filter(|fault| now.fault.as_ref() != Some(*fault)) {
-            tracing::warn!(fault, "readers are still shown the certificate from before: the files are not whole");
+            tracing::warn!(fault, "the certificate files are incomplete; still presenting the previous certificate");
         }
         now.fault = fault;
     }
@@ -280,11 +280,11 @@ impl CertificateStore {
         now.warned_s = clock_s;
         let days = left_s.div_euclid(DAY_S);
         if left_s > URGENT_S {
-            tracing::warn!(days, "the certificate that readers see ends soon: renew it and put it in its place");
+            tracing::warn!(days, "the public certificate expires soon: renew it and replace its files");
         } else {
             tracing::error!(
                 days,
-                "the certificate that readers see ends within a week or has ended: browsers refuse this node"
+                "the public certificate has expired or expires within a week; browsers reject an expired certificate"
             );
         }
     }

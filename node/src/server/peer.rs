@@ -76,7 +76,7 @@ impl PeerListener {
         tokio::select! {
             biased;
             () = self.pins.withdrawn(pin) => {
-                tracing::info!(%from, peer = node.0, "the node was removed, or this key of it taken back; its connection is cut");
+                tracing::info!(%from, peer = node.0, "the peer was removed or its key was revoked; closing its connection");
             }
             served = self.server.serve(stream, Version::Two, stop, identify) => if let Err(error) = served {
                 tracing::debug!(%from, peer = node.0, %error, "a node's connection ended");

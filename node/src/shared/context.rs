@@ -130,7 +130,7 @@ impl Context {
         };
         if let Err(error) = &signed {
             metrics::counter!("tamga_signer_failures_total").increment(1);
-            tracing::error!(%error, "nothing is signed");
+            tracing::error!(%error, "this node cannot sign");
         }
         signed
     }

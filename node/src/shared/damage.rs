@@ -107,7 +107,7 @@ impl Damage {
         let text = serde_json::to_string_pretty(&damage).unwrap_or_default() + "\n";
         let written = context.deps.blocking.run(move || disk.replace(&path, text.as_bytes())).await;
         if let Err(error) = written {
-            tracing::error!(%error, "a restart will not know of the damage before it reads those bytes again");
+            tracing::error!(%error, "failed to record the damage; after a restart it will be unknown until those bytes are read again");
         }
     }
 }

@@ -137,9 +137,11 @@ impl DiskSpaceMonitor {
         if (low, full) != (was_low, was_full) {
             let free_mib = self.gauge.free() >> 20;
             match (low, full) {
-                (true, true) => tracing::error!(free_mib, "the disk is full: this node takes nothing, and still reads"),
-                (true, false) => tracing::warn!(free_mib, "the disk is nearly full: no submissions are taken"),
-                _ => tracing::info!(free_mib, "there is room on the disk again"),
+                (true, true) => {
+                    tracing::error!(free_mib, "the disk is full: this node accepts no writes, but still serves reads")
+                }
+                (true, false) => tracing::warn!(free_mib, "the disk is nearly full: refusing submissions"),
+                _ => tracing::info!(free_mib, "the disk has free space again"),
             }
             self.context.announce_now.notify_one();
         }

@@ -168,7 +168,11 @@ impl Supervisor {
     /// Runs a non-essential task's final work during shutdown. A panic is only logged.
     pub(crate) async fn last(&self, name: &'static str, work: impl Future<Output = ()>) {
         if let Err(panic) = AssertUnwindSafe(work).catch_unwind().await {
-            tracing::error!(task = name, what = describe_panic(panic.as_ref()), "a side task failed at the end");
+            tracing::error!(
+                task = name,
+                what = describe_panic(panic.as_ref()),
+                "a background task failed during shutdown"
+            );
         }
     }
 
@@ -210,7 +214,7 @@ impl Supervisor {
             task = name,
             what,
             pause_s = pause.as_secs(),
-            "a side task failed; it starts again after a pause"
+            "a background task failed; restarting it after a pause"
         );
         metrics::counter!("tamga_task_failures_total", "task" => name).increment(1);
         let mut failed = self.failed();

@@ -193,7 +193,7 @@ impl SledViews {
         match caught(folder, || Self::open(Arc::clone(&disk), folder)) {
             Ok(views) => Ok(views),
             Err(error) => {
-                tracing::warn!(%error, "the index is damaged: it is removed and made anew from the ledger");
+                tracing::warn!(%error, "the index is damaged; rebuilding it from the ledger");
                 Self::renew(disk, folder)
             }
         }

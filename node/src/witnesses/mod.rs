@@ -153,7 +153,7 @@ impl Witnesses {
         let policy: Policy =
             text.parse().map_err(|error: tamga_ledger::policy::PolicyError| in_policy(error.to_string()))?;
         for key in policy.unread_keys() {
-            tracing::warn!(key, "a witness is passed over: ML-DSA-44 signatures are not verified here");
+            tracing::warn!(key, "skipping a witness: ML-DSA-44 signatures are not supported");
         }
         if policy.witnesses().is_empty() || policy.witnesses().len() > WITNESSES_MAX {
             return Err(in_policy(format!("1 to {WITNESSES_MAX} witnesses are needed")));
@@ -186,7 +186,7 @@ impl Witnesses {
     /// Asks each witness for cosignatures, independently of the others, until `stop`.
     pub async fn ask(self, core: Arc<Core>, stop: Stop) {
         let origin = core.trust().origin().clone();
-        tracing::info!(witnesses = self.inner.list.len(), %origin, "outside witnesses are asked");
+        tracing::info!(witnesses = self.inner.list.len(), %origin, "requesting cosignatures from outside witnesses");
         let each = (0..self.inner.list.len()).map(|place| self.ask_one(&core, place));
         tokio::select! {
             _ = futures::future::join_all(each) => {}

@@ -158,8 +158,7 @@ impl CatchUp {
         if wanted < size {
             return Err(CatchUpError::Shorter { target: wanted.get(), size: size.get() });
         }
-        tracing::info!(%position, from = %size, to = %wanted, "the others' logs no longer reach back to this node: \
-            it takes the entries from its peers");
+        tracing::info!(%position, from = %size, to = %wanted, "the peers have purged Raft entries that this node needs; fetching ledger entries from them");
         self.ledger.catch_up_unfinished.store(true, Ordering::SeqCst);
         self.context.catching_up.store(true, Ordering::SeqCst);
         self.mark(CatchUpTarget { position, note: target.note().to_string() }).await?;
@@ -358,7 +357,7 @@ impl CatchUp {
         let organisation = node.map_or("unknown", |node| node.organisation.as_str());
         tracing::error!(
             peer, organisation, at, %poison,
-            "a node sent entries that are not those of the published ledger; nothing of it was taken, and it is asked no more"
+            "a peer sent entries that do not match the published ledger; discarding them and skipping that peer"
         );
         metrics::counter!("tamga_catch_up_poisoned_total").increment(1);
     }
@@ -394,6 +393,6 @@ impl TransferProgress {
     fn end(&self) {
         let entries = self.of - self.begun;
         let seconds = self.started.elapsed().as_secs_f64();
-        tracing::info!(entries, seconds, a_second = self.rate(), "took the entries from peers");
+        tracing::info!(entries, seconds, a_second = self.rate(), "fetched the entries from peers");
     }
 }

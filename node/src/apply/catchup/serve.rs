@@ -116,7 +116,7 @@ impl OutgoingTransfer {
         let target = self.target;
         let part = self.ledger.context.deps.blocking.run(move || read_part(&store, from, upto, target)).await;
         let (part, end) = part.map_err(|error| {
-            tracing::error!(%error, "entries for another node cannot be read");
+            tracing::error!(%error, "failed to read the entries that a peer requested");
             ServeError::Unavailable
         })?;
         self.next = end;

@@ -114,7 +114,7 @@ impl Sources {
 
     fn skip_failed_peer(&mut self, at: u64, why: &str) {
         let Some(range) = self.ranges.front() else { return };
-        tracing::info!(peer = range.peer, at, why, "a node does not go on sending entries; another one is asked");
+        tracing::info!(peer = range.peer, at, why, "a peer stopped sending entries; trying another one");
         self.resting.insert(range.peer, Instant::now() + REST);
         self.give_back(0);
     }

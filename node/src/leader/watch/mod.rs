@@ -216,7 +216,7 @@ impl LeaderWatch {
             record = %one.record,
             waited_ms = one.since.elapsed().as_millis(),
             why,
-            "the leader keeps a record of this node out of the ledger: it is censoring, or broken"
+            "the leader is keeping one of this node's records out of the ledger: it is either censoring or faulty"
         );
         metrics::counter!("tamga_starved_total").increment(1);
     }

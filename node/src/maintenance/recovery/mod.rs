@@ -179,7 +179,7 @@ impl Recovery {
         let disk = self.deps.disk.as_ref();
         let folders = swap::RecoveryFolders::new(&self.config.data_dir, self.epoch.number);
         if let Some(done) = folders.finish(disk, &self.epoch)? {
-            tracing::info!(?done, "a recovery that was interrupted is finished");
+            tracing::info!(?done, "finishing an interrupted recovery");
             return self.report(&folders, 0, resubmit::Resubmission::default());
         }
         let data = &self.config.data_dir;

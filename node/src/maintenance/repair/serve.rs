@@ -57,7 +57,7 @@ impl RepairService {
         match self.core.blocking().run(move || work(&store)).await {
             Ok(found) => Ok(Response::new(found)),
             Err(error @ (StoreError::Damaged(_) | StoreError::Io { .. } | StoreError::Poisoned { .. })) => {
-                tracing::error!(%error, "a node asked for what this one cannot read");
+                tracing::error!(%error, "failed to read the data that a peer requested");
                 Err(Status::data_loss("this node cannot read that part of its own ledger"))
             }
             Err(error) => Err(Status::not_found(error.to_string())),

@@ -102,7 +102,7 @@ async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<A
     match tokio::time::timeout(TIMEOUT, call).await {
         Ok(Ok(reply)) => Some(reply.into_inner()),
         Ok(Err(status)) => {
-            tracing::info!(node = id, why = describe_status(&status), "a node could not be asked who the others are");
+            tracing::info!(node = id, why = describe_status(&status), "failed to get the node list from a peer");
             None
         }
         Err(_) => None,

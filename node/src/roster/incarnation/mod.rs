@@ -208,7 +208,7 @@ impl Incarnation {
             .await?;
         let known = known?;
         if known != incarnation {
-            tracing::warn!(from, told = %incarnation, %known, "a node asks to take part under an id that another data folder had: its disk was wiped");
+            tracing::warn!(from, told = %incarnation, %known, "a node asks to join under an id that another data folder used: its disk was wiped");
         }
         self.known.asked.notify_one();
         let decisions = self.members.decisions(0).await?;
@@ -223,7 +223,7 @@ impl Incarnation {
         }
         let known = self.update_table(move |table| table.learn(from, incarnation)).await.flatten();
         if let Some(known) = known.filter(|known| *known != incarnation) {
-            tracing::error!(from, told = %incarnation, %known, "a node takes part with another data folder than before: its disk was wiped, or two processes have one id");
+            tracing::error!(from, told = %incarnation, %known, "a node is using a different data folder than before: its disk was wiped, or two processes share one id");
         }
     }
 
@@ -255,7 +255,7 @@ impl Incarnation {
         if self.context.is_stopping() || self.update_table(IncarnationTable::confirm).await.is_none() {
             return;
         }
-        tracing::info!(incarnation = %self.known.own, "enough nodes have confirmed this one: it takes part");
+        tracing::info!(incarnation = %self.known.own, "enough nodes have confirmed this one; joining the cluster");
         self.known.set_waits(None);
         consensus.take_part();
         self.context.announce_now.notify_one();
@@ -286,7 +286,7 @@ impl Incarnation {
     async fn hear_answer(self: &Arc<Self>, from: u32, reply: BirthReply, heard: &mut Answers) {
         let BirthReply { known, born, births, decisions } = reply;
         let Some(known) = IncarnationId::from_slice(&known) else {
-            return tracing::warn!(from, "a node answered with something that is no incarnation");
+            return tracing::warn!(from, "a peer replied with an invalid incarnation");
         };
         if known != self.known.own {
             return self.stop_as_stale(from);
@@ -327,7 +327,7 @@ fn to_message((node, birth): (u32, IncarnationId)) -> NodeBirth {
 pub(crate) async fn begin_log(consensus: &Consensus, first: Vec<Member>) -> Result<(), MembershipError> {
     match consensus.initialize(first).await {
         Err(error @ MembershipError::Conflict { .. }) => {
-            tracing::info!(%error, "the cluster has been changed since its beginning");
+            tracing::info!(%error, "the cluster's membership has changed since it was founded");
             Ok(())
         }
         other => other,

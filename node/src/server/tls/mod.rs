@@ -246,7 +246,7 @@ impl Dialer for TlsDialer {
             Ok(stream) => Ok(Box::new(stream)),
             Err(error) => {
                 if error.kind() == io::ErrorKind::InvalidData {
-                    tracing::warn!(peer = node.0, address, %error, "the connection to a peer failed in TLS");
+                    tracing::warn!(peer = node.0, address, %error, "the TLS handshake with a peer failed");
                 }
                 Err(error)
             }
