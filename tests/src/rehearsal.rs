@@ -302,7 +302,7 @@ impl Rehearsal {
     /// Returns a client that uses all nodes, starting with `first`.
     ///
     /// # Panics
-    /// Does not panic for a valid node id.
+    /// If the cluster has no node with that id. Ids start at 1.
     #[must_use]
     pub fn client(&self, first: u32) -> DeviceClient {
         let mut endpoints: Vec<NodeEndpoint> = self.ids().map(|id| self.endpoint(id)).collect();
@@ -313,7 +313,7 @@ impl Rehearsal {
     /// Returns a client that uses only one node.
     ///
     /// # Panics
-    /// Does not panic for a valid node id.
+    /// If the cluster has no node with that id. Ids start at 1.
     #[must_use]
     pub fn client_alone(&self, id: u32) -> DeviceClient {
         self.client_of(&[self.endpoint(id)])

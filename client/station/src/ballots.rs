@@ -32,7 +32,7 @@ pub(crate) struct AnnouncedBallot {
     pub(crate) at_ms: u64,
 }
 
-/// The voter whom one of the desk's answers is about.
+/// Links the result of an identification, as shown to the clerk, to the voter who was looked up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct AnswerSubject {
     pub(crate) voter: RollLeaf,

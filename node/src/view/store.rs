@@ -70,15 +70,16 @@ pub trait ViewStore: Debug + Send + Sync + 'static {
     /// # Errors
     /// [`ViewStoreError`] if the database cannot be read or cleared.
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError>;
-    /// Like [`put`](Self::put), and also stores the view's supplement (the extra figures that accompany it), if the
-    /// store supports that.
+    /// Like [`put`](Self::put), and also stores the view's [`Supplement`], which holds figures such as certain results
+    /// and territory totals. The default implementation stores only the view.
     ///
     /// # Errors
     /// [`ViewStoreError`] if the view cannot be written or synced.
     fn put_with_supplement(&self, view: &Arc<View>, _supplement: &Arc<Supplement>) -> Result<(), ViewStoreError> {
         self.put(view)
     }
-    /// Returns the stored view's supplement (its extra figures) if it is complete and matches `head`.
+    /// Returns the certain results, territory totals and other figures that were stored with the view, if they are
+    /// complete and match `head`.
     ///
     /// # Errors
     /// [`ViewStoreError`] if the database cannot be read.
@@ -112,8 +113,7 @@ pub struct SledViews {
     disk: Arc<dyn Disk>,
     /// The last view written, so that the next write can skip unchanged parts.
     last: Mutex<Option<Arc<View>>>,
-    /// The most recently written supplement, which holds a view's extra figures. The next write skips the parts that
-    /// have not changed.
+    /// The last [`Supplement`] written, so that the next write can skip unchanged parts.
     last_supplement: Mutex<Arc<Supplement>>,
 }
 
@@ -153,8 +153,8 @@ struct Meta {
     pieces: u64,
 }
 
-/// The stored form of a view's supplement (its extra figures). Per-unit figures are stored under separate database
-/// keys.
+/// The stored form of a [`Supplement`]: a view's certain results, territory totals and similar figures. Each unit's
+/// details are stored under a separate database key.
 #[derive(Debug, Serialize, Deserialize)]
 struct StoredSupplement {
     head: TreeHead,
@@ -326,8 +326,7 @@ impl SledViews {
         Ok(batch)
     }
 
-    /// Adds the writes for a new `supplement` (a view's extra figures) to `batch`. Units that have not changed since
-    /// `last` are skipped.
+    /// Adds the database writes that store `supplement` to `batch`, skipping units that have not changed since `last`.
     fn add_supplement(
         batch: &mut sled::Batch,
         head: TreeHead,

@@ -69,7 +69,8 @@ pub(super) fn outstanding(state: &State, legal: &Legal) -> Option<Concern> {
     (!is_empty).then_some(Concern::Outstanding { protocols, recounts, proofs })
 }
 
-/// Returns a warning for the operator to confirm if annulments remove too many of a constituency's hidden ballots.
+/// Returns a warning if annulled units hold more than a tenth of the constituency's hidden ballots. The operator must
+/// then confirm the release.
 pub(super) fn annulments(state: &State, legal: &Legal, constituency: u32, now_ms: u64) -> Option<Concern> {
     let cells = || state.units().keys().filter_map(|unit| state.hidden_cell_in_force(*unit, constituency));
     let annulled = || cells().filter(|cell| legal.is_annulled(cell.unit));

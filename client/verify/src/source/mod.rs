@@ -91,7 +91,7 @@ pub enum Resource {
     Genesis,
     /// The organisations' governance decisions, with their proofs.
     History,
-    /// The sizes of all published checkpoints, in a static copy.
+    /// The file that lists the sizes of all published checkpoints, for a ledger that is stored as plain files.
     ArchiveIndex,
     /// The archived checkpoint that covers exactly the given number of entries.
     Archived(TreeSize),
@@ -195,7 +195,8 @@ pub trait Source: Send + Sync {
     }
 
     /// Fetches a page of published checkpoints in ascending order, starting with the first of at least size `from`.
-    /// Returns `None` if the source does not support this query; a static copy has an index instead.
+    /// Returns `None` if the source does not support this query. A ledger that is stored as plain files lists its
+    /// checkpoints in an index file instead.
     ///
     /// # Errors
     /// [`SourceError`] if the source cannot be read or its answer is malformed.

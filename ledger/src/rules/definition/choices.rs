@@ -159,30 +159,30 @@ choice! {
 choice! {
     /// Identifies a legal choice, so that the definition can cite a source for it.
     Choice {
-        /// The choice that is stored in [`LegalChoices::visitors`].
+        /// Which voters from other stations may vote at an ordinary station ([`LegalChoices::visitors`]).
         #[default]
         Visitors = 1,
-        /// The choice that is stored in [`LegalChoices::visitor_counts`].
+        /// Whether stations that belong to no constituency publish their counts ([`LegalChoices::visitor_counts`]).
         VisitorCounts = 2,
-        /// The choice that is stored in [`LegalChoices::embargo`].
+        /// When a unit may show its counts ([`LegalChoices::embargo`]).
         Embargo = 3,
-        /// The choice that is stored in [`LegalChoices::majority_base`].
+        /// The figure from which a majority is calculated ([`LegalChoices::majority_base`]).
         MajorityBase = 4,
-        /// The choice that is stored in [`LegalChoices::share_base`].
+        /// The figure from which vote shares are calculated ([`LegalChoices::share_base`]).
         ShareBase = 5,
-        /// The choice that is stored in [`LegalChoices::turnout_base`].
+        /// The figure from which the turnout is calculated ([`LegalChoices::turnout_base`]).
         TurnoutBase = 6,
-        /// The choice that is stored in [`LegalChoices::against_all`].
+        /// Whether "against all" votes can make the election fail ([`LegalChoices::against_all`]).
         AgainstAll = 7,
-        /// The choice that is stored in [`LegalChoices::cancelled`].
+        /// How many votes may be cancelled before the election fails ([`LegalChoices::cancelled`]).
         CancelledVotes = 8,
-        /// The choice that is stored in [`LegalChoices::ties`].
+        /// How a tie is decided ([`LegalChoices::ties`]).
         Ties = 9,
-        /// The choice that is stored in [`LegalChoices::one_sex`].
+        /// Whether a constituency votes if all its candidates are of the same sex ([`LegalChoices::one_sex`]).
         OneSex = 10,
-        /// The choice that is stored in [`LegalChoices::second_round`].
+        /// The number of candidates in the second round, its ballot and how it is won ([`LegalChoices::second_round`]).
         SecondRound = 11,
-        /// The choice that is stored in [`LegalChoices::deadlines`].
+        /// The time limits for results and complaints ([`LegalChoices::deadlines`]).
         Deadlines = 12,
     }
 }

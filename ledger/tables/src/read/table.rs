@@ -141,7 +141,8 @@ impl<'a> Row<'a> {
         self.defect
     }
 
-    /// Returns the defect of a cell that has an error value or a formula without a value.
+    /// Checks the cell at index `place` for a spreadsheet error such as `#N/A`, or a formula that was never computed.
+    /// Returns `None` if it has neither.
     #[must_use]
     pub fn cell_defect(&self, place: usize) -> Option<Defect> {
         let is_error = self.kind(place) == Kind::Wrong;

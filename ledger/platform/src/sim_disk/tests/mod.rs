@@ -14,7 +14,7 @@ use crate::disk::{Disk, DiskFile, Open};
 const FOLDER: &str = "/d";
 const FILE: &str = "/d/file";
 
-/// Creates a disk with one folder and no implicit folders.
+/// Creates a disk that contains only `FOLDER`. Like a real disk, it does not create missing parent folders.
 fn disk() -> SimDisk {
     let disk = SimDisk::new(1);
     disk.create_dir_all(Path::new(FOLDER)).unwrap();
