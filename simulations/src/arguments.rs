@@ -16,7 +16,7 @@ pub struct Options {
     /// The election to run.
     #[arg(long, value_enum, default_value_t = ElectionKind::Parliament)]
     pub election: ElectionKind,
-    /// The size of the day, and where its output goes.
+    /// The size of the simulated election day, and where its output goes.
     #[command(flatten)]
     pub day: Arguments,
     /// The rules version. Version 3 has no proofs and no holders, and only runs the parliamentary election.
@@ -41,13 +41,13 @@ impl From<Arguments> for Options {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum ElectionKind {
-    /// 30 constituencies with three seats each.
+    /// A parliamentary election: 30 constituencies with three seats each.
     Parliament,
-    /// One seat, territories, and a second round.
+    /// A presidential election: one seat, results by territory, and a second round.
     President,
 }
 
-/// The size of a day, and where its output goes.
+/// The size of the simulated election day, and where its output goes.
 #[derive(Debug, Clone, Parser)]
 pub struct Arguments {
     /// Fraction of the voters and stations of 30 November 2025, from 0.0005 to 1.
@@ -57,7 +57,7 @@ pub struct Arguments {
     /// node is switched off.
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = parse_nodes)]
     pub nodes: u32,
-    /// The same seed gives the same voters and the same votes.
+    /// The random seed. The same seed gives the same voters and the same votes.
     #[arg(long, value_name = "S", default_value_t = 2025)]
     pub seed: u64,
     /// Write the report as JSON.

@@ -14,7 +14,7 @@ use tamga_planted::Set;
 struct Arguments {
     /// The output folder, which must not exist yet
     folder: PathBuf,
-    /// Any text. The same seed gives the same ledgers, so use one that nobody can guess to keep the answers secret
+    /// The random seed: any text. The same seed gives the same ledgers, so an unguessable one keeps the answers secret
     #[arg(long, value_name = "WORDS")]
     seed: String,
     /// The rules version: 3 for errors in the log, 4 for forgeries of hidden counts

@@ -56,7 +56,7 @@ pub struct Arguments {
     /// Print the report as JSON.
     #[arg(long)]
     pub json: bool,
-    /// Keep everything in this folder, which must be new or empty.
+    /// Keep the nodes' files in this folder, which must be new or empty.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
 }

@@ -71,7 +71,7 @@ pub struct Arguments {
     /// Print the report as JSON.
     #[arg(long)]
     pub json: bool,
-    /// Keep everything in this folder, which must be new or empty. It should be on a disk, not in memory.
+    /// Keep the nodes' files in this folder, which must be new or empty. It should be on a disk, not in memory.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
 }

@@ -110,7 +110,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         protection: ProtectionArguments,
     },
-    /// Encrypt the keys in a folder, or change their passphrase. Keys in devices stay as they are.
+    /// Encrypt the keys in a folder, or change their passphrase. Keys in hardware tokens are not changed.
     ProtectKeys {
         /// The key folder of a node or an organisation.
         dir: PathBuf,
@@ -120,7 +120,7 @@ pub(crate) enum Command {
         /// A file whose first line is the new passphrase. Default: a prompt in the terminal.
         #[arg(long, value_name = "FILE")]
         new_passphrase_file: Option<PathBuf>,
-        /// A file with the device's PIN. The PIN is stored in the key files, encrypted with the passphrase.
+        /// A file with the hardware token's PIN. The PIN is stored in the key files, encrypted with the passphrase.
         #[arg(long, value_name = "FILE")]
         pin_file: Option<PathBuf>,
     },
@@ -333,7 +333,7 @@ pub(crate) struct ProtectionArguments {
     /// --device.
     #[arg(long, value_name = "PURPOSE=URI", value_parser = device_argument)]
     pub(crate) device_key: Vec<(Purpose, TokenUri)>,
-    /// A file with the device's PIN. The PIN is stored in the key files, encrypted with the passphrase.
+    /// A file with the hardware token's PIN. The PIN is stored in the key files, encrypted with the passphrase.
     #[arg(long, value_name = "FILE", conflicts_with = "plaintext")]
     pub(crate) pin_file: Option<PathBuf>,
 }

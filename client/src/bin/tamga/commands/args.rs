@@ -86,8 +86,8 @@ pub(crate) enum Command {
     /// Record a commission's election-day events (an older name for `record`).
     #[command(subcommand, hide = true)]
     Day(DayCommand),
-    /// Open the totals of hidden counts, as a holder (docs/guides/holders.md). The commands from `card` on are for
-    /// rules versions 1 to 3.
+    /// Open the totals of hidden counts, as a holder (docs/guides/holders.md). `card` and the subcommands listed after
+    /// it are for rules versions 1 to 3.
     #[command(subcommand)]
     Holders(HoldersCommand),
     /// Create keys for people and machines, and request their registration.

@@ -8,10 +8,10 @@ use tamga_tables::read::Format;
 /// The scope of a record or key. Without any option, it is the whole election.
 #[derive(Debug, Args)]
 pub(crate) struct ScopeArgs {
-    /// A constituency.
+    /// The number of the constituency that the record or key applies to.
     #[arg(long, value_name = "N", conflicts_with_all = ["station"])]
     pub(crate) constituency: Option<u32>,
-    /// A station, with all its units.
+    /// The number of the station that the record or key applies to, including all its units.
     #[arg(long, value_name = "N")]
     pub(crate) station: Option<u32>,
     /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.

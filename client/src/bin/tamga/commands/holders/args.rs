@@ -45,7 +45,7 @@ pub(crate) enum HoldersCommand {
     Check {
         /// The list of holders.
         holders: PathBuf,
-        /// The holders' answers.
+        /// The holders' signed answers, written by `tamga holders answer`.
         answers: Vec<PathBuf>,
     },
     /// Check a closed unit's part against the ledger, and encrypt it for the holders. Shows no counts.
@@ -73,7 +73,7 @@ pub(crate) enum HoldersCommand {
     },
     /// Check with one holder's key that encrypted parts are intact. Reveals no counts and writes nothing.
     Inspect {
-        /// The encrypted parts.
+        /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
@@ -82,7 +82,7 @@ pub(crate) enum HoldersCommand {
     /// Create the first holder's contribution to decrypting the parts, after the embargo. With this file, the second
     /// holder can read every part.
     Unlock {
-        /// The encrypted parts.
+        /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
@@ -93,12 +93,12 @@ pub(crate) enum HoldersCommand {
     },
     /// Decrypt the parts as the second holder. Without --out, only reports whether each can be decrypted.
     Open {
-        /// The encrypted parts.
+        /// The units' encrypted parts: the secret files that open their cells.
         #[arg(required = true, value_name = "SEALED")]
         parts: Vec<PathBuf>,
         #[command(flatten)]
         key: HolderKeyArgs,
-        /// The other holder's contribution.
+        /// The file that the first holder created with `tamga holders unlock`.
         #[arg(long, value_name = "FILE")]
         with: PathBuf,
         /// Folder for the decrypted parts, which `tamga record draft total` adds up.
@@ -160,11 +160,12 @@ pub(crate) enum ShareHolderCommand {
         #[arg(long)]
         yes: bool,
     },
-    /// Open all totals together with the other holders. Exit code 2 if it is not finished; it can be run again.
+    /// Open the totals of the hidden counts together with the other holders. Exits with code 2 if some totals are still
+    /// unopened; run the command again to continue.
     Release {
         #[command(flatten)]
         holder: HolderArgs,
-        /// Agree without asking, even to a second release or while protocols are missing.
+        /// Open the totals without asking, even if some were released before or protocols are still missing.
         #[arg(long)]
         yes: bool,
         /// How long to wait for the other holders at each step.
@@ -215,7 +216,7 @@ pub(crate) struct HoldersDraftArgs {
     /// How many holders are needed to open a total.
     #[arg(long, value_name = "N", default_value_t = 2)]
     pub(crate) threshold: u8,
-    /// An organisation that signs besides the holders' own, to reach the quorum.
+    /// An additional signing organisation, if the holders' organisations do not form a quorum.
     #[arg(long, value_name = "ORGANISATION")]
     pub(crate) by: Vec<String>,
     #[command(flatten)]

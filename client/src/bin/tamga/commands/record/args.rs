@@ -16,7 +16,7 @@ pub(crate) enum RecordCommand {
     Draft(Box<RecordKind>),
     /// Show a draft or a signed record. Works offline.
     Show {
-        /// The evidence file.
+        /// The file with the draft or the signed record.
         file: PathBuf,
     },
     /// Show a draft and sign it with one key. Works offline.

@@ -78,10 +78,10 @@ pub(crate) struct CountersArgs {
     /// Voters identified for another constituency's ballot.
     #[arg(long, default_value_t = 0)]
     pub(crate) identified_remote: u32,
-    /// Slips kept.
+    /// Number of voter identification slips kept at the unit.
     #[arg(long, default_value_t = 0)]
     pub(crate) slips: u32,
-    /// Signatures in the paper list.
+    /// Number of voters' signatures on the paper roll.
     #[arg(long, default_value_t = 0)]
     pub(crate) signatures: u32,
     /// Ballots printed for the home constituency.
@@ -115,7 +115,7 @@ pub(crate) struct FiguresArgs {
     /// The home constituency's counts in ballot order: candidates, against all, invalid.
     #[arg(long = "counts", value_name = "N,N,…", value_delimiter = ',')]
     pub(crate) counts: Vec<u64>,
-    /// A dissenting member, named as for --by or by key id.
+    /// A member who dissents from the figures. Give a name or public key, as for --by, or a key id.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) dissenting: Vec<String>,
     /// A scan of the paper original; its BLAKE3 digest is recorded.
@@ -146,19 +146,19 @@ pub(crate) enum DayRecord {
         /// Serial numbers of the equipment in use.
         #[arg(long = "equipment")]
         equipment: Vec<String>,
-        /// Physical seals applied.
+        /// The numbers on the physical seals that were applied.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
     /// Pause voting.
     Suspend {
-        /// Physical seals applied.
+        /// The numbers on the physical seals that were applied.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
     /// Resume voting after a pause or, from rules version 2, in a unit that was closed too early.
     Resume {
-        /// Physical seals found.
+        /// The numbers on the physical seals that were found in place.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
@@ -168,13 +168,13 @@ pub(crate) enum DayRecord {
     OfflineEnd,
     /// Record that the mobile box has left the station.
     BoxOut {
-        /// Physical seals applied.
+        /// The numbers on the physical seals that were applied.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
     /// Record that the mobile box has returned.
     BoxIn {
-        /// Physical seals found.
+        /// The numbers on the physical seals that were found in place.
         #[arg(long = "seal")]
         seals: Vec<String>,
     },
@@ -185,7 +185,7 @@ pub(crate) enum DayRecord {
         /// Serial number of the new equipment.
         new: String,
     },
-    /// Record an interim balance.
+    /// Record a unit's current counts of voters and ballots while the polls are open.
     Balance {
         #[command(flatten)]
         counters: CountersArgs,
@@ -206,13 +206,13 @@ pub(crate) enum DayRecord {
     },
     /// Close a unit whose members cannot do so. The commission signs alone (from rules version 2).
     CloseUnit {
-        /// The reason.
+        /// Why the members cannot close the unit themselves.
         #[arg(long, value_enum)]
         reason: ClosureName,
     },
     /// Record that an identified voter received no ballot. Two members sign.
     Void {
-        /// The identification record.
+        /// The record id of the voter's identification.
         target: RecordId,
         /// A ballot was printed but not issued.
         #[arg(long)]
@@ -223,14 +223,14 @@ pub(crate) enum DayRecord {
         /// The batch number, counting from 1 without gaps.
         #[arg(long, value_name = "N")]
         number: u32,
-        /// Mark this as the last batch.
+        /// Mark this as the scanner's last batch of ballots.
         #[arg(long)]
         last: bool,
         /// A file with the counts of all batches so far. Each line has a batch, a constituency and the counts by
         /// position.
         #[arg(long, value_name = "FILE")]
         counts: PathBuf,
-        /// The unit's seed (tamga record seed).
+        /// The unit's secret seed file, created by `tamga record seed`.
         #[arg(long, value_name = "FILE")]
         seed: PathBuf,
         /// The unit's part: a secret file that opens its cells. It is created with the first batch and updated with
@@ -238,9 +238,10 @@ pub(crate) enum DayRecord {
         #[arg(long, value_name = "FILE")]
         part: PathBuf,
     },
-    /// Open the machine count of the unit's home constituency. Members sign. Audits the ledger first.
+    /// Reveal a unit's machine count for its home constituency. The unit's members sign. The command audits the ledger
+    /// first.
     Opening {
-        /// The unit's part, including the last batch.
+        /// The unit's part: the secret file that opens its cells. It must include the last batch of ballots.
         #[arg(long, value_name = "FILE")]
         part: PathBuf,
     },
@@ -249,7 +250,7 @@ pub(crate) enum DayRecord {
         /// The count to add up: ballot batches or hand protocols.
         #[arg(long, value_enum)]
         basis: TotalBasisName,
-        /// The parts of all units.
+        /// Every unit's part: the secret file that opens its cells.
         #[arg(required = true, value_name = "PART")]
         parts: Vec<PathBuf>,
     },
@@ -261,8 +262,8 @@ pub(crate) enum DayRecord {
     /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules
     /// version 4).
     Setup {
-        /// The fact to record. The commission or a territorial key signs the first two, and the members sign the
-        /// others.
+        /// The unit's setup. The central or a territorial commission signs `scanner` and `no-scanner`; the unit's
+        /// members sign `scanner-failed` and `unused`.
         #[arg(value_enum)]
         setup: SetupName,
     },
@@ -277,19 +278,20 @@ pub(crate) enum DayRecord {
     },
     /// Record a statement on a protocol by an observer, a member or an organisation.
     Countersign {
-        /// The signer's finding.
+        /// What the signer states: that they agree with the protocol, hold a copy or were refused one, or that it was
+        /// not posted.
         #[arg(value_enum)]
         finding: FindingName,
-        /// The protocol's record.
+        /// The record id of the protocol that the statement is about.
         #[arg(long, value_name = "RECORD")]
         target: Option<RecordId>,
         /// A form line as it appears on your copy of the protocol.
         #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
         lines: Vec<(String, u64)>,
-        /// The home constituency's counts by position, as they appear on the copy.
+        /// The home constituency's vote counts in ballot order, as they appear on your copy of the protocol.
         #[arg(long, value_name = "N,N,…", value_delimiter = ',')]
         counts: Vec<u64>,
-        /// A photograph; its BLAKE3 digest is recorded.
+        /// A photograph that supports the statement; its BLAKE3 digest is recorded.
         #[arg(long, value_name = "FILE")]
         photo: Option<PathBuf>,
     },
@@ -308,7 +310,7 @@ pub(crate) enum DayRecord {
         /// The stage to seal.
         #[arg(value_enum)]
         stage: StageName,
-        /// Do not ask for confirmation, even if something missing can never be added later.
+        /// Seal the stage without asking, even if this prevents missing records from ever being added.
         #[arg(long)]
         yes: bool,
     },
@@ -330,7 +332,7 @@ pub(crate) enum StageName {
 pub(crate) struct ProtocolArgs {
     #[command(flatten)]
     pub(crate) figures: FiguresArgs,
-    /// The basis of the protocol.
+    /// The source of the protocol's figures: machine count, hand count, recount or a transcribed paper protocol.
     #[arg(long, value_enum, default_value = "hand")]
     pub(crate) basis: BasisName,
     /// Another constituency's counts, which are committed but stay hidden.
@@ -394,7 +396,7 @@ pub(crate) enum ClosureName {
     Members,
     /// People were in danger.
     Danger,
-    /// A commission or a court decided it.
+    /// A commission or a court ordered the unit to close.
     Decision,
     /// Another reason.
     Other,
@@ -446,23 +448,23 @@ pub(crate) struct CustodyEventArgs {
     /// The kind of equipment: device, printer, scanner, modem, box, mobile-box, key-carrier, other.
     #[arg(long, value_parser = parse_item)]
     pub(crate) item: EquipmentKind,
-    /// Physical seals applied or found.
+    /// The numbers on the physical seals that were applied to the equipment or found on it.
     #[arg(long = "seal")]
     pub(crate) seals: Vec<String>,
     /// For hand-over: the person handing over, named as for --by or by key id.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) from: Option<String>,
-    /// For hand-over: the recipient.
+    /// For a `hand-over` event: the person who receives the equipment.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) to: Option<String>,
     /// For check: a checklist item that passed (power, battery, clock, software, connection, paper, reader,
     /// counters-zero), or all.
     #[arg(long = "holds", value_name = "POINT")]
     pub(crate) holds: Vec<String>,
-    /// The storage site.
+    /// The place where the equipment is stored.
     #[arg(long = "store", value_name = "NAME", default_value = "")]
     pub(crate) store: String,
-    /// For enter: the key of the device or scanner.
+    /// For an `enter` event: the key of the device or scanner that is added to the inventory.
     #[arg(long, value_name = "NAME|KEY")]
     pub(crate) key: Option<String>,
 }

@@ -87,7 +87,7 @@ pub(crate) enum DecisionKind {
         /// The node's id.
         #[arg(long)]
         node: u32,
-        /// The reason.
+        /// The reason for removing the node.
         #[arg(long)]
         reason: RemovalReasonName,
     },
@@ -96,13 +96,13 @@ pub(crate) enum DecisionKind {
         /// The node's new public.json, including any keys that do not change.
         #[arg(long, value_name = "FILE")]
         keys: PathBuf,
-        /// The reason.
+        /// The reason for retiring the keys.
         #[arg(long)]
         reason: RotationReasonName,
     },
     /// Replace an organisation's record key, standby key or both.
     OrganisationKeys {
-        /// The node's id.
+        /// The short name of the organisation whose keys are replaced.
         #[arg(long)]
         organisation: String,
         /// The organisation's new record.key, which signs a proof of possession. The secret key is read but never sent
@@ -114,7 +114,7 @@ pub(crate) enum DecisionKind {
         /// The public key of the organisation's standby cosigner, if it changes.
         #[arg(long, value_name = "KEY")]
         standby: Option<PublicKey>,
-        /// The reason.
+        /// The reason for retiring the keys.
         #[arg(long)]
         reason: RotationReasonName,
     },
@@ -123,7 +123,7 @@ pub(crate) enum DecisionKind {
         /// A key id: 32 hexadecimal digits.
         #[arg(long = "key", required = true, value_name = "ID")]
         keys: Vec<KeyId>,
-        /// The reason.
+        /// The reason for retiring the keys.
         #[arg(long)]
         reason: RotationReasonName,
     },
@@ -149,7 +149,7 @@ pub(crate) enum DecisionKind {
         #[arg(long = "digest", value_name = "SHA256", required_unless_present = "programs")]
         digests: Vec<Digest>,
     },
-    /// Confirm that the ledger's latest step back in time corrected a clock that was ahead (rules version 4).
+    /// Confirm that the ledger's time last moved backwards because a fast clock was corrected (rules version 4).
     ConfirmClock {
         /// The number of the entry whose time stepped back.
         leaf: u64,

@@ -69,7 +69,7 @@ pub(crate) struct ActCommonArgs {
     /// The body that issued the act.
     #[arg(long, value_enum)]
     pub(crate) issuer: IssuerName,
-    /// The issuer's number, if there are several of its kind.
+    /// The number of the commission or court that issued the act, if there are several of its kind.
     #[arg(long, default_value_t = 0)]
     pub(crate) issuer_number: u32,
     /// The act's document; its BLAKE3 digest is recorded.
@@ -142,12 +142,12 @@ pub(crate) enum ActKind {
     },
     /// Remove a candidate; votes for them do not count.
     Strike {
-        /// Ballot position.
+        /// The candidate's position on the ballot.
         position: u32,
     },
     /// Record that a candidate withdraws or gives up their seat.
     Withdraw {
-        /// Ballot position.
+        /// The candidate's position on the ballot.
         position: u32,
     },
     /// Order a recount at a station or unit.
@@ -166,7 +166,7 @@ pub(crate) enum ActKind {
     },
     /// Declare candidates elected.
     Elect {
-        /// Ballot positions.
+        /// The ballot positions of the elected candidates.
         #[arg(required = true, num_args = 1..)]
         positions: Vec<u32>,
     },
@@ -205,7 +205,7 @@ pub(crate) struct CaseDraftArgs {
     /// The kind of case.
     #[arg(long, value_enum, default_value = "complaint")]
     pub(crate) category: CaseCategory,
-    /// The step in the case.
+    /// The step of the complaint or incident case that this record reports.
     #[arg(long, value_enum)]
     pub(crate) state: CaseStep,
     /// Id of the record that opened the case; omit it when filing.

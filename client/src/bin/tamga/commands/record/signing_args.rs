@@ -35,7 +35,7 @@ pub(crate) struct DuplicateArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct SignArgs {
-    /// The draft.
+    /// The file with the draft record.
     pub(crate) draft: PathBuf,
     /// The signer's record.key.
     #[arg(long, value_name = "FILE")]
@@ -49,7 +49,7 @@ pub(crate) struct SignArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct MergeArgs {
-    /// The draft.
+    /// The file with the draft record.
     pub(crate) draft: PathBuf,
     /// The signatures of all signers. Default: those next to the draft.
     pub(crate) shares: Vec<PathBuf>,

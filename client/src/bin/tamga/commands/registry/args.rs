@@ -63,7 +63,7 @@ pub(crate) struct VoterTableArgs {
     /// The column with station numbers.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
     station_column: Option<String>,
-    /// Confirm that a column which is not read does not matter. Give its heading or number; may be repeated.
+    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
     pub(crate) ignore_column: Vec<String>,
 }
@@ -92,11 +92,11 @@ pub(crate) struct RollImportArgs {
     /// rolls.
     #[arg(long = "continue", value_name = "FILE")]
     pub(crate) earlier: Option<PathBuf>,
-    /// The election definition. A station that has no roll under it is reported as an error.
+    /// The election definition. Any of its stations that has no voter roll is reported as an error.
     #[arg(long, value_name = "DIR|FILE|CODE")]
     pub(crate) definition: Option<PathBuf>,
-    /// Create the two keys if they are missing. Only for a rehearsal's definition: in a real election, each owner
-    /// creates their own key.
+    /// Create both halves of the tag key if they are missing (rehearsals only). In a real election, the registry and
+    /// the commission each create their own half.
     #[arg(long, requires = "definition")]
     pub(crate) new_keys: bool,
     /// Output file for the imported roll.
@@ -126,7 +126,7 @@ pub(crate) struct RollAmendArgs {
     pub(crate) roll: PathBuf,
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// The reason.
+    /// The reason for amending the voter roll.
     #[arg(long, value_enum)]
     pub(crate) basis: AmendmentBasisName,
     /// Only add the voters in the table, and remove nobody.

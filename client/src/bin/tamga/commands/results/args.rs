@@ -32,7 +32,7 @@ pub(crate) struct ResultsArgs {
     /// Only this constituency, with its stations and units.
     #[arg(long, value_name = "N")]
     pub(crate) constituency: Option<u32>,
-    /// Only this region or district: its turnout, its shown counts and its units.
+    /// Show only this region or district: its turnout, its public vote counts and its units.
     #[arg(long, value_name = "N", conflicts_with = "since")]
     pub(crate) territory: Option<u32>,
     /// List this many of the largest differences between the machine and hand counts.
@@ -48,7 +48,7 @@ pub(crate) struct UnitArgs {
     pub(crate) place: SourceArgs,
     #[command(flatten)]
     pub(crate) cache: AuditCacheArgs,
-    /// The station.
+    /// The polling station's number.
     #[arg(long, value_name = "N")]
     pub(crate) station: u32,
     /// The station's unit: 1 is the polling room, and higher numbers are mobile boxes.

@@ -9,7 +9,7 @@ use tamga_ledger::ids::RecordId;
 pub(crate) struct CheckpointArgs {
     #[command(flatten)]
     pub(crate) place: SourceArgs,
-    /// The published checkpoint of exactly this size, proven to be a prefix of the latest one.
+    /// Show the published checkpoint with exactly this many entries, and prove that the latest one extends it.
     #[arg(long, value_name = "N", conflicts_with = "at")]
     pub(crate) size: Option<u64>,
     /// The last checkpoint published by this time on the source's clock: 2025-11-30T14:15Z, or milliseconds since 1970.
@@ -65,13 +65,14 @@ pub(crate) struct VerifyArgs {
     /// Write the file's content as one HTML page in Kyrgyz, Russian and English.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Entry 0 of the ledger, for a bare receipt.
+    /// The genesis record (entry 0), for a receipt that does not include it.
     #[arg(long, value_name = "ENTRY0", conflicts_with = "source")]
     pub(crate) genesis_file: Option<PathBuf>,
-    /// The organisations' decisions, as served by a node at /history. Use with --genesis-file for a bare receipt.
+    /// The organisations' decisions, as served by a node at /history. Use with --genesis-file for a receipt that
+    /// includes neither.
     #[arg(long, value_name = "FILE")]
     pub(crate) history: Option<PathBuf>,
-    /// The source of entry 0 and the organisations' decisions, for a bare receipt.
+    /// Where to fetch the genesis record and the organisations' decisions, for a receipt that does not include them.
     #[arg(long, value_name = "URL|DIR")]
     pub(crate) source: Option<String>,
 }

@@ -36,7 +36,7 @@ pub(crate) enum CeremonyStep {
 
 #[derive(Debug, Args)]
 pub(crate) struct CeremonyCardArgs {
-    /// Short name: letters, digits, hyphens.
+    /// The organisation's short name: letters, digits and hyphens.
     #[arg(long)]
     pub(crate) name: String,
     /// The organisation's name in Kyrgyz.

@@ -109,7 +109,7 @@ pub(crate) struct ElectionImportArgs {
     /// Seats per constituency, if the table does not give them.
     #[arg(long, value_name = "NUMBER", requires = "candidates")]
     pub(crate) seats: Option<u32>,
-    /// Confirm that a column which is not read does not matter. Give its heading or number; may be repeated.
+    /// Ignore this unrecognised column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN")]
     pub(crate) ignore_column: Vec<String>,
 }

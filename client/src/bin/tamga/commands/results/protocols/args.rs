@@ -105,7 +105,7 @@ pub(crate) struct ProtocolsDraftArgs {
     /// The code of a built-in form, or a form file.
     #[arg(long, value_name = "CODE|FILE")]
     pub(crate) form: String,
-    /// The table.
+    /// The table of protocols whose header is to be read.
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
