@@ -52,7 +52,7 @@ async fn a_replica_that_refuses_connections_is_tried_a_few_times_a_second_and_re
     assert!((SECONDS..=10 * SECONDS).contains(&tried), "{tried} attempts in {SECONDS} seconds");
     propose(leader, b"and they go on").await;
     let lines = String::from_utf8(lines.0.lock().unwrap().clone()).unwrap();
-    let reports = lines.lines().filter(|line| line.contains("does not take calls") && line.contains("n3")).count();
+    let reports = lines.lines().filter(|line| line.contains("is unreachable") && line.contains("n3")).count();
     // Each of the other two nodes may have called it, as a candidate or as the leader.
     assert!((1..=2).contains(&reports) && lines.lines().count() < SECONDS, "{lines}");
 }
