@@ -67,6 +67,7 @@ mod compat;
 pub mod connection;
 mod count;
 mod desk;
+pub mod enrolment;
 mod error;
 mod journal;
 mod known_lines;

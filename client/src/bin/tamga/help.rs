@@ -55,16 +55,19 @@ const fn groups(language: Language) -> [(&'static str, &'static [&'static str]);
     [
         (
             language.say_as("help", "Verify an election:"),
-            &["trust", "audit", "checkpoint", "prove", "bundle", "verify", "evidence"],
+            &["trust", "audit", "paper-audit", "checkpoint", "prove", "bundle", "verify", "evidence"],
         ),
         (
             language.say_as("help", "Examine the results:"),
-            &["results", "unit", "tables", "anomalies", "custody", "protocols", "export"],
+            &["results", "unit", "tables", "anomalies", "custody", "protocols", "analyse", "export"],
         ),
         (language.say_as("help", "Copy and monitor a ledger:"), &["download", "mirror", "watch"]),
         (language.say_as("help", "Prepare an election:"), &["election", "ceremony", "key"]),
         (language.say_as("help", "Manage the voter roll:"), &["roll", "registry"]),
-        (language.say_as("help", "Run the vote and the count:"), &["station", "record", "holders"]),
+        (
+            language.say_as("help", "Run the vote and the count:"),
+            &["station", "commission", "enrolment", "record", "holders"],
+        ),
     ]
 }
 

@@ -1,7 +1,11 @@
 //! The top-level arguments and the list of commands.
 
+use super::analyse::args::AnalyseArgs;
+use super::commission::args::CommissionArgs;
+use super::enrolment::args::EnrolmentArgs;
 use super::holders::args::HoldersCommand;
 use super::monitor::args::{DownloadArgs, MirrorArgs, WatchArgs};
+use super::paper_audit::args::PaperAuditArgs;
 use super::prepare::ceremony::args::CeremonyArgs;
 use super::prepare::election::args::ElectionCommand;
 use super::prepare::key_args::KeyCommand;
@@ -12,7 +16,7 @@ use super::record::legal_args::{ActCommand, CaseCommand};
 use super::registry::args::{RegistryCommand, RollCommand};
 use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
 use super::results::protocols::args::ProtocolsCommand;
-use super::station::args::StationCommand;
+use super::station::args::StationArgs;
 use super::verify::args::{
     AuditArgs, BundleArgs, CheckpointArgs, EvidenceCommand, ProveArgs, TrustCommand, VerifyArgs,
 };
@@ -113,11 +117,18 @@ pub(crate) enum Command {
     Roll(RollCommand),
     /// Run a polling station's desk: identify voters and report the unit's events, online or offline
     /// (docs/guides/station.md).
-    #[command(subcommand)]
-    Station(StationCommand),
+    Station(StationArgs),
     /// Run the registry's service for polling stations, and create their offline voter lists.
     #[command(subcommand)]
     Registry(RegistryCommand),
+    /// Analyse protocols as an observer: a quick count, charts and the stations worth a visit (docs/guides/analyse.md).
+    Analyse(Box<AnalyseArgs>),
+    /// Run a central or territorial commission's console in a browser on this machine (docs/guides/commission.md).
+    Commission(Box<CommissionArgs>),
+    /// Run the commission's service that enrols stations and receives their heartbeats (docs/guides/enrolment.md).
+    Enrolment(Box<EnrolmentArgs>),
+    /// Check the result against a random sample of paper ballots (docs/guides/paper-audit.md).
+    PaperAudit(Box<PaperAuditArgs>),
     /// Write manual pages and shell completions into a folder, for packaging.
     #[command(hide = true)]
     Pages {
@@ -158,6 +169,10 @@ impl Command {
             Self::Roll(_) => "roll",
             Self::Station(_) => "station",
             Self::Registry(_) => "registry",
+            Self::Analyse(_) => "analyse",
+            Self::Commission(_) => "commission",
+            Self::Enrolment(_) => "enrolment",
+            Self::PaperAudit(_) => "paper-audit",
             Self::Pages { .. } => "pages",
         }
     }

@@ -4,17 +4,25 @@
 //! |---|---|---|
 //! | [`verify`] | observers, courts | `trust`, `audit`, `checkpoint`, `prove`, `bundle`, `verify`, `evidence` |
 //! | [`results`] | observers, the press | `results`, `unit`, `tables`, `anomalies`, `custody`, `protocols`, `export` |
+//! | [`analyse`] | observers | `analyse` |
+//! | [`paper_audit`] | audit boards, observers | `paper-audit` |
 //! | [`monitor`] | monitors, publishers | `download`, `mirror`, `watch` |
 //! | [`prepare`] | the founding organisations | `election`, `ceremony`, `key` |
 //! | [`registry`] | the population registry | `roll`, `registry` |
 //! | [`station`] | polling stations | `station` |
+//! | [`enrolment`] | the central commission | `enrolment` |
+//! | [`commission`] | central and territorial commissions | `commission` |
 //! | [`record`] | commissions and other signers | `record`, and its older names `day`, `act`, `case`, `governance` |
 //! | [`holders`] | the holders of hidden counts | `holders` |
 
+mod analyse;
 pub(crate) mod args;
+mod commission;
+mod enrolment;
 mod holders;
 mod monitor;
 mod pages;
+mod paper_audit;
 mod prepare;
 mod record;
 mod registry;
@@ -35,6 +43,7 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
     match command {
         Command::Trust(arguments) => verify::trust::run(arguments, disk, output),
         Command::Audit(arguments) => verify::audit::run(arguments, disk, output),
+        Command::PaperAudit(arguments) => paper_audit::run(arguments, disk, output),
         Command::Checkpoint(arguments) => verify::checkpoint::run(arguments, disk, &SystemClock, output),
         Command::Prove(arguments) => verify::prove::run(arguments, disk, output),
         Command::Bundle(arguments) => verify::bundle::run(arguments, disk, output),
@@ -47,6 +56,7 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
         Command::Anomalies(arguments) => results::anomalies::run(arguments, disk, output),
         Command::Custody(arguments) => results::custody::run(arguments, disk, output),
         Command::Protocols(arguments) => results::protocols::run(arguments, disk, output),
+        Command::Analyse(arguments) => analyse::run(arguments, disk, output),
         Command::Export(arguments) => results::export::run(arguments, disk, output),
 
         Command::Download(arguments) => monitor::download::run(arguments, disk, output),
@@ -61,6 +71,8 @@ pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> C
         Command::Registry(arguments) => registry::run(arguments, disk, output),
 
         Command::Station(arguments) => station::run(arguments, disk, output),
+        Command::Commission(arguments) => commission::run(arguments, disk, output),
+        Command::Enrolment(arguments) => enrolment::run(arguments, disk, output),
         Command::Holders(arguments) => holders::run(arguments, disk, output),
         Command::Record(arguments) => record::run(arguments, disk, output),
         Command::Day(arguments) => run_day(arguments, disk, output),

@@ -4,6 +4,12 @@ use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
+#[derive(Debug, Args)]
+pub(crate) struct StationArgs {
+    #[command(subcommand)]
+    pub(crate) command: StationCommand,
+}
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum StationCommand {
     /// Create the device's key card for the registry. It contains no secrets.

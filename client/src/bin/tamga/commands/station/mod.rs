@@ -10,7 +10,7 @@ use crate::support::keys::load_record_key;
 use crate::support::nodes::connect;
 use crate::support::output::Output;
 use crate::support::pins::resolve_address;
-use args::{StationCardArgs, StationCommand, StationDeviceArgs, StationRunArgs};
+use args::{StationArgs, StationCardArgs, StationCommand, StationDeviceArgs, StationRunArgs};
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
 use startup::{Startup, prepare_startup};
@@ -34,8 +34,8 @@ const READ_WITHIN: Duration = Duration::from_secs(3);
 /// The file from which an identification device on this machine reads its token.
 const DEVICE_TOKEN: &str = "device.token";
 
-pub(crate) fn run(command: &StationCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    match command {
+pub(crate) fn run(arguments: &StationArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    match &arguments.command {
         StationCommand::Card(arguments) => write_card(arguments, disk, output),
         StationCommand::Run(arguments) => serve(arguments, disk, output),
     }

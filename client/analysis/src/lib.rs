@@ -1,0 +1,1 @@
+//! Statistical analysis of protocols, for observers.

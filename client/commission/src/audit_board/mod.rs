@@ -1,0 +1,1 @@
+//! The page on which an audit board enters and signs its count.

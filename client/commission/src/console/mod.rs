@@ -1,0 +1,1 @@
+//! The commission's console.

@@ -1,0 +1,5 @@
+//! The commission's programs.
+
+pub mod audit_board;
+pub mod console;
+pub mod service;

@@ -1,0 +1,1 @@
+//! The service that receives stations' enrolment requests and heartbeats.

@@ -1,0 +1,6 @@
+//! Arguments of `tamga commission`.
+
+use clap::Args;
+
+#[derive(Debug, Args)]
+pub(crate) struct CommissionArgs {}

@@ -1,0 +1,13 @@
+//! `tamga commission`.
+
+pub(super) mod args;
+
+use crate::support::error::{CliResult, usage_error};
+use crate::support::output::Output;
+use args::CommissionArgs;
+use std::sync::Arc;
+use tamga_platform::disk::Disk;
+
+pub(crate) fn run(_: &CommissionArgs, _: &Arc<dyn Disk>, _: &Output) -> CliResult {
+    Err(usage_error!("cli.not_implemented", "this command is not implemented"))
+}

@@ -1,0 +1,6 @@
+//! Arguments of `tamga paper-audit`.
+
+use clap::Args;
+
+#[derive(Debug, Args)]
+pub(crate) struct PaperAuditArgs {}

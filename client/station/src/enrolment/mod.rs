@@ -1,0 +1,1 @@
+//! Enrols a station's machine and members.

@@ -1,0 +1,1 @@
+//! Tests of the first sheet of the court's report.

@@ -1,0 +1,1 @@
+//! The risk-limiting audit of paper ballots.

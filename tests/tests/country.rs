@@ -1,0 +1,1 @@
+//! Two stations and their commission run an election in a browser alone.

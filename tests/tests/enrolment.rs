@@ -1,0 +1,1 @@
+//! Stations enrol and replace members, on real nodes.

@@ -1,0 +1,1 @@
+//! A paper audit on real nodes.

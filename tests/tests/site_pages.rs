@@ -1,0 +1,1 @@
+//! The results site in a real browser.

@@ -1,0 +1,1 @@
+//! A station's day in a real browser.
