@@ -7,11 +7,14 @@
 //! - After any error from `sync_data` or `sync_dir`, the caller must stop the process (fail-stop). The kernel may have
 //!   dropped the dirty pages, so a retry could report success for data that is gone (Rebello et al., ATC 2020).
 
+#[cfg_attr(unix, path = "disk/unix.rs")]
+#[cfg_attr(windows, path = "disk/windows.rs")]
+mod os;
+
 use std::any::Any;
 use std::fmt::Debug;
 use std::fs;
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 /// The access mode for [`Disk::open`].
@@ -27,7 +30,7 @@ pub enum Open {
 
 /// A file system, or a part of one.
 pub trait Disk: Debug + Send + Sync + 'static {
-    /// Opens a file. New files get mode 0600.
+    /// Opens a file. New files get mode 0600; on Windows they inherit their folder's permissions.
     ///
     /// # Errors
     /// Any operating system error. Callers can rely on the kinds `NotFound` and `AlreadyExists`.
@@ -60,7 +63,7 @@ pub trait Disk: Debug + Send + Sync + 'static {
     /// Returns the free space, in bytes, available to this process on the file system that holds `folder`.
     ///
     /// # Errors
-    /// Any operating system error.
+    /// Any operating system error, or `Unsupported` on Windows.
     fn free_bytes(&self, folder: &Path) -> io::Result<u64>;
 
     /// Locks `path` exclusively, creating the file if necessary. The lock is held until the guard is dropped or the
@@ -232,8 +235,8 @@ impl Disk for PublicDisk {
 struct OsFile(fs::File);
 
 fn open_with_mode(path: &Path, how: Open, mode: u32) -> io::Result<Box<dyn DiskFile>> {
-    let mut options = fs::OpenOptions::new();
-    options.read(true).mode(mode);
+    let mut options = os::options_with_mode(mode);
+    options.read(true);
     match how {
         Open::Read => {}
         Open::ReadWrite => {
@@ -284,17 +287,16 @@ impl Disk for OsDisk {
     }
 
     fn sync_dir(&self, folder: &Path) -> io::Result<()> {
-        fs::File::open(folder)?.sync_all()
+        os::sync_folder(&os::open_folder(folder)?)
     }
 
     fn free_bytes(&self, folder: &Path) -> io::Result<u64> {
-        let stat = rustix::fs::statvfs(folder)?;
-        Ok(stat.f_bavail.saturating_mul(stat.f_frsize))
+        os::free_bytes(folder)
     }
 
     fn lock(&self, path: &Path) -> io::Result<LockGuard> {
-        let file = fs::OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
-        rustix::fs::flock(&file, rustix::fs::FlockOperation::NonBlockingLockExclusive)?;
+        let file = os::options_with_mode(0o600).read(true).write(true).create(true).truncate(false).open(path)?;
+        file.try_lock()?;
         Ok(Box::new(OsLock(file)))
     }
 }
@@ -306,7 +308,7 @@ impl Drop for OsLock {
     /// Unlocks explicitly. A child process that is being spawned holds a copy of the handle until it calls exec, so the
     /// lock would otherwise briefly outlive its guard.
     fn drop(&mut self) {
-        let _ = rustix::fs::flock(&self.0, rustix::fs::FlockOperation::Unlock);
+        let _ = self.0.unlock();
     }
 }
 
@@ -315,14 +317,14 @@ fn is_missing(path: &Path) -> bool {
         && fs::symlink_metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
-/// Syncs the parent of `folder`, so that the folder's own directory entry is durable. An unreadable parent is skipped,
-/// on the assumption that this process did not create the folder there.
+/// Syncs the parent of `folder`, so that the folder's own directory entry is durable. A parent that this user may not
+/// open is skipped, on the assumption that this process did not create the folder there.
 fn sync_name(folder: &Path) -> io::Result<()> {
     let Some(parent) = folder.parent() else { return Ok(()) };
     let parent = if parent.as_os_str().is_empty() { Path::new(".") } else { parent };
-    match fs::File::open(parent) {
+    match os::open_folder(parent) {
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
-        opened => opened?.sync_all(),
+        opened => os::sync_folder(&opened?),
     }
 }
 
@@ -332,11 +334,11 @@ impl DiskFile for OsFile {
     }
 
     fn read_at(&self, buf: &mut [u8], offset: u64) -> io::Result<usize> {
-        self.0.read_at(buf, offset)
+        os::read_at(&self.0, buf, offset)
     }
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
-        self.0.write_all_at(bytes, offset)
+        os::write_all_at(&self.0, bytes, offset)
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {

@@ -26,8 +26,9 @@
 //!
 //! `SimDisk` distinguishes cached from durable bytes, injects faults and can record a journal of operations.
 //!
-//! [`calendar`] formats and parses timestamps, and defines Bishkek time. [`open_files`] raises the open-file limit for
+//! [`calendar`] formats and parses timestamps, and defines Bishkek time. `open_files` raises the open-file limit for
 //! programs that serve many connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
+//! [`process`] runs shell commands, opens the browser and waits for stop signals.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
@@ -38,9 +39,11 @@ pub mod clock;
 mod compat;
 pub mod disk;
 pub mod entropy;
+#[cfg(unix)]
 pub mod open_files;
 pub mod planted;
 pub mod port;
+pub mod process;
 #[cfg(any(test, feature = "testing"))]
 pub mod sim_disk;
 #[cfg(any(test, feature = "testing"))]

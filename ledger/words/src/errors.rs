@@ -6,6 +6,7 @@
 use crate::Language;
 use crate::catalogue::{CODES, ENTRIES, Entry};
 use std::fmt::Display;
+use std::io;
 use std::sync::LazyLock;
 use tamga_message::template::{fill, split};
 use tamga_message::{Message, ToMessage};
@@ -88,11 +89,34 @@ fn translate_text(language: Language, text: &str, depth: usize) -> String {
 
 /// Recovers the code and arguments of a formatted English error.
 fn recognise(text: &str) -> Option<Message> {
+    let standard = if cfg!(windows) { standard_system_text(text) } else { None };
+    let text = standard.as_deref().unwrap_or(text);
     PATTERNS.iter().find_map(|pattern| {
         let values = pattern.match_values(text)?;
         let arguments = pattern.names.iter().zip(values).map(|(name, value)| (*name, value.to_message())).collect();
         Some(Message::Coded { code: pattern.code, template: pattern.template, arguments })
     })
+}
+
+/// Rewrites an operating system's error as its entry in [`SYSTEM`]. Windows words its errors differently, and in the
+/// language of the installation, so only the number identifies them.
+fn standard_system_text(text: &str) -> Option<String> {
+    let (description, number) = text.strip_suffix(')')?.rsplit_once("(os error ")?;
+    if description.contains(": ") {
+        return None;
+    }
+    let standard = match io::Error::from_raw_os_error(number.parse().ok()?).kind() {
+        io::ErrorKind::NotFound => "No such file or directory",
+        io::ErrorKind::PermissionDenied => "Permission denied",
+        io::ErrorKind::AlreadyExists => "File exists",
+        io::ErrorKind::StorageFull => "No space left on device",
+        io::ErrorKind::ConnectionRefused => "Connection refused",
+        io::ErrorKind::ConnectionReset => "Connection reset by peer",
+        io::ErrorKind::TimedOut => "Connection timed out",
+        io::ErrorKind::NetworkUnreachable => "Network is unreachable",
+        _ => return None,
+    };
+    Some(format!("{standard} (os error {number})"))
 }
 
 /// The English text of an error, prepared for matching.

@@ -30,7 +30,19 @@ use support::source::report_unknown_certificates;
 use support::source::waiting::set_first_checkpoint_wait;
 use tamga_platform::disk::{Disk, OsDisk};
 
+/// The stack size of a program's main thread on Linux. Windows gives it only 1 MiB.
+const STACK_BYTES: usize = 8 << 20;
+
 fn main() -> ExitCode {
+    if cfg!(windows)
+        && let Ok(thread) = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(run)
+    {
+        return thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+    }
+    run()
+}
+
+fn run() -> ExitCode {
     // clap exits with 2 on a usage error, which matches our "could not check".
     let Arguments { json, lang, wait, command } = parse_command_line();
     let output = Output::new(json, lang);

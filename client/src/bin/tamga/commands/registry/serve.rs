@@ -21,9 +21,9 @@ use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_platform::process::stop_requested;
 use tamga_words::say;
 use tokio::net::TcpListener;
-use tokio::signal::unix::{SignalKind, signal};
 
 /// How often each source of the ledger is checked for new records.
 const POLL_EVERY: Duration = Duration::from_secs(2);
@@ -179,8 +179,7 @@ async fn listen(
     is_real: bool,
     output: &Output,
 ) -> CliResult {
-    let mut terminate = signal(SignalKind::terminate()).map_err(library_error)?;
-    let mut interrupt = signal(SignalKind::interrupt()).map_err(library_error)?;
+    let stop = stop_requested().map_err(library_error)?;
     let (listener, address) = bind(arguments.listen).await?;
     let (admin_listener, admin) = match arguments.admin {
         Some(address) => Some(bind(address).await?),
@@ -192,12 +191,6 @@ async fn listen(
     let info =
         ServiceInfo { registry: format!("{address}#{tls_key}"), address, devices, voters: summary.voters, admin };
     output.print(NAME, "serving", &info, || info.describe(is_real, output));
-    let stop = async {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
-    };
     server.serve_until(listener, admin_listener, stop).await;
     Ok(())
 }

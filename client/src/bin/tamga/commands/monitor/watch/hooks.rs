@@ -2,12 +2,13 @@
 //! monitoring. A failure is reported and not retried.
 
 use std::io::Write as _;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::mpsc::{Sender, channel};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use tamga_client::monitor::Alarm;
 use tamga_client::source::strict_agent;
+use tamga_platform::process::shell_command;
 
 /// How long a webhook may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -58,7 +59,7 @@ impl Hooks {
 }
 
 fn execute(command: &str, alarm: &str) -> std::io::Result<()> {
-    let mut child = Command::new("sh").args(["-c", command]).stdin(Stdio::piped()).spawn()?;
+    let mut child = shell_command(command).stdin(Stdio::piped()).spawn()?;
     if let Some(mut input) = child.stdin.take() {
         // It is not an error if the command ignores its input.
         let _ = input.write_all(alarm.as_bytes());
