@@ -22,10 +22,22 @@ mod tamga {
     }
     pub mod commands {
         pub mod args;
+        pub mod analyse {
+            pub mod args;
+        }
+        pub mod commission {
+            pub mod args;
+        }
+        pub mod enrolment {
+            pub mod args;
+        }
         pub mod holders {
             pub mod args;
         }
         pub mod monitor {
+            pub mod args;
+        }
+        pub mod paper_audit {
             pub mod args;
         }
         pub mod prepare {

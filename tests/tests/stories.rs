@@ -36,7 +36,6 @@ mod presidential;
 mod publishing;
 mod repair;
 mod rolling;
-mod site_pages;
 mod station_day;
 mod strangers;
 mod submit_and_verify;

@@ -1,1 +1,0 @@
-//! The results site in a real browser.
