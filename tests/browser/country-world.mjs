@@ -99,7 +99,7 @@ scanner = ${scanner}
 /**
  * Starts the election. All paths in the result are relative to its `folder`, where `run` and `serving` start programs.
  * @param {string} tamga @param {string} tamgaNode
- * @param {{ stations?: Station[] }} [options]
+ * @param {{ stations?: Station[], districtPassphrase?: string }} [options] without a passphrase, no key is encrypted
  */
 export async function country(tamga, tamgaNode, options = {}) {
   const stations = options.stations ?? [
@@ -110,13 +110,16 @@ export async function country(tamga, tamgaNode, options = {}) {
   const { folder, id, ports, commission, run, serving } = founded;
   const nodeUrls = [1, 2, 3].map((node) => `https://127.0.0.1:${ports.get(`800${node}`)}`);
   await run(tamga, "trust", "add", ELECTION, id, ...nodeUrls);
-  /** The record key of each signer, unencrypted. */
+  /** The record key of each signer. */
   const keys = { cec: commission, university: "university/organisation/record.key", observers: "observers/organisation/record.key", district: "district/record.key" };
   /** Drafts, signs and submits a record. @param {string[]} words @param {string[]} signers */
   const submit = async (words, ...signers) => JSON.parse(await run(tamga, "--json", "record", "draft", ...words, "--yes", "--out", "draft.cbor", "--submit-with", ...signers));
 
   await run(tamga, "key", "new", "--clear", "--class", "registry", "--out", "registry");
-  await run(tamga, "key", "new", "--clear", "--class", "territorial", "--territory", String(DISTRICT), "--out", "district");
+  const { districtPassphrase } = options;
+  if (districtPassphrase) founded.env.TAMGA_PASSPHRASE = districtPassphrase;
+  await run(tamga, "key", "new", ...(districtPassphrase ? [] : ["--clear"]), "--class", "territorial", "--territory", String(DISTRICT), "--out", "district");
+  delete founded.env.TAMGA_PASSPHRASE;
   await submit(["keys", ELECTION, "registry.request", "district.request", "--by", "cec", "--by", "university"], keys.cec, keys.university);
 
   const rows = stations.flatMap(({ number }) => [...Array(VOTERS_PER_STATION).keys()].map((index) => {
