@@ -99,14 +99,15 @@ scanner = ${scanner}
 /**
  * Starts the election. All paths in the result are relative to its `folder`, where `run` and `serving` start programs.
  * @param {string} tamga @param {string} tamgaNode
- * @param {{ stations?: Station[], districtPassphrase?: string }} [options] without a passphrase, no key is encrypted
+ * @param {{ stations?: Station[], districtPassphrase?: string, edit?: (definition: string) => string }} [options]
+ *   `edit` changes the text of the definition. Without a passphrase, no key is encrypted.
  */
 export async function country(tamga, tamgaNode, options = {}) {
   const stations = options.stations ?? [
     { number: 5001, title: "Сары-Таш, школа", scanner: false },
     { number: 5002, title: "Нура, клуб", scanner: false },
   ];
-  const founded = await found(tamga, tamgaNode, definition(stations));
+  const founded = await found(tamga, tamgaNode, options.edit?.(definition(stations)) ?? definition(stations));
   const { folder, id, ports, commission, run, serving } = founded;
   const nodeUrls = [1, 2, 3].map((node) => `https://127.0.0.1:${ports.get(`800${node}`)}`);
   await run(tamga, "trust", "add", ELECTION, id, ...nodeUrls);
