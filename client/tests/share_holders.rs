@@ -272,6 +272,27 @@ fn a_complaint_excludes_a_proof_until_the_station_sends_a_new_one() {
 }
 
 #[test]
+fn a_cheated_holder_takes_over_from_one_that_approved_and_vanished() {
+    let mut election = TestElection::counted(1..=6);
+    election.count_with_bad_share(7);
+    election.take_turns(&[2, 2, 3, 2]);
+    assert_eq!(stages(&election.plan(2, true).0)[1], TotalStage::AwaitingSums);
+    assert_eq!(stages(&election.plan(1, true).0)[1], TotalStage::SharesMissing { units: vec![unit(7)] });
+
+    let mut holder = election.holder(1);
+    election.fetch(&mut holder);
+    let record = holder.faults(&election.world.state)[0].record;
+    let complaint = holder.complain(&election.scribe, &election.world.state, &record).unwrap();
+    drop(holder);
+    assert!(election.submit(&complaint).is_accepted());
+    let (declined, asked) = election.plan(2, false);
+    assert!(declined.records.is_empty());
+    assert_eq!(asked.last(), Some(&Concern::Repair { constituency: 2, removed: vec![unit(7)] }));
+    election.take_turns(&[1, 1, 2, 1, 2]);
+    assert_eq!(election.opened(), Some(total(1..=6)));
+}
+
+#[test]
 fn the_share_key_is_only_applied_to_accepted_proofs_and_their_own_ciphertexts() {
     let mut election = TestElection::counted(1..=1);
     let mut holder = election.holder(1);

@@ -28,8 +28,9 @@ mod succession;
 pub use crate::compat::tally::*;
 pub(crate) use certain::certainly_succeeds;
 pub use certain::{
-    BaseKind, Bound, Cause, CertainResult, Effect, Outcome, Reason, Remedy, ShareBase, TerritoryCounts,
-    TerritoryResult, Turnout, UnitBallots, certain_result, certain_results, certain_results_under, territory_results,
+    BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
+    Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result, certain_results,
+    certain_results_under, territory_results,
 };
 pub use difference::{Difference, differences};
 pub use majority::{MajorityContest, SecondRound};

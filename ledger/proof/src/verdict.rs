@@ -150,6 +150,10 @@ codes! {
         SecondSignatureMissing = 280, "second-signature-missing", "A second organisation must also sign this record.";
         RevokedInFirstRound = 281, "revoked-in-first-round", "The key was revoked in the first round and cannot be registered again.";
         FirstRoundReceiptInvalid = 282, "first-round-receipt-invalid", "The receipt does not prove a revocation in this election's first round.";
+        OutcomeUndecided = 290, "outcome-undecided", "A paper audit needs an outcome that the ballots have decided.";
+        AuditUnknown = 291, "audit-unknown", "The ledger has no such audit plan, or the plan does not cover this unit.";
+        AuditOutOfOrder = 292, "audit-out-of-order", "The plan must be published before the dice are rolled, and the dice must be rolled before ballots are counted.";
+        AuditExists = 293, "audit-exists", "This outcome has already had its dice roll, or this unit has already been counted.";
     }
 }
 
@@ -218,6 +222,10 @@ codes! {
         TimeSteppedBack = 64, "time-stepped-back", "The entry is dated before the previous one (detail: that entry's time, ms).";
         ComplaintLate = 73, "complaint-late", "The complaint was filed after the deadline (detail: the deadline, ms).";
         ResultLate = 74, "result-late", "The results were sealed after the deadline (detail: the deadline, ms).";
+        AuditCountDiffers = 75, "audit-count-differs", "The audit board's count differs from the protocol (detail: how many figures and hidden cells differ).";
+        BallotsUnusable = 76, "ballots-unusable", "The audit board could not count the ballots (detail: 2 if ballots are missing, 3 if seals are broken).";
+        LateMemberKeys = 77, "late-member-keys", "Organisations registered members' keys for a unit that had already opened (detail: how many).";
+        ReleaseRepaired = 78, "release-repaired", "Unopened totals are released again without their invalid shares (detail: how many).";
     }
 }
 

@@ -1,11 +1,14 @@
-//! Identifies the holder of a key, using the genesis record, the trust policy, and receipts for Governance and Key
-//! records.
+//! Identifies the holder of a key, using the genesis record, the trust policy, and receipts for the records that
+//! register keys.
 
 use super::EvidenceError;
 use super::verified::ReplacedKey;
+use crate::definition::CarriedKeys;
 use crate::entry::{Entry, Payload};
 use crate::ids::{KeyId, PublicKey};
-use crate::kinds::{Body as _, Governance, HolderClass, KeyRegistration, Kind, RotationReason};
+use crate::kinds::{
+    Body as _, DefinitionPart, Governance, HolderClass, Holders, KeyRegistration, KeyReplacement, Kind, RotationReason,
+};
 use crate::nodes::decision;
 use crate::note::KeyRole;
 use crate::receipt::Receipt;
@@ -44,6 +47,8 @@ pub enum KeyUse {
     Custodian,
     /// The evidence file does not identify the key's holder.
     Unknown,
+    /// The key signs the records and share requests of a holder of hidden counts.
+    ShareHolder,
 }
 
 /// A key and the party responsible for it.
@@ -58,8 +63,7 @@ pub struct KeyHolder {
     pub organisation: Option<String>,
     /// The node that the key belongs to, if any.
     pub node: Option<u32>,
-    /// A human-readable description of where the key may sign, if a Key record registered it. It is empty for other
-    /// keys.
+    /// A human-readable description of where the key may sign, if that is less than the whole election.
     pub place: String,
 }
 
@@ -104,36 +108,62 @@ impl KeyHolders {
         self.0.insert(key, KeyHolder { key: key.id(), key_use, organisation, node, place });
     }
 
-    /// Verifies a receipt and, if it is for an accepted Key record, adds the keys that it registers.
+    /// Verifies a receipt and, if it is for an accepted record that registers keys, adds those keys.
     fn register(&mut self, receipt: &Receipt, trust: &Trust) -> Result<(), EvidenceError> {
         let verified = receipt.verify(trust)?;
         let entry = verified.entry();
         let Payload::Full(signed) = &entry.payload else { return Ok(()) };
         let Ok(record) = signed.parse() else { return Ok(()) };
-        let ours = record.election == *trust.election_id();
-        if record.kind != Kind::Key as u16 || !entry.verdict.is_accepted() || !ours {
+        if !entry.verdict.is_accepted() || record.election != *trust.election_id() {
             return Ok(());
         }
-        let Ok(registration) = KeyRegistration::from_bytes(&record.body) else { return Ok(()) };
-        for grant in registration.grants {
-            let key_use = match HolderClass::from_number(grant.class) {
-                Some(HolderClass::Registry) => KeyUse::Registry,
-                Some(HolderClass::Device) => KeyUse::Device,
-                Some(HolderClass::Scanner) => KeyUse::Scanner,
-                Some(HolderClass::Member | HolderClass::Territorial) => KeyUse::Member,
-                Some(HolderClass::Observer) => KeyUse::Observer,
-                Some(HolderClass::Custodian) => KeyUse::Custodian,
-                Some(HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder) | None => continue,
-            };
-            self.0.entry(grant.key).or_insert_with(|| KeyHolder {
-                key: grant.key.id(),
-                key_use,
-                organisation: None,
-                node: None,
-                place: grant.territory().map_or_else(|| place(grant.scope), |number| format!("territory {number}")),
-            });
+        let body = record.body.as_slice();
+        match Kind::from_number(record.kind) {
+            Some(Kind::Key) => {
+                for grant in KeyRegistration::from_bytes(body).into_iter().flat_map(|body| body.grants) {
+                    self.add_granted(grant.key, grant.class, grant.scope, None);
+                }
+            }
+            Some(Kind::KeyReplacement) => {
+                for new in KeyReplacement::from_bytes(body).into_iter().flat_map(|body| body.keys) {
+                    self.add_granted(new.key, new.class, new.scope, None);
+                }
+            }
+            Some(Kind::DefinitionPart) => {
+                let part = DefinitionPart::from_bytes(body).ok();
+                for carried in part.as_ref().and_then(CarriedKeys::from_part).into_iter().flat_map(|part| part.keys) {
+                    self.add_granted(carried.key, carried.class as u8, carried.scope, None);
+                }
+            }
+            Some(Kind::Holders) => {
+                for holder in Holders::from_bytes(body).into_iter().flat_map(|body| body.holders) {
+                    let class = HolderClass::ShareHolder as u8;
+                    self.add_granted(holder.signing_key, class, Scope::Election, Some(holder.organisation));
+                }
+            }
+            _ => {}
         }
         Ok(())
+    }
+
+    /// Records the owner of a key that a record registered, unless the key already has an owner.
+    fn add_granted(&mut self, key: PublicKey, class: u8, scope: Scope, organisation: Option<String>) {
+        let class = HolderClass::from_number(class);
+        let key_use = match class {
+            Some(HolderClass::Registry) => KeyUse::Registry,
+            Some(HolderClass::Device) => KeyUse::Device,
+            Some(HolderClass::Scanner) => KeyUse::Scanner,
+            Some(HolderClass::Member | HolderClass::Territorial) => KeyUse::Member,
+            Some(HolderClass::Observer) => KeyUse::Observer,
+            Some(HolderClass::Custodian) => KeyUse::Custodian,
+            Some(HolderClass::ShareHolder) => KeyUse::ShareHolder,
+            Some(HolderClass::Organisation | HolderClass::Node) | None => return,
+        };
+        let place = match (class, scope) {
+            (Some(HolderClass::Territorial), Scope::Constituency(number)) => format!("territory {number}"),
+            _ => place(scope),
+        };
+        self.0.entry(key).or_insert_with(|| KeyHolder { key: key.id(), key_use, organisation, node: None, place });
     }
 
     /// Returns the details of this key's replacement, if its node or organisation has replaced it. The reason comes

@@ -115,8 +115,9 @@ impl Purpose {
                         | KeyUse::Member
                         | KeyUse::Observer
                         | KeyUse::Custodian
+                        | KeyUse::ShareHolder
                 ) | (Domain::Attestation, KeyUse::Registry)
-                    | (Domain::Inquiry, KeyUse::Registry | KeyUse::Device)
+                    | (Domain::Inquiry, KeyUse::Registry | KeyUse::Device | KeyUse::ShareHolder)
                     // A node also signs records, which summarise its refusals.
                     | (Domain::Record | Domain::Promise | Domain::Refusal | Domain::Answer, KeyUse::Promise)
                     | (Domain::Batch, KeyUse::Batch)

@@ -60,8 +60,8 @@ pub struct Evidence {
     pub election: ElectionId,
     /// Canonical bytes of the signed genesis record.
     pub genesis: Vec<u8>,
-    /// Receipts for published Governance and Key records, in ledger order. They identify nodes that were added after
-    /// genesis, and the holders of registered keys.
+    /// Receipts for published Governance records and records that register keys, in ledger order. They identify nodes
+    /// that were added after genesis, and the holders of registered keys.
     pub receipts: Vec<Vec<u8>>,
     /// The alleged misbehaviour.
     pub claim: Claim,

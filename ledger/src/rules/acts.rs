@@ -314,8 +314,19 @@ impl State {
     /// Returns the combined effect at `time_ms` of the acts recorded so far.
     #[must_use]
     pub fn legal_at(&self, time_ms: u64) -> Legal {
+        self.combine_acts(&self.acts, time_ms)
+    }
+
+    /// Like [`legal_at`](Self::legal_at), but as if the `proposed` acts had been recorded after all the others. Use it
+    /// to show signers what an act would change.
+    #[must_use]
+    pub fn legal_with(&self, proposed: &[RecordedAct], time_ms: u64) -> Legal {
+        self.combine_acts(&[&self.acts[..], proposed].concat(), time_ms)
+    }
+
+    fn combine_acts(&self, acts: &[RecordedAct], time_ms: u64) -> Legal {
         let mut legal = Legal::default();
-        for act in in_force(&self.acts, time_ms) {
+        for act in in_force(acts, time_ms) {
             legal.in_force.push(act.leaf);
             legal.appealable |= act.act.final_act == 0;
             self.add_effect(&mut legal, act);

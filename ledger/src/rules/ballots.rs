@@ -284,8 +284,8 @@ impl State {
 }
 
 pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }: &Context<'_>) -> Decision {
-    state.check_single(record, HolderClass::Scanner)?;
     let unit_id = unit_of(record)?;
+    check_batch_signers(state, record, unit_id)?;
     let numbers = body.cells.iter().map(|cell| cell.constituency);
     if !numbers.eq(state.definition.constituencies().iter().map(|constituency| constituency.number)) || body.last > 1 {
         return Err(Refusal::CellsInvalid.into());
@@ -310,6 +310,21 @@ pub(super) fn decide(state: &State, body: &BallotBatch, &Context { record, .. }:
     let number = body.number;
     let last = body.last == 1;
     accept(flags, move |state, _| add_batch(state, unit_id, number, last, cells))
+}
+
+/// Checks that a batch is signed by the scanner or, since rules version 4, by a quorum of members who copied the report
+/// of a scanner that has no key. Members never sign in place of a scanner that can, because it is a check on them.
+fn check_batch_signers(state: &State, record: &Record, unit: UnitId) -> Result<(), Refusal> {
+    if state.check_single(record, HolderClass::Scanner).is_ok() {
+        return Ok(());
+    }
+    // Before version 4, no member's key may sign this kind.
+    state.check_member_quorum(record)?;
+    let mut scanners = state.keys.values().filter(|key| key.class == HolderClass::Scanner && key.revoked.is_none());
+    let has_key = scanners.any(|key| key.scope == Scope::Unit(unit));
+    // A copied report covers the whole day, so it must not be added to earlier batches.
+    let has_batch = state.units.get(&unit).is_some_and(|recorded| recorded.last_batch > 0);
+    if has_key || has_batch { Err(Refusal::KeyNotAuthorised) } else { Ok(()) }
 }
 
 fn add_batch(state: &mut State, unit: UnitId, number: u32, last: bool, cells: Vec<(u32, Commitment)>) {

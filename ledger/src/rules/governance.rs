@@ -34,7 +34,7 @@ impl State {
         self.nodes.organisation(organisation).map(|own| own.record_key)
     }
 
-    fn has_signed(&self, organisation: &str, record: &Record) -> bool {
+    pub(super) fn has_signed(&self, organisation: &str, record: &Record) -> bool {
         self.record_key(organisation).is_some_and(|key| record.signers.binary_search(&key.id()).is_ok())
     }
 

@@ -1,14 +1,18 @@
-//! Key registration and revocation, each key's permissions, and the sequence numbers that it has used.
+//! Key registration, replacement and revocation, each key's permissions, and the sequence numbers it has used.
 //!
 //! This module also has the checks that apply to every record after leaf 0: the election is defined, the keys may sign
 //! the record, its sequence number is unused, and its stage is still open.
 
 mod carry_over;
 mod grants;
+mod replacements;
 mod revocations;
 
 pub(super) use grants::decide;
 pub(crate) use grants::may_have;
+pub(crate) use replacements::Replacements;
+pub(super) use replacements::decide_replacement;
+pub use replacements::{KeyReplacement, MEMBER_REPLACEMENTS_MAX, ReplacementKey};
 pub use revocations::CarriedRevocation;
 pub(super) use revocations::{decide_carried_revocation, decide_revocation};
 

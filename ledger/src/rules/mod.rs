@@ -41,6 +41,7 @@ mod genesis;
 pub(crate) mod governance;
 pub(crate) mod identification;
 pub(crate) mod keys;
+pub(crate) mod paper_audit;
 pub(crate) mod phases;
 pub(crate) mod policies;
 pub(crate) mod protocols;
@@ -69,7 +70,8 @@ use definition::DefinitionPart;
 use denial::Denial;
 use embargo::ProtocolNotice;
 use identification::{Identification, IdentificationVoid, Secret};
-use keys::{CarriedRevocation, HolderClass, KeyRegistration, KeyRevocation};
+use keys::{CarriedRevocation, HolderClass, KeyRegistration, KeyReplacement, KeyRevocation};
+use paper_audit::{AuditCount, AuditPlan, AuditSeed};
 use phases::{StationPhase, UnitClosure};
 use protocols::Protocol;
 use refusals::RefusalSummary;
@@ -121,6 +123,8 @@ enum SignerRole {
     /// Any organisation, but only under rules version 4 or later.
     Second,
     Holder(HolderClass),
+    /// A member of a unit, but only under rules version 4 or later.
+    MemberSince4,
 }
 
 /// A special rule that applies only to some record kinds.
@@ -151,6 +155,7 @@ struct KindProperties {
 const ELECTION: &[Level] = &[Level::Election];
 const STATION: &[Level] = &[Level::Station];
 const UNIT: &[Level] = &[Level::Unit];
+const STATION_OR_UNIT: &[Level] = &[Level::Station, Level::Unit];
 const TOTALS: &[Level] = &[Level::Constituency, Level::Unit];
 const TABLES: &[Level] = &[Level::Election, Level::Constituency];
 const PLACES: &[Level] = &[Level::Election, Level::Station, Level::Unit];
@@ -267,7 +272,7 @@ kinds! {
     9 IdentificationVoid 1: IdentificationVoid(body: IdentificationVoid) => identification::decide_void;
         UNIT, [MEMBER], VOTING, [];
     10 BallotBatch 1: BallotBatch(body: BallotBatch) => ballots::decide;
-        UNIT, [SCANNER], VOTING, [];
+        UNIT, [SCANNER, SignerRole::MemberSince4], VOTING, [];
     11 TotalOpening 1: TotalOpening(body: TotalOpening) => ballots::decide_opening;
         TOTALS, [COMMISSION, MEMBER], RESULTS, [];
     12 Protocol 1: Protocol(body: Protocol) => protocols::decide;
@@ -308,8 +313,16 @@ kinds! {
         UNIT, [MEMBER], RESULTS, [];
     30 UnitSetup 1: UnitSetup(body: UnitSetup) => unit_setup::decide;
         UNIT, [COMMISSION, TERRITORIAL, MEMBER], VOTING, [];
+    31 AuditPlan 1: AuditPlan(body: AuditPlan) => paper_audit::decide_plan;
+        ELECTION, [ORGANISATION], ARCHIVE, [];
+    32 AuditSeed 1: AuditSeed(body: AuditSeed) => paper_audit::decide_seed;
+        ELECTION, [ORGANISATION], ARCHIVE, [];
     33 AdmissionTable 1: AdmissionTable(body: AdmissionTable) => admissions::decide;
         ELECTION, [ORGANISATION, NODE], VOTING, [Background];
+    34 AuditCount 1: AuditCount(body: AuditCount) => paper_audit::decide_count;
+        UNIT, [ORGANISATION], ARCHIVE, [];
+    35 KeyReplacement 1: KeyReplacement(body: KeyReplacement) => keys::decide_replacement;
+        STATION_OR_UNIT, [ORGANISATION, TERRITORIAL, MEMBER], ARCHIVE, [Background];
 }
 
 impl KindProperties {
@@ -336,6 +349,7 @@ fn kinds_of(class: HolderClass, rules: u32) -> Vec<u16> {
         SignerRole::Commission | SignerRole::Organisation => class == HolderClass::Organisation,
         SignerRole::Second => class == HolderClass::Organisation && rules >= 4,
         SignerRole::Holder(holder) => *holder == class,
+        SignerRole::MemberSince4 => class == HolderClass::Member && rules >= 4,
     };
     signed_by(may, rules)
 }

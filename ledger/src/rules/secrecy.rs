@@ -37,7 +37,7 @@ impl Content {
 /// Returns whether a rejected record of this kind can become a stub.
 const fn can_be_stub(kind: Kind) -> bool {
     matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable)
-        || matches!(kind, Kind::ShareComplaint | Kind::Release)
+        || matches!(kind, Kind::ShareComplaint | Kind::Release | Kind::AuditCount)
 }
 
 impl State {
@@ -96,6 +96,9 @@ impl State {
     /// Whether the record says anything about how ballots were marked.
     fn has_counts(&self, content: &Content) -> bool {
         let discloses = |line: &LineValue| line.value != 0 && self.may_disclose(&line.code);
+        if let Content::AuditCount(count) = content {
+            return !count.counts.is_empty() || count.line != 0;
+        }
         match content.figures() {
             Some((lines, counts)) => !counts.is_empty() || lines.iter().any(discloses),
             None => matches!(content, Content::TotalOpening(_)) || content.discloses_shares(),
@@ -120,7 +123,7 @@ impl State {
 
     /// Returns whether the form line with this code may reveal how ballots were marked. An unknown code is assumed to,
     /// because it could be a misspelling of such a line's code.
-    fn may_disclose(&self, code: &str) -> bool {
+    pub(super) fn may_disclose(&self, code: &str) -> bool {
         let lines = self.definition.forms().values().flat_map(|form| &form.lines);
         lines.filter(|line| line.code == code).map(|line| line.discloses).max() != Some(0)
     }

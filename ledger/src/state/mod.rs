@@ -45,11 +45,13 @@ pub use crate::rules::cases::RecordedCase;
 pub use crate::rules::countersigns::RecordedCountersign;
 pub use crate::rules::custody::{CustodyStatus, Piece};
 pub use crate::rules::keys::KeyEntry;
+pub use crate::rules::paper_audit::{PaperAudit, RecordedAuditCount, RecordedSeed};
 pub use crate::rules::phases::ClosedByCommission;
 pub use crate::rules::protocols::ProtocolInForce;
 pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
+pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub(crate) use records::RecordIndex;
 pub use units::{UnitState, UnitStatus};
 pub(crate) use voters::Voters;
@@ -152,6 +154,12 @@ pub struct State {
     /// The territorial commissions' summary tables, and the appeals against their decisions (rules version 4).
     #[n(30)]
     pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,
+    /// The paper audits, oldest first (rules version 4).
+    #[n(31)]
+    pub(crate) paper_audits: Option<Vec<PaperAudit>>,
+    /// The keys that KeyReplacement records have replaced (rules version 4).
+    #[n(32)]
+    pub(crate) replacements: Option<crate::rules::keys::Replacements>,
 }
 
 /// The maximum clock skew between honest nodes. If a batch's time is behind the last leaf's time by no more than this,

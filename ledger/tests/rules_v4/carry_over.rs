@@ -1,7 +1,7 @@
 //! A second round takes over the first round's keys, and no revocation is lost on the way.
 
 use super::kit::audited::publish;
-use super::kit::version_4::Plan4;
+use super::kit::version_4::{Plan4, replacement};
 use super::kit::*;
 use super::{check_story, clean, refused};
 use ed25519_dalek::SigningKey;
@@ -21,7 +21,7 @@ fn revocation(key: &SigningKey) -> KeyRevocation {
 }
 
 /// Returns a first round that revoked the second member of station 1, and a second round founded after that.
-fn two_rounds() -> (World, World) {
+pub(super) fn two_rounds() -> (World, World) {
     let mut first = World::open_4(&Plan4::new(), &[]);
     assert_eq!(first.by_organisations(&[1], Scope::Election, &revocation(&member_key(1, 2))), clean());
     let mut plan = Plan4::new();
@@ -55,23 +55,26 @@ fn reader<H: TreeHash>(entries: &[Vec<u8>]) -> impl FnMut(u8, u64) -> Result<Has
     }
 }
 
-/// Copies the world's last entry as a revocation of `key`, under a checkpoint with this many cosigners.
-fn copy_last_entry(world: &World, key: &SigningKey, cosigners: u32) -> CarriedRevocation {
+/// Returns the receipt of a leaf, under a checkpoint of the whole ledger with this many cosigners.
+pub(super) fn receipt(world: &World, leaf: LeafIndex, cosigners: u32) -> Vec<u8> {
     let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
     let trust = Trust::from_entry(&entries[0], &world.state.election_id()).unwrap();
     let size = world.state.size();
-    let leaf = LeafIndex::new(size.get() - 1).unwrap();
     let proof = TwinInclusionProof {
         sha256: prove_inclusion::<Sha256Tree, _>(&mut reader::<Sha256Tree>(&entries), leaf, size).unwrap(),
         blake3: prove_inclusion::<Blake3Tree, _>(&mut reader::<Blake3Tree>(&entries), leaf, size).unwrap(),
     };
-    let receipt =
-        Receipt { leaf, entry: entries.last().unwrap().clone(), proof, checkpoint: publish(&trust, world, cosigners) };
+    let entry = entries[leaf.get() as usize].clone();
+    Receipt { leaf, entry, proof, checkpoint: publish(&trust, world, cosigners) }.to_bytes()
+}
+
+/// Copies the world's last entry as a revocation of `key`, under a checkpoint with this many cosigners.
+fn copy_last_entry(world: &World, key: &SigningKey, cosigners: u32) -> CarriedRevocation {
     CarriedRevocation {
         revocation: revocation(key),
-        genesis: entries[0].clone(),
+        genesis: world.leaves[0].entry.clone(),
         history: History::default().to_bytes(),
-        receipt: receipt.to_bytes(),
+        receipt: receipt(world, world.leaves.last().unwrap().index, cosigners),
     }
 }
 
@@ -123,4 +126,16 @@ fn one_organisation_cannot_invent_a_revocation() {
     }
     assert_eq!(complain(&mut second, &victim), clean());
     check_story(&second);
+}
+
+#[test]
+fn a_key_that_the_first_round_replaces_can_be_revoked_in_the_second() {
+    let (mut first, mut second) = two_rounds();
+    let old = member_key(1, 1);
+    let body = KeyReplacement { reason: revocation(&old).reason, ..replacement(&first, &old, &key(900)) };
+    assert_eq!(first.by_organisations(&[1, 2], Scope::Station(1), &body), clean());
+    assert_eq!(second.by_organisations(&[4], Scope::Election, &copy_last_entry(&first, &old, 3)), clean());
+    assert_eq!(complain(&mut second, &old), refused(Refusal::KeyRevoked));
+    let carried = first.state.keys_to_carry(first.state.definition());
+    assert!(carried.is_revoked(&id(&old)) && carried.keys.iter().any(|carried| carried.key == public(&key(900))));
 }

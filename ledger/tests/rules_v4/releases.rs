@@ -1,14 +1,14 @@
 //! Holders open exactly the approved totals, and no two totals disclose a cell.
 
 use super::cell_proofs::{CELLS, evening, is_stub, voting};
-use super::kit::remote::{Hidden, proposal};
+use super::kit::remote::{Hidden, holder_key, proposal};
 use super::kit::version_4::{legal_act, protocol_4, transcribed};
 use super::kit::{EMBARGO_MS, World, record_key, unit};
 use super::{check_story, clean, flagged, refused};
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::remote::ReleaseSet;
-use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 /// The ballots of a remote station after a correction that moves one vote.
 const CORRECTED: [Hidden; 2] = [(1, [1, 2, 1, 0, 1]), CELLS[1]];
@@ -164,8 +164,8 @@ fn a_blocked_or_unproven_unit_is_left_out() {
 
 #[test]
 fn early_proposals_use_up_no_release() {
-    let mut world = evening(3);
-    count(&mut world, 4..=6);
+    let mut world = evening(4);
+    count(&mut world, 4..=7);
     for round in 0..20 {
         assert_eq!(world.by_holder(3, &proposal(&[1])), clean());
         assert_eq!(world.by_holder(3, &world.approval(&[1])), clean());
@@ -185,7 +185,7 @@ fn early_proposals_use_up_no_release() {
     assert_eq!(world.by_holder(3, &proposal(&[1])), clean());
     assert_eq!((world.state.proposals(1).len(), world.state.total_releases(1).len()), (1, 0));
     assert_eq!(world.release_totals(&[1, 2]), [1]);
-    assert_eq!(opened(&world, 1).unwrap(), [6, 3, 3, 0, 3]);
+    assert_eq!(opened(&world, 1).unwrap(), [8, 4, 4, 0, 4]);
     assert!(world.state.proposals(1).is_empty());
     check_story(&world);
 }
@@ -277,4 +277,94 @@ fn a_holders_journal_refuses_what_a_forgetful_ledger_allows() {
     assert_eq!(check(&[0, 3], &sets[6]), Err(Refusal::ReleasesExhausted));
     assert_eq!(check(&[6], &corrected), Err(Refusal::ReleaseTooSmall));
     assert_eq!(check(&[0], &corrected), Err(Refusal::ReleaseTooSmall));
+}
+
+#[test]
+fn annulments_cannot_narrow_a_first_release_to_two_stations() {
+    let mut world = evening(4);
+    count(&mut world, 4..=7);
+    annul(&mut world, [7]);
+    assert_eq!(stations(&next_set(&world).unwrap()), [4, 5, 6]);
+    annul(&mut world, [6]);
+    assert_eq!(world.by_holder(1, &proposal(&[1])), refused(Refusal::ReleaseTooSmall), "although ten ballots remain");
+    check_story(&world);
+}
+
+/// Files a station's protocol with a valid proof that gives holder 3 an invalid share.
+fn cheat_holder_3(world: &mut World, station: u32) {
+    assert!(world.file_protocol(station, &protocol_4(station, &[], &CELLS)).is_accepted());
+    assert_eq!(world.file_proof(station, &world.prove_with_bad_share(unit(station), &CELLS, 3)), clean());
+}
+
+fn complain(world: &mut World, station: u32) {
+    let complaint = world.complaint(3, unit(station));
+    assert!(world.record(Scope::Unit(unit(station)), &[&holder_key(3)], &complaint).is_accepted());
+}
+
+/// Has two holders approve the next set of constituency 1, and the first of them publish its sum. Returns the verdict
+/// on the second approval.
+fn approve_and_sum_once(world: &mut World, [first, second]: [u8; 2]) -> Verdict {
+    assert_eq!(world.by_holder(first, &proposal(&[1])), clean());
+    let approval = world.approval(&[1]);
+    assert_eq!(world.by_holder(first, &approval), clean());
+    let verdict = world.by_holder(second, &approval);
+    assert_eq!(world.by_holder(first, &world.sums(first, &[1])), clean());
+    verdict
+}
+
+#[test]
+fn a_cheating_station_and_a_vanished_holder_do_not_block_the_total() {
+    for (proves_again, total) in [(true, [8, 4, 4, 0, 4]), (false, [6, 3, 3, 0, 3])] {
+        let mut world = evening(4);
+        count(&mut world, 4..=6);
+        cheat_holder_3(&mut world, 7);
+        assert_eq!(approve_and_sum_once(&mut world, [1, 2]), clean());
+        let stalled = world.state.total_releases(1)[0].set.clone();
+        let late_sum = world.sums(2, &[1]);
+        assert_eq!(next_set(&world), Err(Refusal::ReleaseTooSmall), "a repair needs a proven complaint");
+
+        complain(&mut world, 7);
+        if proves_again {
+            assert_eq!(world.file_proof(7, &world.prove(unit(7), &CELLS)), clean());
+        }
+        // The commission cannot slip an honest unit out of the set along with the cheat.
+        annul(&mut world, [4]);
+        assert_eq!(world.state.check_against_journal(&[stalled], &next_set(&world).unwrap()), Ok(()));
+        assert_eq!(approve_and_sum_once(&mut world, [1, 3]), flagged(&[(FlagCode::ReleaseRepaired, 1)]));
+        assert_eq!(world.by_holder(2, &late_sum), refused(Refusal::ReleaseSetUnknown));
+        assert!(is_stub(&world));
+        assert_eq!(world.by_holder(3, &world.sums(3, &[1])), clean());
+        assert_eq!(opened(&world, 1).unwrap(), total);
+        assert_eq!(world.state.total_releases(1).len(), 1, "a repair uses up no release");
+        check_story(&world);
+    }
+}
+
+#[test]
+fn an_opened_total_is_never_repaired() {
+    let mut world = evening(4);
+    count(&mut world, 4..=6);
+    cheat_holder_3(&mut world, 7);
+    assert_eq!(approve_and_sum_once(&mut world, [1, 2]), clean());
+    complain(&mut world, 7);
+    assert_eq!(world.by_holder(3, &proposal(&[1])), clean());
+    let approval = world.approval(&[1]);
+    assert_eq!(world.by_holder(3, &approval), clean());
+    assert_eq!(world.by_holder(2, &world.sums(2, &[1])), clean());
+    assert_eq!(world.by_holder(1, &approval), refused(Refusal::ReleaseSetUnknown));
+    assert_eq!(next_set(&world), Err(Refusal::ReleaseTooSmall));
+    check_story(&world);
+}
+
+#[test]
+fn a_repair_cannot_shrink_the_difference_between_two_releases() {
+    let mut world = evening(6);
+    count(&mut world, 4..=6);
+    assert_eq!(world.release_totals(&[1, 2]), [1]);
+    count(&mut world, 7..=8);
+    cheat_holder_3(&mut world, 9);
+    assert_eq!(approve_and_sum_once(&mut world, [1, 2]), flagged(&[(FlagCode::SecondRelease, 1)]));
+    complain(&mut world, 9);
+    assert_eq!(next_set(&world), Err(Refusal::ReleasesExhausted), "only two stations would be added");
+    check_story(&world);
 }

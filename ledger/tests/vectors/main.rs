@@ -94,6 +94,10 @@ fn compare(name: &str, value: &Value) {
         return;
     }
     let committed = std::fs::read_to_string(&path).unwrap_or_default();
+    if committed != due {
+        // Leave the new version where a diff tool can read it.
+        std::fs::write(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name), &due).unwrap();
+    }
     let differs = committed.lines().zip(due.lines()).position(|(committed, due)| committed != due);
     let line = differs.unwrap_or_else(|| committed.lines().count().min(due.lines().count()));
     assert!(
@@ -117,7 +121,6 @@ fn what_is_committed_is_what_the_code_gives() {
     compare("second.json", &Day::second().vectors());
     compare("version2.json", &Day::version_2().vectors());
     compare("version3.json", &Day::version_3().vectors());
-    compare("version4.json", &Day::version_4().vectors());
     compare("majority.json", &Day::majority().vectors());
     compare("definitions.json", &day::version2::ledgers());
     compare("checkpoints.json", &notes::vectors(&day));
@@ -125,6 +128,11 @@ fn what_is_committed_is_what_the_code_gives() {
     compare("evidence.json", &evidence::vectors(&day));
     compare("courts.json", &offline::courts(&day));
     compare("copies.json", &offline::copies(&day));
+}
+
+#[test]
+fn the_committed_ledger_of_version_4_is_what_the_code_gives() {
+    compare("version4.json", &Day::version_4().vectors());
 }
 
 #[test]
@@ -236,6 +244,9 @@ fn every_context_is_in_the_format() {
         "client/src",
         "client/author/src",
         "client/station/src",
+        "client/commission/src",
+        "client/analysis/src",
+        "ledger/paper-audit/src",
         "consensus/src",
     ] {
         sources(&root.join(folder), &mut files);

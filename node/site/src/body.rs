@@ -1,5 +1,6 @@
 //! Renders the public bodies of records as JSON, for people and scripts. Only the encoded bytes are authoritative.
 
+mod paper_audit;
 mod remote;
 
 use serde::Serialize;
@@ -14,7 +15,9 @@ use tamga_ledger::kinds::{
     RemovalReason, RollAmendment, RollChunk, RotationReason, Seal, SeatRule, Stage, Statement, Station, StationPhase,
     SummaryTable, Topic, TotalOpening, UnitClosure, VoidedBallot, VotingSeal,
 };
-use tamga_ledger::kinds::{AdmissionRow, AdmissionTable, ProtocolNotice, Setup, TerritorialTable, UnitSetup};
+use tamga_ledger::kinds::{
+    AdmissionRow, AdmissionTable, KeyReplacement, ProtocolNotice, ReplacementKey, Setup, TerritorialTable, UnitSetup,
+};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 
 /// Renders a record body as JSON. Returns null if this version cannot decode the kind or the body.
@@ -60,11 +63,28 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
         Kind::Release => read(body, remote::release),
         Kind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
         Kind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": Setup::from_number(body.setup) })),
+        Kind::AuditPlan => read(body, paper_audit::plan),
+        Kind::AuditSeed => read(body, paper_audit::seed),
+        Kind::AuditCount => read(body, paper_audit::count),
+        Kind::KeyReplacement => read(body, key_replacement),
         Kind::AdmissionTable => read(body, |table: &AdmissionTable| {
             let row = |row: &AdmissionRow| json!({ "unit": row.unit.to_string(), "visitors": row.visitors });
             json!({ "rows": table.rows.iter().map(row).collect::<Vec<_>>() })
         }),
     }
+}
+
+fn key_replacement(body: &KeyReplacement) -> Value {
+    let key = |new: &ReplacementKey| {
+        json!({
+            "old": new.old,
+            "new": new.key.id(),
+            "key": new.key,
+            "class": HolderClass::from_number(new.class),
+            "scope": scope_json(&new.scope),
+        })
+    };
+    json!({ "keys": list(&body.keys, key), "reason": RotationReason::from_number(body.reason) })
 }
 
 /// Renders a record's scope as JSON.

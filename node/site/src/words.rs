@@ -237,6 +237,10 @@ named! {
         ProtocolNotice: "Notice of a protocol";
         UnitSetup: "Scanner or mobile box status";
         AdmissionTable: "Admitted voters by constituency";
+        AuditPlan: "Paper audit plan";
+        AuditSeed: "Dice roll for the paper audit";
+        AuditCount: "Audit board's count";
+        KeyReplacement: "Keys replaced";
     }
     phase(Phase) {
         Open: "opened";

@@ -126,7 +126,7 @@ impl Drafts {
                 // verdict.
                 Some(Kind::Seal) => signed,
                 // These are slow to judge too.
-                Some(Kind::Release | Kind::ShareComplaint) => signed,
+                Some(Kind::Release | Kind::ShareComplaint | Kind::AuditPlan) => signed,
                 _ => true,
             };
             let state = this.ledger.state.read();

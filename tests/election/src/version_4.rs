@@ -17,10 +17,11 @@ use tamga_ledger::verdict::Verdict;
 use tamga_ledger::{codec, commitment};
 
 /// The kinds of record that a member's key may sign.
-fn member_kinds() -> Vec<Kind> {
+pub fn member_kinds() -> Vec<Kind> {
     vec![
         Kind::StationPhase,
         Kind::IdentificationVoid,
+        Kind::BallotBatch,
         Kind::TotalOpening,
         Kind::Protocol,
         Kind::Countersign,
@@ -28,6 +29,7 @@ fn member_kinds() -> Vec<Kind> {
         Kind::CellProof,
         Kind::ProtocolNotice,
         Kind::UnitSetup,
+        Kind::KeyReplacement,
     ]
 }
 
@@ -266,6 +268,14 @@ impl World {
 /// Returns the keys of a station's member quorum.
 pub fn members(station: u32) -> [SigningKey; 2] {
     [member_key(station, 1), member_key(station, 2)]
+}
+
+/// Returns the body that replaces the registered key `old` with `new`.
+pub fn replacement(world: &World, old: &SigningKey, new: &SigningKey) -> KeyReplacement {
+    let entry = world.state.key(&id(old)).unwrap();
+    let KeyGrant { key, class, scope, possession, .. } = world.grant(new, entry.class, entry.scope, &[]);
+    let keys = vec![ReplacementKey { old: id(old), key, class, scope, possession }];
+    KeyReplacement { keys, reason: RotationReason::Lost as u8 }
 }
 
 /// Returns a hand protocol whose lines agree with its counts. `hidden` needs one cell for each constituency that

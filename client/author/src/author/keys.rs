@@ -1,11 +1,14 @@
 //! Key registration. The holder proves possession of a key, and the commission registers it.
 
 use super::RecordBuilder;
+use super::draft::Draft;
 use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::codec::INTEGER_MAX;
-use tamga_ledger::ids::{ElectionId, PublicKey, Signature};
-use tamga_ledger::kinds::{GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, Kind};
+use tamga_ledger::ids::{ElectionId, KeyId, PublicKey, Signature};
+use tamga_ledger::kinds::{
+    GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, Kind, ReplacementKey, RotationReason,
+};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, Signer};
 use tamga_ledger::submission::Submission;
@@ -45,9 +48,11 @@ pub fn with_version_4_kinds(mut grant: KeyGrant) -> KeyGrant {
         Some(HolderClass::Member) => &[
             (Kind::Protocol, Kind::CellProof),
             (Kind::Protocol, Kind::ProtocolNotice),
+            (Kind::StationPhase, Kind::BallotBatch),
             (Kind::StationPhase, Kind::UnitSetup),
+            (Kind::StationPhase, Kind::KeyReplacement),
         ],
-        Some(HolderClass::Territorial) => &[(Kind::Key, Kind::UnitSetup)],
+        Some(HolderClass::Territorial) => &[(Kind::Key, Kind::UnitSetup), (Kind::Key, Kind::KeyReplacement)],
         _ => &[],
     };
     for (asked, added) in companions {
@@ -199,5 +204,32 @@ impl RecordBuilder {
             self.write(Scope::Election, signers, &KeyRegistration { grants })
         };
         grants.chunks(GRANTS_MAX).map(register).collect()
+    }
+
+    /// Drafts a record that replaces keys of a station or unit (rules version 4). Each item of `keys` is an old key and
+    /// the new key's registration request, which must have the old key's class and scope.
+    ///
+    /// `signers` are either a quorum of the members whose keys stay, or the commission or a territorial commission
+    /// together with another organisation.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`RecordBuilder::draft`].
+    pub fn replace_keys(
+        &self,
+        signers: &[PublicKey],
+        scope: Scope,
+        keys: &[(KeyId, KeyGrant)],
+        reason: RotationReason,
+    ) -> Result<Draft, AuthorError> {
+        let replace = |(old, new): &(KeyId, KeyGrant)| ReplacementKey {
+            old: *old,
+            key: new.key,
+            class: new.class,
+            scope: new.scope,
+            possession: new.possession,
+        };
+        let mut keys: Vec<ReplacementKey> = keys.iter().map(replace).collect();
+        keys.sort_unstable_by_key(|key| key.old);
+        self.draft(scope, signers, &KeyReplacement { keys, reason: reason as u8 })
     }
 }

@@ -7,7 +7,7 @@
 //! | `genesis` | Election |
 //! | [`ceremony`] | how several organisations build the genesis record and sign it separately |
 //! | `definition` | DefinitionPart |
-//! | `keys`, `roll` | Key, RollChunk, RollAmendment |
+//! | `keys`, `roll` | Key, KeyReplacement, RollChunk, RollAmendment |
 //! | `station` | StationPhase, Identification, IdentificationVoid |
 //! | `count` | BallotBatch, TotalOpening |
 //! | `protocol` | Protocol, whose control relations are checked before signing |
@@ -15,6 +15,7 @@
 //! | `embargo` | when a record with counts may be sent |
 //! | `governance` | Governance |
 //! | `legal` | LegalAct, Case |
+//! | `paper_audit` | AuditPlan, AuditSeed, AuditCount |
 //! | `seal` | Seal, and the checks for its missing prerequisites |
 //! | `time` | parsing and formatting of times for users |
 //!
@@ -32,6 +33,7 @@ mod genesis;
 mod governance;
 mod keys;
 mod legal;
+mod paper_audit;
 mod proofs;
 mod protocol;
 mod roll;

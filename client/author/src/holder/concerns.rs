@@ -52,6 +52,14 @@ pub enum Concern {
         /// The leaf indexes of the legal acts that annul the units in `removed`.
         acts: Vec<u64>,
     },
+    /// An unopened release contains invalid shares, and is about to be replaced.
+    Repair {
+        /// The constituency whose release is being replaced.
+        constituency: u32,
+        /// The units that are left out because they have not replaced their invalid shares. Their counts may become
+        /// known.
+        removed: Vec<UnitId>,
+    },
 }
 
 /// Returns the units that still owe a protocol, a recount or a proof, or `None` if there are none.
@@ -97,6 +105,14 @@ pub(super) fn second_release(state: &State, first: &ReleaseSet, next: &ReleaseSe
         acts: annulling_acts(state, &removed, now_ms),
         removed,
     }
+}
+
+/// Describes the replacement of an unopened release, if `next` is such a replacement.
+pub(super) fn repair(state: &State, next: &ReleaseSet) -> Option<Concern> {
+    let constituency = next.constituency;
+    state.repaired_release_set(constituency).filter(|repaired| repaired == next)?;
+    let units = state.total_releases(constituency).last()?.set.cells.iter().map(|cell| cell.unit);
+    Some(Concern::Repair { constituency, removed: units.filter(|unit| next.cell(*unit).is_none()).collect() })
 }
 
 fn annulling_acts(state: &State, units: &[UnitId], now_ms: u64) -> Vec<u64> {

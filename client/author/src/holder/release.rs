@@ -165,7 +165,11 @@ impl Holder {
         let latest = state.total_releases(constituency).last();
         if let Some(release) = latest.filter(|release| release.opened.is_none() && !release.has_sum_of(number)) {
             let is_approved = release.approvals.contains(&number);
-            return self.check_step(context, ReleaseStep::Sum, release.set.clone(), is_approved);
+            let step = self.check_step(context, ReleaseStep::Sum, release.set.clone(), is_approved);
+            // A holder that was given an invalid share cannot sum, but can help to repair the release.
+            if step.is_ok() || state.repaired_release_set(constituency).is_none() {
+                return step;
+            }
         }
         let set = state.next_release_set(constituency, &context.legal).map_err(|_| match latest {
             Some(release) if release.opened.is_some() => TotalStage::Opened,
@@ -203,7 +207,8 @@ impl Holder {
             let first = earlier.find(|other| other.constituency == set.constituency && **other != set);
             concerns.extend(context.outstanding.clone());
             concerns.extend(concerns::annulments(state, &context.legal, set.constituency, now_ms));
-            concerns.extend(first.map(|first| concerns::second_release(state, first, &set, now_ms)));
+            let second_release = || first.map(|first| concerns::second_release(state, first, &set, now_ms));
+            concerns.extend(concerns::repair(state, &set).or_else(second_release));
         }
         Ok(PlannedStep { step, set, concerns })
     }

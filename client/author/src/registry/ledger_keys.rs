@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, PublicKey};
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyGrant, KeyRegistration, KeyRevocation, Kind};
+use tamga_ledger::kinds::{Body as _, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, KeyRevocation, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH};
@@ -42,12 +42,21 @@ pub(crate) fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
     registration.flatten().into_iter().flat_map(|registration| registration.grants).filter_map(register).collect()
 }
 
-/// Returns the keys that an accepted record revokes, if any. This includes revocations copied from the first round.
+/// Returns the keys that an accepted record revokes, if any. This includes replaced keys, and revocations copied from
+/// the first round.
 pub(crate) fn revoked_keys(record: &Record) -> Vec<KeyId> {
-    if record.kind != Kind::KeyRevocation as u16 {
-        return Vec::new();
-    }
-    KeyRevocation::from_any_version(&record.body).map(|revocation| revocation.keys).unwrap_or_default()
+    KeyRevocation::from_record(record).map(|revocation| revocation.keys).unwrap_or_default()
+}
+
+/// Returns the new keys of an accepted replacement. `find` looks up an old key, whose validity the new key inherits.
+pub(crate) fn replacement_keys<'k>(
+    record: &Record,
+    find: impl Fn(&KeyId) -> Option<&'k RegisteredKey>,
+) -> Vec<RegisteredKey> {
+    let replacement =
+        (record.kind == Kind::KeyReplacement as u16).then(|| KeyReplacement::from_bytes(&record.body).ok());
+    let keys = replacement.flatten().into_iter().flat_map(|replacement| replacement.keys);
+    keys.filter_map(|new| Some(RegisteredKey { key: new.key, ..*find(&new.old)? })).collect()
 }
 
 /// Returns the keys that the definition carries over from the first round, or `None` if it is not complete yet.
@@ -100,7 +109,7 @@ impl RevokedKeys {
             self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(keys);
             ControlFlow::Continue(())
         };
-        visit_accepted(opened, Kind::KeyRevocation, from, new_keys, add, progress)?;
+        visit_accepted(opened, &[Kind::KeyRevocation, Kind::KeyReplacement], from, new_keys, add, progress)?;
         Ok(from.max(opened.size().get()))
     }
 }
@@ -125,7 +134,7 @@ pub fn is_registry_key(
             grant = Some(found);
             ControlFlow::Break(())
         };
-        visit_accepted(opened, Kind::Key, 0, |record| find(granted_keys(record)), keep, &mut progress)?;
+        visit_accepted(opened, &[Kind::Key], 0, |record| find(granted_keys(record)), keep, &mut progress)?;
     }
     if !grant.is_some_and(|grant| grant.class == HolderClass::Registry && checkpoint_ms <= grant.valid_until_ms) {
         return Ok(false);
@@ -136,14 +145,14 @@ pub fn is_registry_key(
         is_revoked = true;
         ControlFlow::Break(())
     };
-    visit_accepted(opened, Kind::KeyRevocation, 0, revokes_key, stop, progress)?;
+    visit_accepted(opened, &[Kind::KeyRevocation], 0, revokes_key, stop, progress)?;
     Ok(!is_revoked)
 }
 
-/// Calls `visit` for each accepted record of this kind for which `select` returns a value, after verifying its proof.
+/// Calls `visit` for each accepted record of these kinds for which `select` returns a value, once it is proven.
 fn visit_accepted<T>(
     opened: &VerifiedSource<'_>,
-    kind: Kind,
+    kinds: &[Kind],
     from: u64,
     select: impl Fn(&Record) -> Option<T>,
     mut visit: impl FnMut(T) -> ControlFlow<()>,
@@ -154,7 +163,7 @@ fn visit_accepted<T>(
         prove_entry(opened, leaf, entry)?;
         Ok(visit(selected))
     };
-    scan_accepted(opened, &[kind], from, prove_and_visit, progress)
+    scan_accepted(opened, kinds, from, prove_and_visit, progress)
 }
 
 /// Calls `visit` with the leaf, the entry and the record of each accepted record of these kinds, in order. Nothing is

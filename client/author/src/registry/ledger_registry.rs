@@ -7,7 +7,7 @@
 use super::adapter::{RegistryAdapter, RegistryError, RollEntry};
 use super::amended_roll::{AmendedRoll, Comparison};
 use super::import::{ImportedRoll, ImportedRollError};
-use super::ledger_keys::{RegisteredKey, carried_keys, granted_keys, revoked_keys, scan_accepted};
+use super::ledger_keys::{RegisteredKey, carried_keys, granted_keys, replacement_keys, revoked_keys, scan_accepted};
 use super::number::PersonalNumber;
 use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
@@ -121,7 +121,8 @@ impl LedgerRegistry {
             }
             Ok(ControlFlow::Continue(()))
         };
-        scan_accepted(opened, &[Kind::Key, Kind::KeyRevocation, Kind::RollAmendment], from, apply, progress)?;
+        let kinds = [Kind::Key, Kind::KeyRevocation, Kind::KeyReplacement, Kind::RollAmendment];
+        scan_accepted(opened, &kinds, from, apply, progress)?;
         let size = opened.size().get();
         let mut state = self.write();
         // A source that lags behind does not show that the registry is up to date.
@@ -220,6 +221,8 @@ impl FollowedState {
             return;
         }
         self.add_keys(granted_keys(record));
+        let replacements = replacement_keys(record, |old| self.keys.get(old));
+        self.add_keys(replacements);
         self.revoked.extend(revoked_keys(record));
         if record.kind == Kind::RollAmendment as u16
             && let Some(station) = record.scope.station()

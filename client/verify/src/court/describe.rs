@@ -11,7 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, HolderClass, Holders, KeyRegistration, KeyRevocation, Kind, RotationReason};
+use tamga_ledger::kinds::{
+    Body as _, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RotationReason,
+};
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
@@ -138,6 +140,11 @@ impl<'a> Signers<'a> {
         let registrations = records.clone().filter(|record| record.kind == Kind::Key as u16);
         let grants = registrations.filter_map(|record| KeyRegistration::from_bytes(&record.body).ok());
         let grants = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), (grant.class, grant.scope)));
+        let replacements = records.clone().filter(|record| record.kind == Kind::KeyReplacement as u16);
+        let replacements = replacements.filter_map(|record| KeyReplacement::from_bytes(&record.body).ok());
+        let replacements = replacements
+            .flat_map(|body| body.keys)
+            .flat_map(|new| [new.old, new.key.id()].map(|id| (id, (new.class, new.scope))));
         let carried = verified.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
         let carried = carried.map(|key| (key.key.id(), (key.class as u8, key.scope)));
         let appointments = records.filter(|record| record.kind == Kind::Holders as u16);
@@ -145,7 +152,7 @@ impl<'a> Signers<'a> {
         let holders = holders.flat_map(|named| named.holders);
         let holders =
             holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder as u8, Scope::Election)));
-        Self { trust: &verified.trust, granted: grants.chain(carried).chain(holders).collect() }
+        Self { trust: &verified.trust, granted: grants.chain(replacements).chain(carried).chain(holders).collect() }
     }
 
     /// Lists each kind of signer once, with a count: `member of station 7 (2)`.
@@ -292,8 +299,7 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
     let asked = verified.items.iter().filter(|item| item.asked).filter_map(|item| item.record.as_ref());
     let signed: BTreeSet<KeyId> = asked.flat_map(|record| record.signers.iter().copied()).collect();
     let of_signers = |item: &VerifiedItem| {
-        let record = item.record.as_ref().filter(|record| record.kind == Kind::KeyRevocation as u16)?;
-        let mut revocation = KeyRevocation::from_any_version(&record.body).ok()?;
+        let mut revocation = KeyRevocation::from_record(item.record.as_ref()?)?;
         revocation.keys.retain(|key| signed.contains(key));
         (item.entry.verdict.is_accepted() && !revocation.keys.is_empty()).then_some(revocation)
     };
@@ -412,6 +418,10 @@ pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
         Some(Kind::ProtocolNotice) => language.say("notice of a protocol"),
         Some(Kind::UnitSetup) => language.say("setup of a unit"),
         Some(Kind::AdmissionTable) => language.say("table of admitted voters"),
+        Some(Kind::AuditPlan) => language.say("plan of a paper audit"),
+        Some(Kind::AuditSeed) => language.say("dice roll of a paper audit"),
+        Some(Kind::AuditCount) => language.say("count by an audit board"),
+        Some(Kind::KeyReplacement) => language.say("replacement of keys"),
         None => language.say("a record without its content"),
     }
 }

@@ -11,8 +11,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
-    Body, CarriedRevocation, Custody, DefinitionPart, HolderClass, Holders, KeyRegistration, KeyRevocation, Kind, Seal,
-    Stage, StationPhase,
+    Body, CarriedRevocation, Custody, DefinitionPart, HolderClass, Holders, KeyRegistration, KeyReplacement,
+    KeyRevocation, Kind, Seal, Stage, StationPhase,
 };
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::submission::record_of;
@@ -173,7 +173,15 @@ fn gather_entries(
         let accepted = kind.filter(|_| entry.verdict.is_accepted());
         let context = matches!(
             accepted,
-            Some(Kind::Key | Kind::KeyRevocation | Kind::Holders | Kind::DefinitionPart | Kind::Seal | Kind::Custody)
+            Some(
+                Kind::Key
+                    | Kind::KeyRevocation
+                    | Kind::KeyReplacement
+                    | Kind::Holders
+                    | Kind::DefinitionPart
+                    | Kind::Seal
+                    | Kind::Custody
+            )
         );
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::DefinitionPart))
             && let Ok(part) = DefinitionPart::from_bytes(&record.body)
@@ -199,7 +207,7 @@ fn gather_entries(
 
 /// Keeps the requested entries and the entries that support them:
 /// - the full custody history of the equipment involved;
-/// - the registrations and revocations of the keys that signed a requested entry or one of those custody events;
+/// - the registrations, replacements and revocations of the keys that signed a requested entry or such a custody event;
 /// - the registrations of the registry's keys if `with_bodies` is set, because the bodies hold its attestations;
 /// - the registrations and revocations of the territorial keys that signed any of these registrations;
 /// - the records that appoint any holder who is among the signers;
@@ -216,16 +224,22 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
         body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
             let registry = |class: u8| with_bodies && class == HolderClass::Registry as u8;
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
+        }) || body::<KeyReplacement>(found, Kind::KeyReplacement).is_some_and(|replacement| {
+            replacement.keys.iter().any(|new| needed.contains(&new.key.id()) || needed.contains(&new.old))
         })
     };
     // A key is registered before it signs, so one pass from newest to oldest finds every grantor.
-    for found in found.values().rev() {
+    let mut grantors = BTreeSet::new();
+    for (leaf, found) in found.iter().rev() {
         if registers(found, &needed) {
             needed.extend(&found.signers);
+            grantors.insert(*leaf);
         }
     }
     let stays = |found: &GatheredEntry| match found.kind {
         Some(Kind::Key) => registers(found, &needed),
+        // Kept only through `grantors`, because the bundle must also have the keys that signed it.
+        Some(Kind::KeyReplacement) => false,
         Some(Kind::Holders) => body::<Holders>(found, Kind::Holders)
             .is_some_and(|named| named.holders.iter().any(|holder| needed.contains(&holder.signing_key.id()))),
         Some(Kind::KeyRevocation) => body::<KeyRevocation>(found, Kind::KeyRevocation)
@@ -234,7 +248,7 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
         Some(Kind::Custody) => piece(found),
         _ => true,
     };
-    found.retain(|_, found| found.asked || stays(found));
+    found.retain(|leaf, found| found.asked || grantors.contains(leaf) || stays(found));
     found
 }
 

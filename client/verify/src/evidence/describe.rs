@@ -143,6 +143,7 @@ const fn key_use(key_use: KeyUse, language: Language) -> &'static str {
         KeyUse::Member => language.say("member's key"),
         KeyUse::Observer => language.say("observer's key"),
         KeyUse::Custodian => language.say("custodian's key"),
+        KeyUse::ShareHolder => language.say("signing key of a holder"),
         KeyUse::Unknown => language.say("key whose owner is not shown in the file"),
     }
 }

@@ -106,8 +106,8 @@ impl AnomalyKind {
             | FlagCode::AboveCapacity
             | FlagCode::ProtocolsAboveAdmitted
             | FlagCode::ProtocolsAboveCapacity => Self::PapersAboveVoters,
-            FlagCode::CellDiffers => Self::CountsDiffer,
-            FlagCode::ScannerFailed => Self::CustodyFlagged,
+            FlagCode::CellDiffers | FlagCode::AuditCountDiffers => Self::CountsDiffer,
+            FlagCode::ScannerFailed | FlagCode::BallotsUnusable => Self::CustodyFlagged,
             FlagCode::WithoutCommission | FlagCode::TimeSteppedBack => Self::OtherFlagged,
             FlagCode::BatchNumberGap | FlagCode::CounterGap => Self::NumberGap,
             FlagCode::HardRelationBroken => Self::RelationBroken,
@@ -140,6 +140,8 @@ impl AnomalyKind {
             | FlagCode::RemoteTotalReopened
             | FlagCode::ShareInvalid
             | FlagCode::SecondRelease
+            | FlagCode::ReleaseRepaired
+            | FlagCode::LateMemberKeys
             | FlagCode::CopyOfOtherVersion
             | FlagCode::Transcribed
             | FlagCode::RecountNotOrdered => Self::OtherFlagged,

@@ -1,12 +1,14 @@
 //! Describes the kinds of record that rules version 4 adds.
 
-use super::table;
+use super::{class_word, figures, place_in_words, rotation_word, table};
 use crate::evidence::Language;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
-    Body as _, CellProof, Holders, Kind, ProtocolNotice, Setup, SummaryTable, TerritorialTable, UnitSetup,
+    AuditCount, AuditPlan, AuditSeed, BallotCondition, Body as _, CellProof, HolderClass, Holders, KeyReplacement,
+    Kind, ProtocolNotice, RotationReason, Setup, SummaryTable, TerritorialTable, UnitSetup,
 };
 use tamga_ledger::record::Record;
+use tamga_platform::calendar::iso_utc;
 use tamga_words::say;
 
 /// Describes a record of a kind that rules version 4 adds, and returns `None` for any other.
@@ -25,6 +27,14 @@ pub(super) fn describe(record: &Record, language: Language) -> Result<Option<Str
             let place = say!(language, "territory {territory}, constituency {constituency}", territory, constituency);
             format!("{place}: {}", table(&sums, language))
         }
+        Some(Kind::AuditPlan) => describe_plan(&AuditPlan::from_bytes(body)?, language),
+        Some(Kind::AuditSeed) => {
+            let AuditSeed { plan, dice } = AuditSeed::from_bytes(body)?;
+            let dice = dice.escape_default().to_string();
+            say!(language, "the dice for audit plan {plan} show {dice}", plan, dice)
+        }
+        Some(Kind::AuditCount) => describe_audit_count(&AuditCount::from_bytes(body)?, language),
+        Some(Kind::KeyReplacement) => describe_replacement(&KeyReplacement::from_bytes(body)?, language),
         _ => return Ok(None),
     }))
 }
@@ -58,4 +68,50 @@ fn describe_setup(body: UnitSetup, language: Language) -> &'static str {
         Some(Setup::Unused) => language.say("was not used and has no ballots"),
         None => "?",
     }
+}
+
+fn describe_plan(body: &AuditPlan, language: Language) -> String {
+    let percent = format!("{}.{:04}", body.risk_limit_ppm / 10_000, body.risk_limit_ppm % 10_000);
+    say!(
+        language,
+        "paper audit of constituencies {constituencies} with a risk limit of {percent} %; the dice will be rolled at \
+         {time}",
+        constituencies = join_numbers(&body.constituencies),
+        percent = percent.trim_end_matches('0').trim_end_matches('.').to_owned(),
+        time = iso_utc(body.roll_ms)
+    )
+}
+
+fn describe_audit_count(body: &AuditCount, language: Language) -> String {
+    let condition = match BallotCondition::from_number(body.condition) {
+        Some(BallotCondition::Intact) => language.say("the seals were intact and the ballots were counted"),
+        Some(BallotCondition::BallotsMissing) => language.say("ballots are missing"),
+        Some(BallotCondition::SealsBroken) => language.say("the seals on the ballots are broken"),
+        None => "?",
+    };
+    let title = say!(language, "count by an audit board under plan {plan}", plan = body.plan);
+    let mut text = format!("{title}\n  {condition}{}", figures(&[], &body.counts, language));
+    if body.line != 0 {
+        text += &format!("\n  {}: {}", language.say("value of the line on which the majority is based"), body.line);
+    }
+    if !body.mismatches.is_empty() {
+        let label = language.say("constituencies whose hidden counts do not match the ballots");
+        text += &format!("\n  {label}: {}", join_numbers(&body.mismatches));
+    }
+    text
+}
+
+fn describe_replacement(body: &KeyReplacement, language: Language) -> String {
+    let reason = rotation_word(RotationReason::from_number(body.reason), language);
+    let mut text = format!("{} ({reason})", language.say("replacement of keys"));
+    for new in &body.keys {
+        let class = class_word(HolderClass::from_number(new.class), language);
+        let change = say!(language, "key {old} is replaced by key {new}", old = new.old, new = new.key.id());
+        text += &format!("\n  {class}, {}: {change}", place_in_words(new.scope, language));
+    }
+    text
+}
+
+fn join_numbers(numbers: &[u32]) -> String {
+    numbers.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
 }

@@ -69,8 +69,16 @@ crate::numbered! {
         /// States whether a unit has a working scanner, or declares that a mobile box was not used. Requires rules
         /// version 4.
         UnitSetup = 30,
+        /// Starts a paper audit, and freezes the results that it checks. Requires rules version 4.
+        AuditPlan = 31,
+        /// The public dice roll that seeds a paper audit's draw. Requires rules version 4.
+        AuditSeed = 32,
         /// A part of the admission table, which counts each unit's visitors by constituency. Requires rules version 4.
         AdmissionTable = 33,
+        /// An audit board's count of one unit's paper ballots. Requires rules version 4.
+        AuditCount = 34,
+        /// Replaces keys of a station's members, devices or scanners. Requires rules version 4.
+        KeyReplacement = 35,
     }
 }
 
@@ -91,6 +99,7 @@ impl Kind {
             (Self::Holders | Self::CellProof | Self::ShareComplaint | Self::Release, 1) => Some(4),
             (Self::KeyRevocation | Self::SummaryTable, 2) => Some(4),
             (Self::ProtocolNotice | Self::UnitSetup | Self::AdmissionTable, 1) => Some(4),
+            (Self::AuditPlan | Self::AuditSeed | Self::AuditCount | Self::KeyReplacement, 1) => Some(4),
             (_, 1) => Some(1),
             _ => None,
         }

@@ -2,12 +2,13 @@
 
 use super::{GRANTS_MAX, HolderClass, KeyEntry, KeyGrant, KeyRegistration, SequenceWindow};
 use crate::definition::Definition;
-use crate::record::{Kind, Record, Scope};
+use crate::ids::PublicKey;
+use crate::record::{Kind, Record, Scope, UnitId};
 use crate::rules::denial::{Denial, require};
 use crate::rules::{Context, Decision, accept, kinds_of};
 use crate::sign::{self, Domain};
 use crate::state::State;
-use crate::verdict::Refusal;
+use crate::verdict::{Flag, FlagCode, Refusal};
 use std::collections::BTreeSet;
 
 pub(in crate::rules) fn decide(
@@ -16,7 +17,8 @@ pub(in crate::rules) fn decide(
     &Context { record, .. }: &Context<'_>,
 ) -> Decision {
     if state.has_rules_4() {
-        check_signers(state, record, &registration.grants)?;
+        let needs_second = registration.grants.iter().any(KeyGrant::needs_second_signature);
+        check_signers(state, record, registration.grants.iter().map(|grant| grant.scope), needs_second)?;
     } else {
         state.check_commission(record)?;
     }
@@ -25,25 +27,50 @@ pub(in crate::rules) fn decide(
     let mut seen = BTreeSet::new();
     for grant in &registration.grants {
         let id = grant.key.id();
-        let taken = state.keys.contains_key(&id) || state.nodes.holds_key(&grant.key);
-        if taken || !seen.insert(id) {
+        if !seen.insert(id) {
             return Err(Refusal::KeyAlreadyRegistered.into());
         }
-        if state.definition.carried_keys().is_some_and(|carried| carried.is_revoked(&id)) {
-            return Err(Refusal::RevokedInFirstRound.into());
-        }
+        check_unregistered(state, &grant.key)?;
         entries.push((id, check_grant(state, grant)?));
     }
-    accept(Vec::new(), move |state, leaf| state.insert_keys(entries, leaf))
+    let flag = late_members_flag(state, entries.iter().map(|(_, entry)| entry));
+    accept(flag.into_iter().collect(), move |state, leaf| state.insert_keys(entries, leaf))
 }
 
-/// Checks who signed a key registration under rules version 4: the commission or one territorial commission, and
-/// usually a second organisation.
+/// Checks that a key has no role in this election, and was not revoked in its first round.
+pub(super) fn check_unregistered(state: &State, key: &PublicKey) -> Result<(), Refusal> {
+    let id = key.id();
+    if state.keys.contains_key(&id) || state.nodes.holds_key(key) {
+        return Err(Refusal::KeyAlreadyRegistered);
+    }
+    let is_revoked = state.definition.carried_keys().is_some_and(|carried| carried.is_revoked(&id));
+    if is_revoked { Err(Refusal::RevokedInFirstRound) } else { Ok(()) }
+}
+
+/// Returns a flag if any of these new keys could sign as a member of a unit that has already opened (since rules
+/// version 4). Enough such keys would form a quorum that the unit's own members did not agree to.
+pub(super) fn late_members_flag<'k>(state: &State, keys: impl Iterator<Item = &'k KeyEntry>) -> Option<Flag> {
+    let covers_opened_unit = |scope: Scope| {
+        let Some(station) = scope.station().and_then(|number| state.definition.station(number)) else { return false };
+        let mut units = station.units.iter().map(|unit| UnitId { station: station.number, unit: *unit });
+        units.any(|unit| scope.covers(&Scope::Unit(unit)) && state.has_opened(unit))
+    };
+    let late = keys.filter(|key| key.class == HolderClass::Member && covers_opened_unit(key.scope)).count();
+    (state.has_rules_4() && late > 0).then(|| Flag::with(FlagCode::LateMemberKeys, late as u64))
+}
+
+/// Checks who signed for new keys with these `scopes` under rules version 4: the commission or one territorial
+/// commission, and a second organisation if `needs_second` is set.
 ///
 /// The second organisation matters because a commission that could register members' keys alone could forge any
 /// station's protocol. The commission and its territorial commissions count as one organisation, so neither can supply
 /// the second signature for the other.
-fn check_signers(state: &State, record: &Record, grants: &[KeyGrant]) -> Result<(), Refusal> {
+pub(super) fn check_signers(
+    state: &State,
+    record: &Record,
+    scopes: impl IntoIterator<Item = Scope>,
+    needs_second: bool,
+) -> Result<(), Refusal> {
     // Otherwise a key could be registered before the part that lists it as revoked in the first round.
     if !state.is_defined() {
         return Err(Refusal::NotReady);
@@ -53,12 +80,12 @@ fn check_signers(state: &State, record: &Record, grants: &[KeyGrant]) -> Result<
     let [grantor] = grantors[..] else { return Err(Refusal::KeyNotAuthorised) };
     if let Some(territory) = state.territory_of_key(grantor) {
         let is_own = |station| state.definition.territory_contains(territory, station);
-        if !grants.iter().all(|grant| grant.scope.station().is_some_and(is_own)) {
+        if !scopes.into_iter().all(|scope| scope.station().is_some_and(is_own)) {
             return Err(Refusal::KeyNotAuthorised);
         }
     }
     // Only organisations and territorial keys may sign this kind, so any further signer is another organisation.
-    if record.signers.len() < 2 && grants.iter().any(KeyGrant::needs_second_signature) {
+    if record.signers.len() < 2 && needs_second {
         return Err(Refusal::SecondSignatureMissing);
     }
     Ok(())

@@ -1,12 +1,12 @@
 //! The rules for revoking keys, including revocations that a second round copies from the first.
 
-use super::{GRANTS_MAX, HolderClass, KeyRevocation};
+use super::{GRANTS_MAX, HolderClass, KeyReplacement, KeyRevocation};
 use crate::codec::CodecError;
 use crate::entry::Payload;
 use crate::history::History;
 use crate::ids::ElectionId;
 use crate::receipt::Receipt;
-use crate::record::{Body, Kind};
+use crate::record::{Body, Kind, Record};
 use crate::rules::denial::{Denial, require};
 use crate::rules::{Context, Decision, accept};
 use crate::state::State;
@@ -55,15 +55,25 @@ impl CarriedRevocation {
         let receipt = Receipt::from_bytes(&self.receipt).ok()?.verify(&trust).ok()?;
         let Payload::Full(signed) = &receipt.entry().payload else { return None };
         let record = signed.parse().ok()?;
-        let is_revocation = record.election == *first_round && record.kind == Kind::KeyRevocation as u16;
-        if !is_revocation || !receipt.entry().verdict.is_accepted() {
+        if record.election != *first_round || !receipt.entry().verdict.is_accepted() {
             return None;
         }
-        KeyRevocation::from_any_version(&record.body).ok()
+        KeyRevocation::from_record(&record)
     }
 }
 
 impl KeyRevocation {
+    /// Returns the keys that a revocation or a replacement revokes, with the reason. Returns `None` for a record of any
+    /// other kind, and for a malformed body.
+    #[must_use]
+    pub fn from_record(record: &Record) -> Option<Self> {
+        match Kind::from_number(record.kind)? {
+            Kind::KeyRevocation => Self::from_any_version(&record.body).ok(),
+            Kind::KeyReplacement => Some(KeyReplacement::from_bytes(&record.body).ok()?.revocation()),
+            _ => None,
+        }
+    }
+
     /// Decodes the body of a [`Kind::KeyRevocation`] record of either version. The two versions have different lengths,
     /// so a body is never ambiguous.
     ///

@@ -81,6 +81,10 @@ pub struct Proposal {
     /// The numbers of the holders who have approved this proposal.
     #[n(4)]
     pub approvals: BTreeSet<u8>,
+    /// Whether this set would replace the latest release, which is unopened, instead of following it
+    /// ([`State::repaired_release_set`]).
+    #[n(5)]
+    pub is_repair: bool,
 }
 
 /// A set of hidden cells that enough holders have approved. They may now publish the sums of their shares.
@@ -148,7 +152,7 @@ impl ReleaseHistory {
         self.pending.retain(|proposal| proposal.set.cell(unit).is_none_or(|cell| cell.proof_leaf != proof_leaf));
     }
 
-    fn add_proposal(&mut self, holder: u8, set: ReleaseSet, digest: Digest, leaf: u64) {
+    fn add_proposal(&mut self, holder: u8, set: ReleaseSet, digest: Digest, leaf: u64, is_repair: bool) {
         for proposal in &mut self.pending {
             proposal.proposers.remove(&holder);
         }
@@ -156,7 +160,7 @@ impl ReleaseHistory {
             same.proposers.insert(holder);
         } else {
             let proposers = BTreeSet::from([holder]);
-            self.pending.push(Proposal { set, digest, leaf, proposers, approvals: BTreeSet::new() });
+            self.pending.push(Proposal { set, digest, leaf, proposers, approvals: BTreeSet::new(), is_repair });
         }
         self.pending.retain(|proposal| !proposal.proposers.is_empty());
     }
@@ -268,12 +272,12 @@ fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u
         if state.proposals(item.constituency).iter().any(is_repeated) {
             return Err(Refusal::ReleaseStepRepeated.into());
         }
-        frozen.push((set, digest));
+        frozen.push((set, digest, state.repaired_release_set(item.constituency).is_some()));
     }
     accept(Vec::new(), move |state, leaf| {
-        for (set, digest) in frozen {
+        for (set, digest, is_repair) in frozen {
             if let Some(total) = state.total_mut(set.constituency) {
-                total.add_proposal(holder, set, digest, leaf);
+                total.add_proposal(holder, set, digest, leaf, is_repair);
             }
         }
     })
@@ -281,6 +285,7 @@ fn decide_proposals(state: &State, items: &[ReleaseItem], holder: u8, time_ms: u
 
 fn decide_approvals(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> Decision {
     let mut second_releases = 0;
+    let mut repairs = 0;
     for item in items {
         let proposal = state.proposals(item.constituency).iter().find(|proposal| Some(proposal.digest) == item.set.0);
         // Holders work at the same time, so an approval may arrive after the threshold was reached.
@@ -290,11 +295,14 @@ fn decide_approvals(state: &State, items: &[ReleaseItem], signer: ReleaseSigner)
             return Err(Refusal::ReleaseStepRepeated.into());
         }
         let is_decisive = proposal.is_some() && approvals.len() + 1 == usize::from(signer.threshold);
-        second_releases += u64::from(is_decisive && !state.total_releases(item.constituency).is_empty());
+        let is_repair = proposal.is_some_and(|proposal| proposal.is_repair);
+        repairs += u64::from(is_decisive && is_repair);
+        second_releases += u64::from(is_decisive && !is_repair && !state.total_releases(item.constituency).is_empty());
     }
-    let flag = (second_releases > 0).then(|| Flag::with(FlagCode::SecondRelease, second_releases));
+    let figures = [(FlagCode::SecondRelease, second_releases), (FlagCode::ReleaseRepaired, repairs)];
+    let flags = figures.into_iter().filter(|(_, many)| *many > 0).map(|(code, many)| Flag::with(code, many));
     let approved: Vec<_> = items.iter().filter_map(|item| Some((item.constituency, item.set.0?))).collect();
-    accept(flag.into_iter().collect(), move |state, leaf| {
+    accept(flags.collect(), move |state, leaf| {
         for (constituency, digest) in approved {
             approve(state, constituency, digest, signer, leaf);
         }
@@ -303,7 +311,8 @@ fn decide_approvals(state: &State, items: &[ReleaseItem], signer: ReleaseSigner)
 
 fn approve(state: &mut State, constituency: u32, digest: Digest, signer: ReleaseSigner, leaf: u64) {
     let Some(total) = state.total_mut(constituency) else { return };
-    let Some(Proposal { set, approvals, .. }) = total.add_approval(signer.holder, digest, signer.threshold) else {
+    let Some(Proposal { set, approvals, is_repair, .. }) = total.add_approval(signer.holder, digest, signer.threshold)
+    else {
         return;
     };
     let cells = set.cells.iter().filter_map(|cell| state.cell_proof(cell.unit, cell.proof_leaf)?.cell(constituency));
@@ -311,6 +320,10 @@ fn approve(state: &mut State, constituency: u32, digest: Digest, signer: Release
     let sharing = ShareCommitments::sum(signer.threshold, cells.map(|cell| &cell.sharing))
         .unwrap_or(ShareCommitments(Vec::new()));
     if let Some(total) = state.total_mut(constituency) {
+        if is_repair {
+            // The replaced release accepts no more sums, so the ledger never opens both totals.
+            total.releases.pop();
+        }
         total.releases.push(TotalRelease {
             set,
             digest,
@@ -338,12 +351,13 @@ fn decide_sums(state: &State, items: &[ReleaseItem], signer: ReleaseSigner) -> D
     }
     accept(Vec::new(), move |state, leaf| {
         for (constituency, digest, sum, counts) in checked {
-            let Some(release) = state.total_mut(constituency).and_then(|total| total.release_mut(digest)) else {
-                continue;
-            };
+            let Some(total) = state.total_mut(constituency) else { continue };
+            let Some(release) = total.release_mut(digest) else { continue };
             release.sums.insert(signer.holder, sum);
             if let Some(counts) = counts {
                 release.opened = Some(OpenedTotal { leaf, counts });
+                // An opened total needs no repair, and must never be replaced.
+                total.pending.retain(|proposal| !proposal.is_repair);
             }
         }
     })

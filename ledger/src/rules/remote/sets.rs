@@ -13,12 +13,13 @@ use crate::state::State;
 use crate::verdict::Refusal;
 use itertools::{EitherOrBoth, Itertools as _};
 use minicbor::{Decode, Encode};
+use std::collections::BTreeSet;
 
 /// The maximum number of releases of one constituency's total.
 pub const RELEASES_MAX: usize = 2;
 
 /// If a second release adds cells, they must come from at least this many stations. The same minimum applies if it
-/// removes cells.
+/// removes cells, and to a first release from which annulments have removed a station.
 pub const CHANGED_STATIONS_MIN: usize = 3;
 
 /// A hidden cell as it was when its release was proposed.
@@ -91,6 +92,10 @@ impl ReleaseSet {
         self.cells.get(self.cells.binary_search_by_key(&unit, |cell| cell.unit).ok()?)
     }
 
+    fn filter(&self, keep: impl Fn(&ReleasedCell) -> bool) -> Self {
+        Self { constituency: self.constituency, cells: self.cells.iter().copied().filter(keep).collect() }
+    }
+
     /// Joins this set's cells with the cells of the set `later`, matching them by unit.
     fn pair_with<'s>(&'s self, later: &'s Self) -> impl Iterator<Item = EitherOrBoth<&'s ReleasedCell>> {
         self.cells.iter().merge_join_by(&later.cells, |old, new| old.unit.cmp(&new.unit))
@@ -133,6 +138,9 @@ impl State {
     /// [`Refusal::ReleaseTooSmall`] if there is nothing that can be released safely, and [`Refusal::ReleasesExhausted`]
     /// after the second release.
     pub fn next_release_set(&self, constituency: u32, legal: &Legal) -> Result<ReleaseSet, Refusal> {
+        if let Some(repaired) = self.repaired_release_set(constituency) {
+            return Ok(repaired);
+        }
         let releases = self.total_releases(constituency);
         if releases.len() >= RELEASES_MAX {
             return Err(Refusal::ReleasesExhausted);
@@ -141,10 +149,41 @@ impl State {
         let countable = self.countable_cells(constituency, legal, first);
         let set = match first {
             Some(first) => self.apply_safe_changes(first, &countable)?,
-            None => countable,
+            None => {
+                self.check_first_set_stations(&countable, legal)?;
+                countable
+            }
         };
         self.check_set_size(&set)?;
         Ok(set)
+    }
+
+    /// Returns the set that may replace a constituency's latest release, if that release is still unopened and a holder
+    /// has proved that it contains an invalid share.
+    ///
+    /// Otherwise one cheating station and one absent holder could block the total forever. A cell with an invalid share
+    /// uses its newer proof if it has one, and is left out if not. The two sets therefore differ only in cells that
+    /// already count as [known](Self::is_cell_known), and only a station that cheated can lose the secrecy of its cell.
+    #[must_use]
+    pub fn repaired_release_set(&self, constituency: u32) -> Option<ReleaseSet> {
+        let (latest, earlier) = self.total_releases(constituency).split_last()?;
+        if latest.opened.is_some() {
+            return None;
+        }
+        let repair = |cell: &ReleasedCell| {
+            if self.cell_proof(cell.unit, cell.proof_leaf)?.complaint.is_none() {
+                return Some(*cell);
+            }
+            let in_force = self.hidden_cell_in_force(cell.unit, constituency)?;
+            ReleasedCell::from_proven(&in_force).filter(|new| new.has_same_counts(cell))
+        };
+        let set = ReleaseSet { constituency, cells: latest.set.cells.iter().filter_map(repair).collect() };
+        let differs_safely = |first: &ReleaseSet| {
+            let difference = self.undisputed_difference(first, &set);
+            !difference.is_empty() && self.is_safe_difference(constituency, &difference)
+        };
+        let is_safe = self.check_set_size(&set).is_ok() && earlier.iter().all(|first| differs_safely(&first.set));
+        (set != latest.set && is_safe).then_some(set)
     }
 
     /// Checks that a holder may publish its sum of shares for the cells in `next`. `journal` is the holder's own list
@@ -162,22 +201,33 @@ impl State {
             if SetDifference::new(set, next).is_empty() {
                 return Ok(());
             }
-            if !distinct.iter().any(|seen| SetDifference::new(seen, set).is_empty()) {
+            if !distinct.iter().any(|seen| self.undisputed_difference(seen, set).is_empty()) {
                 distinct.push(set);
             }
         }
-        if distinct.len() >= RELEASES_MAX {
+        // A repaired set takes the place of the set that it repairs.
+        let differences = distinct.iter().map(|earlier| self.undisputed_difference(earlier, next));
+        let differences: Vec<SetDifference> = differences.filter(|difference| !difference.is_empty()).collect();
+        if differences.len() >= RELEASES_MAX {
             return Err(Refusal::ReleasesExhausted);
         }
         self.check_set_size(next)?;
-        let is_safe = |earlier: &&ReleaseSet| {
-            let SetDifference { added, removed, has_corrections } = SetDifference::new(earlier, next);
-            let is_safe_group = |group: &[ReleasedCell]| {
-                (group.is_empty() && !has_corrections) || self.is_large_group(next.constituency, group)
-            };
-            is_safe_group(&added) && is_safe_group(&removed)
+        let is_safe = |difference| self.is_safe_difference(next.constituency, difference);
+        if differences.iter().all(is_safe) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
+    }
+
+    /// Compares two sets, ignoring the cells of units that have been proved to give a holder an invalid share.
+    fn undisputed_difference(&self, earlier: &ReleaseSet, later: &ReleaseSet) -> SetDifference {
+        let is_undisputed = |cell: &ReleasedCell| !self.is_cell_disputed(cell.unit, later.constituency);
+        SetDifference::new(&earlier.filter(is_undisputed), &later.filter(is_undisputed))
+    }
+
+    /// Returns whether two totals with this difference may both be public.
+    fn is_safe_difference(&self, constituency: u32, difference: &SetDifference) -> bool {
+        let is_safe_group = |group: &[ReleasedCell]| {
+            (group.is_empty() && !difference.has_corrections) || self.is_large_group(constituency, group)
         };
-        if distinct.iter().all(is_safe) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
+        is_safe_group(&difference.added) && is_safe_group(&difference.removed)
     }
 
     /// Returns whether somebody outside the station already knows, or may know, the counts of this cell. Such a cell
@@ -185,9 +235,27 @@ impl State {
     #[must_use]
     pub fn is_cell_known(&self, unit: UnitId, constituency: u32) -> bool {
         let is_shown = self.has_shown_counts(unit) && self.definition.shown_constituency(unit.station) == constituency;
-        is_shown
-            || self.was_transcribed(unit)
-            || self.cell_proofs(unit).any(|proof| proof.complaint.is_some() && proof.cell(constituency).is_some())
+        is_shown || self.was_transcribed(unit) || self.is_cell_disputed(unit, constituency)
+    }
+
+    fn is_cell_disputed(&self, unit: UnitId, constituency: u32) -> bool {
+        self.cell_proofs(unit).any(|proof| proof.complaint.is_some() && proof.cell(constituency).is_some())
+    }
+
+    /// Checks that annulments have not narrowed a first release down to one or two stations. Otherwise the commission
+    /// could have the holders open the cell of a station that it picks.
+    ///
+    /// The minimum does not apply to every first release, because a small election may have no third station.
+    fn check_first_set_stations(&self, set: &ReleaseSet, legal: &Legal) -> Result<(), Refusal> {
+        let constituency = set.constituency;
+        let mut stations: BTreeSet<u32> =
+            self.unknown_cells(constituency, &set.cells).map(|cell| cell.unit.station).collect();
+        let covered = stations.len();
+        let has_secret_cell = |unit: &&UnitId| {
+            self.hidden_cell_in_force(**unit, constituency).is_some() && !self.is_cell_known(**unit, constituency)
+        };
+        stations.extend(legal.annulled_units.keys().filter(has_secret_cell).map(|unit| unit.station));
+        if covered >= stations.len().min(CHANGED_STATIONS_MIN) { Ok(()) } else { Err(Refusal::ReleaseTooSmall) }
     }
 
     /// Returns the proven cells of the units that are neither annulled nor blocked. A cell that is unchanged since the

@@ -12,12 +12,14 @@
 //! | `contest` | the outcome, as a pure function of the counts and the bound |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
+//! | `frozen` | [`FrozenResults`]: a copy of results and protocols for a paper audit |
 //! | `territories` | [`territory_results`]: sums of the shown counts by territory |
 
 mod bases;
 mod bound;
 mod calculation;
 mod contest;
+mod frozen;
 mod territories;
 mod total;
 mod units;
@@ -25,6 +27,7 @@ mod what_if;
 
 pub use bases::{BaseKind, ShareBase, Turnout};
 pub use bound::{Bound, Cause, Effect, Reason, Remedy, UnitBallots};
+pub use frozen::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
 pub(crate) use what_if::certainly_succeeds;
 pub(super) use what_if::find_flips;
@@ -34,35 +37,48 @@ use crate::kinds::Constituency;
 use crate::state::{Legal, State};
 use calculation::Calculation;
 use contest::Conclusion;
+use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use units::TallyUnits;
 
 /// The state of a constituency's election, as far as it is certain.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[serde(rename_all = "kebab-case")]
+#[cbor(index_only)]
 #[non_exhaustive]
 pub enum Outcome {
     /// The Voting seal has not been recorded, so there is no limit on the ballots that may still be cast.
+    #[n(0)]
     Voting,
     /// Uncounted ballots could change who takes at least one seat or place in the second round.
+    #[n(1)]
     Undecided,
     /// The counts are exact, and a lot must decide a tie.
+    #[n(2)]
     Tied,
     /// The winner of every seat that can be filled is certain.
+    #[n(3)]
     Elected,
     /// Nobody has a majority, and it is certain who advances to the second round.
+    #[n(4)]
     SecondRound,
     /// The counts so far give a winner or a second round, but uncounted ballots could make the election fail.
+    #[n(5)]
     MayFail,
     /// The election has failed: the leading candidate has fewer votes than "against all".
+    #[n(6)]
     FailedAgainstAll,
     /// The election has failed: too many votes were cancelled.
+    #[n(7)]
     FailedCancelled,
     /// The election has failed: a second round that requires a majority produced none.
+    #[n(8)]
     FailedNoMajority,
     /// An act in force annuls the vote in the constituency.
+    #[n(9)]
     Annulled,
     /// The constituency does not vote, because all its candidates are of the same sex.
+    #[n(10)]
     NoVote,
 }
 

@@ -68,7 +68,7 @@ pub struct UnitEquipment {
 /// has been added.
 #[derive(Debug, Default)]
 pub(super) struct Pieces {
-    counted: [u64; 3],
+    counted: [u64; 4],
     all: Arc<Vec<Arc<PieceView>>>,
     deployed: BTreeMap<UnitId, Vec<Arc<PieceView>>>,
 }
@@ -76,7 +76,7 @@ pub(super) struct Pieces {
 impl Pieces {
     pub(super) fn follow(&mut self, state: &State) -> Arc<Vec<Arc<PieceView>>> {
         let entries = |kind| state.counts().by_kind.get(&kind).map_or(0, |counts| counts.iter().sum());
-        let counted = [Kind::Custody, Kind::Key, Kind::KeyRevocation].map(entries);
+        let counted = [Kind::Custody, Kind::Key, Kind::KeyRevocation, Kind::KeyReplacement].map(entries);
         if counted != self.counted {
             let before: BTreeMap<u64, &Arc<PieceView>> = self.all.iter().map(|piece| (piece.entered, piece)).collect();
             let mut all: Vec<Arc<PieceView>> = state

@@ -1,4 +1,4 @@
-//! An election day under rules version 4, in which one forgery of the hidden counts may be planted.
+//! An election day under rules version 4, in which one forged record may be planted.
 //!
 //! Stations 1 to 3 show their counts. Stations 4 to 6 serve only remote voters, so their cells are hidden, and two
 //! holders open the totals. Station 7 never opens.
@@ -15,7 +15,7 @@ use tamga_ledger::tally::tally;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 use tamga_test_election::remote::{Hidden, holder_key, proposal};
-use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4, transcribed};
+use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4, replacement, transcribed};
 use tamga_test_election::{self as kit, World, record_key, unit};
 
 /// A forged record to plant in a ledger under rules version 4. All organisations cosign the resulting ledger.
@@ -33,6 +33,9 @@ pub(crate) enum Forgery {
     WrongSum,
     OneCellReleased,
     AnnulledUnitDecides,
+    MemberReplacedAlone,
+    DiceRolledTwice,
+    AuditDifferenceHidden,
 }
 
 const REMOTE_STATIONS: [u32; 3] = [4, 5, 6];
@@ -65,6 +68,8 @@ impl Day {
         }
         day.publish();
         day.release();
+        day.replace_member();
+        day.audit_paper(&shown[2]);
         day.declare_winners();
         day.publish();
         day
@@ -216,6 +221,42 @@ impl Day {
         for holder in [1, 2] {
             self.accept(Scope::Election, &[&holder_key(holder)], &self.world.sums(holder, &ready));
         }
+    }
+
+    fn replace_member(&mut self) {
+        let body = replacement(&self.world, &members(self.liar)[0], &kit::key(900));
+        if self.forges(Forgery::MemberReplacedAlone) {
+            let flag = Flag::with(FlagCode::LateMemberKeys, 1);
+            return self.force(Scope::Station(self.liar), &[record_key(1)], &body, vec![flag]);
+        }
+        assert!(self.world.by_organisations(&[1, 2], Scope::Station(self.liar), &body).is_accepted());
+    }
+
+    /// Audits constituency 2, and counts the ballots of station 3, whose protocol shows `counts`.
+    fn audit_paper(&mut self, counts: &[u64; 5]) {
+        // A forgery may have left the seats uncertain.
+        if self.world.state.freeze_results(&[2], &self.world.state.legal()).is_err() {
+            return;
+        }
+        let quorum = [1, 2, 3].map(record_key);
+        let roll_ms = self.world.time_ms + 60_000;
+        let plan = AuditPlan { constituencies: vec![2], risk_limit_ppm: 50_000, roll_ms };
+        self.accept(Scope::Election, &quorum.each_ref(), &plan);
+        let plan = self.world.leaves.last().unwrap().id;
+        self.publish();
+        self.world.time_ms = self.world.time_ms.max(roll_ms);
+        let dice = (0..20).map(|_| self.random.below(10).to_string()).collect();
+        self.accept(Scope::Election, &quorum.each_ref(), &AuditSeed { plan, dice });
+        if self.forges(Forgery::DiceRolledTwice) {
+            self.force(Scope::Election, &quorum, &AuditSeed { plan, dice: "7".repeat(20) }, Vec::new());
+        }
+        let condition = BallotCondition::Intact as u8;
+        let mut count = AuditCount { plan, condition, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 };
+        if self.forges(Forgery::AuditDifferenceHidden) {
+            count.counts.swap(0, 2);
+            return self.force(Scope::Unit(unit(3)), &quorum[1..], &count, Vec::new());
+        }
+        self.accept(Scope::Unit(unit(3)), &[&quorum[1], &quorum[2]], &count);
     }
 
     fn declare_winners(&mut self) {

@@ -10,8 +10,8 @@ const fn forgery(name: &'static str, class: &'static str, forgery: Forgery, said
     lie(name, class, Lie::Version4(forgery), Check::VerdictDiffers, said)
 }
 
-/// All errors that can be planted under rules version 4, grouped by class. They are forgeries of hidden counts.
-pub static ERRORS_V4: [Error; 12] = [
+/// All errors that can be planted under rules version 4, grouped by class.
+pub static ERRORS_V4: [Error; 15] = [
     forgery(
         "holders-by-commission",
         "holders",
@@ -92,5 +92,23 @@ pub static ERRORS_V4: [Error; 12] = [
         say(
             "The commission declares a winner whose lead depends on an annulled station, and the ledger does not flag it.",
         ),
+    ),
+    forgery(
+        "member-replaced-alone",
+        "keys",
+        Forgery::MemberReplacedAlone,
+        say("The commission replaces a station member's key by itself. All organisations have accepted it."),
+    ),
+    forgery(
+        "dice-rolled-twice",
+        "paper-audit",
+        Forgery::DiceRolledTwice,
+        say("A second dice roll is recorded for a paper audit. All organisations have accepted it."),
+    ),
+    forgery(
+        "audit-difference-hidden",
+        "paper-audit",
+        Forgery::AuditDifferenceHidden,
+        say("An audit board's count differs from the protocol, and the ledger does not flag it."),
     ),
 ];

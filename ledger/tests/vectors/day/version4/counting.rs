@@ -18,7 +18,7 @@ impl Day {
         self.submit_proof(what, station, &self.world.prove(unit(station), cells), due)
     }
 
-    fn submit_proof(&mut self, what: &str, station: u32, proven: &ProvenRecord, due: &Due) -> u64 {
+    pub(super) fn submit_proof(&mut self, what: &str, station: u32, proven: &ProvenRecord, due: &Due) -> u64 {
         let submission = self.world.sign_proof(unit(station), &members(station), proven);
         self.expect(what, submission, due)
     }

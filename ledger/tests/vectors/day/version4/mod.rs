@@ -5,11 +5,13 @@
 //! | `founding` | definition, keys carried over from a first round, territories, scanners, holders |
 //! | `voting` | a clock that steps back, a failed scanner, the admission table, the Voting seal |
 //! | `counting` | protocols, capacities, cell proofs, complaints about shares, a territorial table |
-//! | `releasing` | both releases, and the last two seals |
+//! | `releasing` | both releases, a repair, and the last two seals |
+//! | `auditing` | the paper audit, and the replacement of a station's keys |
 //!
 //! Stations 1 and 2 belong to constituency 1, and station 3 to constituency 2. Station 1 has a mobile box, and
 //! station 2 has no scanner. Stations 4 to 13 are remote, and the last of them never opens.
 
+mod auditing;
 mod counting;
 mod founding;
 mod releasing;
@@ -38,6 +40,7 @@ impl Day {
     /// The day of version 4.
     pub fn version_4() -> Self {
         let mut day = founding::run();
+        auditing::plan_too_early(&mut day);
         voting::run(&mut day);
         counting::run(&mut day);
         releasing::run(&mut day);

@@ -1,9 +1,9 @@
 //! Both releases of a total, and the last two seals.
 
 use super::super::{Day, clean, flagged, refused, with_details};
-use super::CELLS;
 use super::founding::{DAY_MS, replace_holder_key};
-use crate::kit::remote::proposal;
+use super::{CELLS, auditing};
+use crate::kit::remote::{holder_key, proposal};
 use crate::kit::version_2::CLOSES_MS;
 use crate::kit::version_4::{legal_act, protocol_4};
 use crate::kit::*;
@@ -18,6 +18,8 @@ pub(super) fn run(day: &mut Day) {
     count(day, 9..=9);
     many_proposals(day);
     second_release(day);
+    auditing::paper_audit(day);
+    auditing::replace_keys(day);
     seals(day);
 }
 
@@ -56,7 +58,8 @@ fn first_release(day: &mut Day) {
 
 /// Holder 3 proposes many times. The commission changes the set in between, by annulling and reinstating a unit.
 fn many_proposals(day: &mut Day) {
-    day.prove("a fourth addition", 12, &CELLS, &clean());
+    let proven = day.world.prove_with_bad_share(unit(12), &CELLS, 2);
+    day.submit_proof("a fourth addition, with a bad share for holder 2", 12, &proven, &clean());
     for round in 0..16 {
         day.holder("a proposal replaces the holder's earlier one", 3, &proposal(&[1]), &clean());
         let (scope, effect) = match round % 2 {
@@ -80,6 +83,17 @@ fn second_release(day: &mut Day) {
     day.holder("an approval of both", 1, &approval, &clean());
     day.record("one of them is a second release", Scope::Election, &[&new_key], &approval, &with_details(&[(52, 1)]));
     day.holder("the sums of both", 1, &day.world.sums(1, &[1, 2]), &clean());
+
+    let late_sums = day.world.sums(3, &[1, 2]);
+    let complaint = day.world.complaint(2, unit(12));
+    day.record("a complaint after the release", Scope::Unit(unit(12)), &[&holder_key(2)], &complaint, &flagged(&[51]));
+    day.prove("the station proves one of its two cells again", 12, &CELLS[1..], &clean());
+    day.holder("a proposal to repair both releases", 2, &proposal(&[1, 2]), &clean());
+    let approval = day.world.approval(&[1, 2]);
+    day.holder("an approval of the repairs", 2, &approval, &clean());
+    day.holder("both releases are replaced", 1, &approval, &with_details(&[(78, 2)]));
+    day.record("sums for the replaced releases", Scope::Election, &[&new_key], &late_sums, &refused(252));
+    day.holder("the holder that complained can now sum", 2, &day.world.sums(2, &[1, 2]), &clean());
     day.record("both totals are opened", Scope::Election, &[&new_key], &day.world.sums(3, &[1, 2]), &clean());
     day.holder("a third release", 1, &proposal(&[1]), &refused(250));
 }

@@ -184,6 +184,15 @@ fn describe_concern(concern: &Concern, language: Language) -> String {
                 (acts_label, join_all(acts)),
             ],
         ),
+        Concern::Repair { constituency, removed } => with_lists(
+            say!(
+                language,
+                "Constituency {constituency}: the release contains invalid shares and will be replaced. The counts of \
+                 any unit that is removed may become known.",
+                constituency
+            ),
+            &[(language.say("units removed"), join_all(removed))],
+        ),
         other => format!("{other:?}"),
     }
 }

@@ -190,8 +190,9 @@ fn build_carried_revocation(
     keys: Vec<KeyId>,
 ) -> Result<CarriedRevocation, Failure> {
     let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(library_error)?)?;
-    let body = record_of(verified.entry()).map(|record| record.body).unwrap_or_default();
-    let reason = KeyRevocation::from_any_version(&body).map_err(library_error)?.reason;
+    let revocation = record_of(verified.entry()).as_ref().and_then(KeyRevocation::from_record);
+    // The audit found a revocation at this leaf. If there were none, the rules would reject the reason 0.
+    let reason = revocation.map_or(0, |revocation| revocation.reason);
     Ok(CarriedRevocation {
         revocation: KeyRevocation { keys, reason },
         genesis: first.genesis.clone(),

@@ -1,0 +1,151 @@
+//! The rules for replacing the key of a station's member, device or scanner (since rules version 4).
+
+use super::grants::{check_signers, check_unregistered, late_members_flag};
+use super::{GRANTS_MAX, HolderClass, KeyEntry, KeyGrant, KeyRevocation, SequenceWindow};
+use crate::ids::{KeyId, PublicKey, Signature};
+use crate::record::{Record, Scope};
+use crate::rules::denial::{Denial, require};
+use crate::rules::{Context, Decision, accept};
+use crate::sign::{self, Domain};
+use crate::state::State;
+use crate::verdict::Refusal;
+use itertools::Itertools as _;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+use tamga_proof::governance::RotationReason;
+
+/// The maximum number of keys that a station's own members may replace. There is a limit because every node keeps every
+/// key.
+pub const MEMBER_REPLACEMENTS_MAX: usize = 64;
+
+/// A record that revokes keys and registers a successor for each, so that a station never has more valid keys than
+/// before. Scope: the station, or a unit if all the keys belong to that unit.
+///
+/// It is signed either by a quorum of the members whose keys stay, or by two organisations.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct KeyReplacement {
+    /// 1 to 64 keys, in ascending order of the old key's id.
+    #[n(0)]
+    pub keys: Vec<ReplacementKey>,
+    /// Why the keys are replaced: a [`crate::kinds::RotationReason`], as a number.
+    #[n(1)]
+    pub reason: u8,
+}
+
+body!(KeyReplacement, KeyReplacement);
+
+/// A new key and the key that it replaces. The new key inherits the old key's permissions and period of validity.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct ReplacementKey {
+    /// The key to revoke. It may already be revoked, but must not have been replaced before.
+    #[n(0)]
+    pub old: KeyId,
+    /// The new public key.
+    #[n(1)]
+    pub key: PublicKey,
+    /// The class of both keys: a [`HolderClass`], as a number. The record repeats the class and the scope so that it
+    /// identifies the new key's owner by itself.
+    #[n(2)]
+    pub class: u8,
+    /// The scope of both keys.
+    #[n(3)]
+    pub scope: Scope,
+    /// The new key's signature over [`KeyGrant::possession_message`].
+    #[n(4)]
+    pub possession: Signature,
+}
+
+impl KeyReplacement {
+    /// Returns the revocation that this replacement implies.
+    #[must_use]
+    pub fn revocation(&self) -> KeyRevocation {
+        KeyRevocation { keys: self.keys.iter().map(|key| key.old).collect(), reason: self.reason }
+    }
+}
+
+/// The part of the ledger state that tracks replaced keys.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct Replacements {
+    /// The new key of each replaced key.
+    #[n(0)]
+    successors: BTreeMap<KeyId, KeyId>,
+    /// The number of keys that each station's own members have replaced.
+    #[n(1)]
+    by_members: BTreeMap<u32, usize>,
+}
+
+impl State {
+    /// Returns the key that replaced `old`, if any. That key may have been replaced in turn.
+    #[must_use]
+    pub fn replacement_of(&self, old: &KeyId) -> Option<KeyId> {
+        self.replacements.as_ref()?.successors.get(old).copied()
+    }
+}
+
+pub(in crate::rules) fn decide_replacement(
+    state: &State,
+    body: &KeyReplacement,
+    &Context { record, .. }: &Context<'_>,
+) -> Decision {
+    let station = record.scope.station().ok_or(Refusal::ScopeInvalid)?;
+    let is_member = |id| state.keys.get(id).is_some_and(|key| key.class == HolderClass::Member);
+    let is_by_members = record.signers.iter().any(is_member);
+    if is_by_members {
+        check_members(state, record, station, body)?;
+    } else if state.check_quorum(record).is_err() || state.check_two_organisations(record).is_err() {
+        check_signers(state, record, [record.scope], true)?;
+    }
+    let is_ascending = body.keys.is_sorted_by(|a, b| a.old < b.old);
+    require((1..=GRANTS_MAX).contains(&body.keys.len()) && is_ascending, "keys")?;
+    require(body.keys.iter().map(|new| new.key).all_unique(), "keys")?;
+    RotationReason::from_number(body.reason).ok_or(Denial::field("reason"))?;
+    let check = |new: &ReplacementKey| Ok((new.old, check_key(state, record.scope, new)?));
+    let entries: Vec<(KeyId, KeyEntry)> = body.keys.iter().map(check).collect::<Result<_, Denial>>()?;
+    let flag = late_members_flag(state, entries.iter().map(|(_, entry)| entry)).filter(|_| !is_by_members);
+    accept(flag.into_iter().collect(), move |state, leaf| {
+        if is_by_members {
+            *state.replacements.get_or_insert_default().by_members.entry(station).or_default() += entries.len();
+        }
+        for (old, entry) in entries {
+            let new = entry.key.id();
+            state.revoke(&old, leaf);
+            state.insert_keys(vec![(new, entry)], leaf);
+            state.replacements.get_or_insert_default().successors.insert(old, new);
+        }
+    })
+}
+
+/// Checks a replacement that the station's own members signed.
+fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplacement) -> Result<(), Refusal> {
+    state.check_member_quorum(record)?;
+    // A key that may be stolen must not help to choose its successor. And a scanner's count is a check on the members,
+    // so they must not be able to give themselves its key.
+    let is_forbidden =
+        |new: &ReplacementKey| record.signers.contains(&new.old) || new.class == HolderClass::Scanner as u8;
+    if body.keys.iter().any(is_forbidden) {
+        return Err(Refusal::KeyNotAuthorised);
+    }
+    let earlier = state.replacements.as_ref().and_then(|all| all.by_members.get(&station)).copied().unwrap_or(0);
+    if earlier + body.keys.len() <= MEMBER_REPLACEMENTS_MAX { Ok(()) } else { Err(Refusal::TooManyActs) }
+}
+
+/// Checks one replacement in a record about `scope`, and returns the new key's entry.
+fn check_key(state: &State, scope: Scope, new: &ReplacementKey) -> Result<KeyEntry, Denial> {
+    let old = state.keys.get(&new.old).filter(|_| state.replacement_of(&new.old).is_none());
+    let old = old.ok_or(Refusal::KeyUnknown)?;
+    let is_replaceable = matches!(old.class, HolderClass::Member | HolderClass::Device | HolderClass::Scanner);
+    require(is_replaceable && new.class == old.class as u8, "class")?;
+    require(new.scope == old.scope && scope.covers(&old.scope), "scope")?;
+    check_unregistered(state, &new.key)?;
+    if !sign::is_acceptable(&new.key) {
+        return Err(Refusal::KeyUnacceptable.into());
+    }
+    let message = KeyGrant::possession_message(&state.election_id(), &new.key, new.class, new.scope);
+    if !sign::verify(&new.key, Domain::Possession, &message, &new.possession) {
+        return Err(Refusal::PossessionInvalid.into());
+    }
+    Ok(KeyEntry { key: new.key, revoked: None, sequences: SequenceWindow::default(), device_counter: 0, ..old.clone() })
+}

@@ -1,0 +1,182 @@
+//! The records of the paper audit, which compares a random sample of units with their paper ballots (since rules
+//! version 4).
+//!
+//! The rules enforce only who signs and in which order: a plan freezes the protocols, dice that are rolled later seed
+//! the draw, and boards then report their counts. No verdict depends on the draw or on the risk, which the crate
+//! `tamga-paper-audit` computes from the state. No audit record changes a result.
+
+mod counts;
+
+pub(super) use counts::decide_count;
+pub use counts::{AuditCount, BallotCondition, RecordedAuditCount};
+
+use super::denial::require;
+use super::{Context, Decision, accept};
+use crate::ids::RecordId;
+use crate::record::UnitId;
+use crate::state::State;
+use crate::state_cache::compact;
+use crate::tally::{CertainResult, FrozenContest, FrozenResults};
+use crate::verdict::Refusal;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+/// The highest risk limit that a plan may set, in parts per million.
+pub const RISK_LIMIT_PPM_MAX: u32 = 200_000;
+
+/// The number of digits that a seed may have. Twenty ten-sided dice give 66 bits.
+pub const AUDIT_DICE: RangeInclusive<usize> = 20..=100;
+
+/// The maximum number of audit plans. There is a limit because the state keeps a copy of the protocols for each.
+pub const AUDIT_PLANS_MAX: usize = 64;
+
+/// A record that starts a paper audit, and freezes the results and protocols that it checks. Scope: the election;
+/// signed by a quorum of organisations.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct AuditPlan {
+    /// The constituencies to audit, in ascending order. Each must have a decided outcome.
+    #[n(0)]
+    pub constituencies: Vec<u32>,
+    /// The highest acceptable chance of confirming a wrong outcome, in parts per million.
+    #[n(1)]
+    pub risk_limit_ppm: u32,
+    /// When the dice will be rolled in public, in milliseconds (UTC). It must be at least one checkpoint interval away,
+    /// so that the plan is published first.
+    #[n(2)]
+    pub roll_ms: u64,
+}
+
+body!(AuditPlan, AuditPlan);
+
+/// A record of the public dice roll that seeds a plan's draw. Scope: the election; signed by a quorum of organisations.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub struct AuditSeed {
+    /// The record id of the plan.
+    #[n(0)]
+    pub plan: RecordId,
+    /// The dice in the order in which they were rolled, as one ASCII digit each ([`AUDIT_DICE`]).
+    #[n(1)]
+    pub dice: String,
+}
+
+body!(AuditSeed, AuditSeed);
+
+/// An accepted audit plan, with its seed and the counts reported so far.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct PaperAudit {
+    /// The plan's record id.
+    #[n(0)]
+    pub id: RecordId,
+    /// The plan's leaf index.
+    #[n(1)]
+    pub leaf: u64,
+    /// The plan's body.
+    #[n(2)]
+    pub plan: AuditPlan,
+    /// The results and protocols as they were when the plan was accepted.
+    #[n(3)]
+    #[cbor(with = "compact::arc")]
+    pub frozen: Arc<FrozenResults>,
+    /// The dice roll, once it has been recorded.
+    #[n(4)]
+    pub seed: Option<RecordedSeed>,
+    /// The boards' counts, by unit.
+    #[n(5)]
+    pub counts: BTreeMap<UnitId, RecordedAuditCount>,
+}
+
+/// An accepted dice roll.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct RecordedSeed {
+    /// The leaf index of the record.
+    #[n(0)]
+    pub leaf: u64,
+    /// The dice, as one ASCII digit each.
+    #[n(1)]
+    pub dice: String,
+}
+
+impl State {
+    /// Returns all paper audits, oldest first.
+    #[must_use]
+    pub fn paper_audits(&self) -> &[PaperAudit] {
+        self.paper_audits.as_deref().unwrap_or_default()
+    }
+
+    /// Returns the paper audit whose plan has this record id.
+    #[must_use]
+    pub fn paper_audit(&self, plan: &RecordId) -> Option<&PaperAudit> {
+        self.paper_audits().iter().find(|audit| audit.id == *plan)
+    }
+
+    /// Returns the paper audit that applies to `result`: the latest one that was planned for the same outcome. Returns
+    /// `None` if there is none, for example because a correction has changed the winners.
+    #[must_use]
+    pub fn paper_audit_of(&self, result: &CertainResult) -> Option<&PaperAudit> {
+        self.latest_audit(|contest| contest.has_outcome_of(result))
+    }
+
+    fn latest_audit(&self, is_wanted: impl Fn(&FrozenContest) -> bool) -> Option<&PaperAudit> {
+        self.paper_audits().iter().rfind(|audit| audit.frozen.contests.iter().any(&is_wanted))
+    }
+
+    fn paper_audit_mut(&mut self, plan: &RecordId) -> Option<&mut PaperAudit> {
+        self.paper_audits.as_mut()?.iter_mut().find(|audit| audit.id == *plan)
+    }
+}
+
+pub(super) fn decide_plan(state: &State, plan: &AuditPlan, &Context { record, id, time_ms }: &Context<'_>) -> Decision {
+    state.check_quorum(record)?;
+    let numbers = &plan.constituencies;
+    let all_exist = numbers.iter().all(|number| state.definition.constituency(*number).is_some());
+    require(!numbers.is_empty() && numbers.is_sorted_by(|a, b| a < b) && all_exist, "constituencies")?;
+    require((1..=RISK_LIMIT_PPM_MAX).contains(&plan.risk_limit_ppm), "risk_limit_ppm")?;
+    // A backdated batch must not make a dice roll that has already happened look like a future one.
+    let now_ms = state.highest_time_ms(time_ms);
+    let interval_ms = state.election.as_ref().map_or(0, |election| election.checkpoint_interval_ms);
+    if plan.roll_ms < now_ms.saturating_add(interval_ms) {
+        return Err(Refusal::AuditOutOfOrder.into());
+    }
+    if state.paper_audits().len() >= AUDIT_PLANS_MAX {
+        return Err(Refusal::TooManyActs.into());
+    }
+    let frozen = state.freeze_results(numbers, &state.legal_at(time_ms))?;
+    // Each outcome gets one roll, even if that roll is never recorded. Otherwise plans could be repeated until a sample
+    // misses the false protocols.
+    let is_rolled = |audit: &PaperAudit| audit.seed.is_some() || audit.plan.roll_ms <= now_ms;
+    let earlier = |contest: &FrozenContest| state.latest_audit(|other| other.has_same_outcome(contest));
+    if frozen.contests.iter().filter_map(earlier).any(is_rolled) {
+        return Err(Refusal::AuditExists.into());
+    }
+    let plan = plan.clone();
+    accept(Vec::new(), move |state, leaf| {
+        let audit = PaperAudit { id, leaf, plan, frozen: Arc::new(frozen), seed: None, counts: BTreeMap::new() };
+        state.paper_audits.get_or_insert_default().push(audit);
+    })
+}
+
+pub(super) fn decide_seed(state: &State, seed: &AuditSeed, &Context { record, time_ms, .. }: &Context<'_>) -> Decision {
+    state.check_quorum(record)?;
+    require(AUDIT_DICE.contains(&seed.dice.len()) && seed.dice.bytes().all(|die| die.is_ascii_digit()), "dice")?;
+    let audit = state.paper_audit(&seed.plan).ok_or(Refusal::AuditUnknown)?;
+    if audit.seed.is_some() {
+        return Err(Refusal::AuditExists.into());
+    }
+    if time_ms < audit.plan.roll_ms {
+        return Err(Refusal::AuditOutOfOrder.into());
+    }
+    let AuditSeed { plan, dice } = seed.clone();
+    accept(Vec::new(), move |state, leaf| {
+        if let Some(audit) = state.paper_audit_mut(&plan) {
+            audit.seed = Some(RecordedSeed { leaf, dice });
+        }
+    })
+}

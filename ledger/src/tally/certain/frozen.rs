@@ -1,0 +1,242 @@
+//! A copy of the results and protocols at one moment, against which a paper audit compares the ballots.
+//!
+//! The state keeps only the protocols in force. Without this copy, a correction filed after the dice roll could change
+//! which units are drawn, or hide a discrepancy.
+
+use super::bases::{read_line, share_base};
+use super::calculation::Calculation;
+use super::total::TotalInForce;
+use super::units::{TallyUnit, TallyUnits};
+use super::{BaseKind, CertainResult, Outcome};
+use crate::ids::{Digest, RecordId};
+use crate::kinds::Constituency;
+use crate::record::UnitId;
+use crate::state::{Legal, State};
+use crate::tally::{ElectedCandidate, LegalStatus};
+use crate::verdict::Refusal;
+use itertools::Itertools as _;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// The decided results of some constituencies, and the protocols behind them.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct FrozenResults {
+    /// The result of each constituency, in the order requested.
+    #[n(0)]
+    pub contests: Vec<FrozenContest>,
+    /// The units whose hand protocols are part of these results. Units that were annulled, blocked, missing or awaiting
+    /// a recount are left out, and so are those with no figures and no voters in these constituencies.
+    #[n(1)]
+    pub units: BTreeMap<UnitId, FrozenUnit>,
+    /// The annulled units, in ascending order.
+    #[n(2)]
+    pub annulled: Vec<UnitId>,
+}
+
+impl FrozenResults {
+    /// Returns a constituency's result, if it was frozen.
+    #[must_use]
+    pub fn contest(&self, constituency: u32) -> Option<&FrozenContest> {
+        self.contests.iter().find(|contest| contest.constituency == constituency)
+    }
+}
+
+/// One constituency's decided result. Every list of ballot positions is in ascending order.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct FrozenContest {
+    /// The constituency's number.
+    #[n(0)]
+    pub constituency: u32,
+    /// Whether seats were filled, a second round is needed or the election failed.
+    #[n(1)]
+    pub outcome: Outcome,
+    /// The ballot positions of the elected candidates.
+    #[n(2)]
+    pub elected: Vec<u32>,
+    /// The ballot positions of the candidates who advance to the second round.
+    #[n(3)]
+    pub advancing: Vec<u32>,
+    /// The ballot positions of the disqualified candidates, whose votes do not count.
+    #[n(4)]
+    pub disqualified: Vec<u32>,
+    /// The ballot positions of the candidates who cannot take a seat ([`LegalStatus::without_seat`]).
+    #[n(5)]
+    pub without_seat: Vec<u32>,
+    /// The shown counts plus the opened total of hidden cells ([`CertainResult::counts`]).
+    #[n(6)]
+    pub counts: Vec<u64>,
+    /// The most ballots that `counts` may lack.
+    #[n(7)]
+    pub missing: u64,
+    /// The most ballots that `counts` may wrongly include.
+    #[n(8)]
+    pub excess: u64,
+    /// The figure against which a majority is measured ([`CertainResult::base`]).
+    #[n(9)]
+    pub base: u64,
+    /// If the base is a protocol line, the highest value that missing protocols could give it. Otherwise `base`.
+    #[n(10)]
+    pub base_max: u64,
+    /// The fewest ballots that the annulled units can hold.
+    #[n(11)]
+    pub annulled_min: u64,
+    /// The most ballots that the annulled units can hold.
+    #[n(12)]
+    pub annulled_max: u64,
+}
+
+impl FrozenContest {
+    /// Returns whether `result` is for this constituency and has the same outcome, with the same candidates elected or
+    /// advancing. The counts may differ.
+    #[must_use]
+    pub fn has_outcome_of(&self, result: &CertainResult) -> bool {
+        self.constituency == result.constituency
+            && self.outcome == result.outcome
+            && self.elected == sorted_positions(&result.elected)
+            && self.advancing == sorted_positions(&result.advancing)
+    }
+
+    /// Returns whether `other` is for this constituency and has the same outcome.
+    pub(crate) fn has_same_outcome(&self, other: &Self) -> bool {
+        self.constituency == other.constituency
+            && self.outcome == other.outcome
+            && self.elected == other.elected
+            && self.advancing == other.advancing
+    }
+}
+
+/// The figures that one unit's hand protocol contributes to the frozen results.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct FrozenUnit {
+    /// The protocol's record id.
+    #[n(0)]
+    pub protocol: RecordId,
+    /// The protocol's leaf index.
+    #[n(1)]
+    pub protocol_leaf: u64,
+    /// The constituency that `counts` belong to, or 0 if `counts` is empty.
+    #[n(2)]
+    pub shown: u32,
+    /// The shown counts by ballot position. Empty if the protocol shows none for a frozen constituency.
+    #[n(3)]
+    pub counts: Vec<u64>,
+    /// The number of voters of the constituency `shown` whom the unit admitted.
+    #[n(4)]
+    pub admitted: u64,
+    /// The hidden cells of the frozen constituencies that have ballots or admitted voters, in ascending order.
+    #[n(5)]
+    pub cells: Vec<FrozenCell>,
+    /// The unit's contribution to the base of the majority if that base is a protocol line, and otherwise 0.
+    #[n(6)]
+    pub line: u64,
+}
+
+/// A hidden cell of a frozen protocol.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+#[non_exhaustive]
+pub struct FrozenCell {
+    /// The constituency that the ballots were cast for.
+    #[n(0)]
+    pub constituency: u32,
+    /// The number of ballots that the protocol states.
+    #[n(1)]
+    pub ballots: u32,
+    /// The number of the constituency's voters whom the unit admitted.
+    #[n(2)]
+    pub admitted: u64,
+    /// The encoded commitment to the counts.
+    #[n(3)]
+    pub commitment: Digest,
+    /// Whether the opened total includes this cell. If not, its ballots are part of [`FrozenContest::missing`].
+    #[n(4)]
+    pub is_in_total: bool,
+}
+
+impl State {
+    /// Copies the current results of `constituencies`, under the acts in `legal`, with the protocols behind them.
+    ///
+    /// # Errors
+    /// [`Refusal::OutcomeUndecided`] if a constituency does not exist, or if its ballots have not decided an outcome.
+    pub fn freeze_results(&self, constituencies: &[u32], legal: &Legal) -> Result<FrozenResults, Refusal> {
+        let units = TallyUnits::new(self, legal);
+        let freeze = |number: &u32| freeze_contest(&units, self.definition().constituency(*number)?);
+        let contests = constituencies.iter().map(freeze).collect::<Option<_>>().ok_or(Refusal::OutcomeUndecided)?;
+        let totals = constituencies.iter().map(|number| (*number, TotalInForce::new(&units, *number))).collect();
+        Ok(FrozenResults {
+            contests,
+            units: units.all.iter().filter_map(|unit| Some((unit.id, freeze_unit(&units, unit, &totals)?))).collect(),
+            annulled: legal.annulled_units.keys().copied().collect(),
+        })
+    }
+}
+
+fn freeze_contest(units: &TallyUnits<'_>, constituency: &Constituency) -> Option<FrozenContest> {
+    let calculation = Calculation::new(units, constituency);
+    let annulled = calculation.count.annulled;
+    let line_max = calculation.participation.share_line.max;
+    let result = calculation.finish();
+    if !result.is_decided() || matches!(result.outcome, Outcome::Annulled | Outcome::NoVote) {
+        return None;
+    }
+    Some(FrozenContest {
+        constituency: constituency.number,
+        outcome: result.outcome,
+        elected: sorted_positions(&result.elected),
+        advancing: sorted_positions(&result.advancing),
+        disqualified: units.legal.struck(constituency.number).collect(),
+        without_seat: LegalStatus::without_seat(units.legal, constituency.number),
+        missing: result.bound.missing,
+        excess: result.bound.excess,
+        base: result.base.value,
+        base_max: if result.base.kind == BaseKind::ProtocolLine { line_max } else { result.base.value },
+        annulled_min: annulled.min,
+        annulled_max: annulled.max,
+        counts: result.counts,
+    })
+}
+
+fn freeze_unit(
+    units: &TallyUnits<'_>,
+    unit: &TallyUnit<'_>,
+    totals: &BTreeMap<u32, TotalInForce<'_>>,
+) -> Option<FrozenUnit> {
+    let protocol = unit.counted()?;
+    let definition = units.state.definition();
+    let admitted = |constituency| units.state.admitted_voters(unit.id, constituency).unwrap_or(0);
+    let mut cells = Vec::new();
+    for (constituency, (ballots, commitment)) in &protocol.cells {
+        let Some(total) = totals.get(constituency) else { continue };
+        let admitted = admitted(*constituency);
+        if *ballots > 0 || admitted > 0 {
+            cells.push(FrozenCell {
+                constituency: *constituency,
+                ballots: *ballots,
+                admitted,
+                commitment: Digest(commitment.to_bytes()),
+                is_in_total: total.cell(unit.id).is_current,
+            });
+        }
+    }
+    let is_shown = !protocol.counts.is_empty() && totals.contains_key(&unit.shown);
+    let line = if definition.needs_majority() { read_line(units, unit, share_base(definition)).min } else { 0 };
+    (is_shown || !cells.is_empty() || line > 0).then(|| FrozenUnit {
+        protocol: protocol.id,
+        protocol_leaf: protocol.leaf,
+        shown: if is_shown { unit.shown } else { 0 },
+        counts: if is_shown { protocol.counts.clone() } else { Vec::new() },
+        admitted: if is_shown { admitted(unit.shown) } else { 0 },
+        cells,
+        line,
+    })
+}
+
+fn sorted_positions(candidates: &[ElectedCandidate]) -> Vec<u32> {
+    candidates.iter().map(|candidate| candidate.position).sorted_unstable().collect()
+}

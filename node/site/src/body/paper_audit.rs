@@ -1,0 +1,22 @@
+//! Renders the bodies of the paper audit's records.
+
+use serde_json::{Value, json};
+use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition};
+
+pub(super) fn plan(body: &AuditPlan) -> Value {
+    json!({ "constituencies": body.constituencies, "risk_limit_ppm": body.risk_limit_ppm, "roll_ms": body.roll_ms })
+}
+
+pub(super) fn seed(body: &AuditSeed) -> Value {
+    json!({ "plan": body.plan, "dice": body.dice })
+}
+
+pub(super) fn count(body: &AuditCount) -> Value {
+    json!({
+        "plan": body.plan,
+        "condition": BallotCondition::from_number(body.condition),
+        "counts": body.counts,
+        "mismatches": body.mismatches,
+        "line": body.line,
+    })
+}
