@@ -10,7 +10,7 @@ from .trees import BOTH, verify_consistency
 
 
 # Definition parts, keys, revocations, custody, governance, seals, holders.
-CONTEXT = {2, 3, 4, 18, 20, 21, 25}
+CONTEXT = {2, 3, 4, 18, 20, 21, 25, 33, 35}
 
 
 def verify_court(data, pinned):

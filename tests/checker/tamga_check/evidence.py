@@ -1,5 +1,7 @@
 """Evidence files (FORMAT.md §13): who is convicted by them, from the pinned genesis digest on."""
 
+from typing import Any
+
 from . import Fault, cbor, shapes
 from .crypto import b3, key_id, verify, verify_bytes
 from .history import Trust, prove, read_receipt
@@ -7,11 +9,14 @@ from .note import Checkpoint
 from .record import Entry, admit, shaped
 from .trees import BOTH, Frontier, verify_consistency
 
-CLASSES = {2: "registry", 3: "device", 4: "scanner", 5: "member", 7: "observer", 8: "custodian"}
+CLASSES = {
+    2: "registry", 3: "device", 4: "scanner", 5: "member", 7: "observer", 8: "custodian", 9: "holder", 10: "member",
+}
 AUTHORS = {"record", *CLASSES.values()}
 # Nodes sign records too, with their promise keys: what they refused, and statements.
 RIGHTFUL = {
-    "record": AUTHORS | {"promise"}, "possession": AUTHORS, "attestation": {"registry"}, "inquiry": {"registry", "device"},
+    "record": AUTHORS | {"promise"}, "possession": AUTHORS, "attestation": {"registry"},
+    "inquiry": {"registry", "device", "holder"},
     "promise": {"promise"}, "refusal": {"promise"}, "answer": {"promise"}, "batch": {"batch"},
     "cosignature": {"cosigner", "standby"}, "checkpoint": {"log"},
 }
@@ -33,11 +38,24 @@ class Holders:
         if entry.code or entry.signed is None:
             return
         fields = shaped(entry.signed[0], shapes.RECORD, "not-canonical")
-        if fields[1] != election or fields[2] != 3:
+        if fields[1] != election or fields[2] not in (2, 3, 25, 35):
             return
-        for key, holder, *_ in shaped(fields[11], shapes.BODIES[3], "body-invalid")[0]:
+        body = shaped(fields[11], shapes.FORMS[4][fields[2], 1], "body-invalid")
+        for key, holder in list_registered(fields[2], body):
             if holder in CLASSES:
                 self.uses.setdefault(key, CLASSES[holder])
+
+
+def list_registered(kind: int, body: list[Any]) -> list[tuple[bytes, int]]:
+    """Returns the keys that an accepted record of kind 2, 3, 25 or 35 registers, each with its class."""
+    if kind == 25:
+        return [(holder[1], 9) for holder in body[1]]
+    if kind == 35:
+        return [(row[1], row[2]) for row in body[0]]
+    if kind == 3:
+        return [(grant[0], grant[1]) for grant in body[0]]
+    carried = shaped(body[2], shapes.PARTS_4[9], "body-invalid")[5] if body[0] == 9 else []
+    return [(key[0], key[1]) for key in carried]
 
 
 class File:

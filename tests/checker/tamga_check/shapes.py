@@ -110,7 +110,11 @@ BODIES_4 = {
     (28, 1): fixed(U8, many(fixed(U32, MAYBE32, B))),
     (29, 1): fixed(B32),
     (30, 1): fixed(U8),
+    (31, 1): fixed(many(U32), U32, NUM),
+    (32, 1): fixed(B32, text),
     (33, 1): fixed(many(fixed(UNIT, many(U32)))),
+    (34, 1): fixed(B32, U8, many(NUM), many(U32), NUM),
+    (35, 1): fixed(many(fixed(B16, B32, U8, SCOPE, B64)), U8),
 }
 
 

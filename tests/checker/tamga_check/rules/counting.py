@@ -17,7 +17,7 @@ RECOUNT, TRANSCRIBED = 2, 3
 
 
 def batch(state, record, _time):
-    state.one_of(record, 4)
+    state.require_batch_signers(record)
     number, cells, last = record.body
     need([cell[0] for cell in cells] == [one[0] for one in state.constituencies] and last <= 1, 160)
     state.require_scanner(record.scope)

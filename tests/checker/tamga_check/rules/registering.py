@@ -14,8 +14,10 @@ MAY = {
 # What version 2 adds: everybody may make statements, the commission may close units.
 MORE = {1: {23, 24}, **{holder: {24} for holder in range(2, 9)}}
 # The kinds that version 4 adds for each class, and for organisations other than the commission.
-MORE_4 = {1: {25, 26, 30, 33}, 5: {26, 29, 30}, 6: {33}, 9: {24, 27, 28}, 10: {3, 15, 17, 24, 30}}
-ORGANISATION_KINDS_4 = {3, 12, 21, 23, 25, 26, 33}
+MORE_4 = {
+    1: {25, 26, 30, 31, 32, 33, 34, 35}, 5: {10, 26, 29, 30, 35}, 6: {33}, 9: {24, 27, 28}, 10: {3, 15, 17, 24, 30, 35},
+}
+ORGANISATION_KINDS_4 = {3, 12, 21, 23, 25, 26, 31, 32, 33, 34, 35}
 # Why voters may be added after the Roll seal of version 2.
 LEFT_OUT, COURT = 2, 4
 

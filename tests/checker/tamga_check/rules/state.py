@@ -140,6 +140,9 @@ class Judge:
         need(len(record.signers) == 1 and self.keys[record.signers[0]].holder == holder, 100)
         return self.keys[record.signers[0]]
 
+    def require_batch_signers(self, record: Any) -> None:
+        self.one_of(record, 4)
+
     def member_quorum(self, record):
         need(all(self.keys[signer].holder == 5 for signer in record.signers), 100)
         need(len(record.signers) >= self.genesis[14], 141)
@@ -232,9 +235,9 @@ class Judge:
 
     def scope_fits(self, kind, scope):
         level, first, second = scope
-        if kind in (1, 2, 3, 4, 20, 21, 22, 25, 28, 33):
+        if kind in (1, 2, 3, 4, 20, 21, 22, 25, 28, 31, 32, 33):
             return level == 0
-        if kind in (5, 6):
+        if kind in (5, 6) or kind == 35 and level == 2:
             return level == 2 and first in self.stations
         if kind in (16, 17, 18, 24) and level in (0, 2):
             return level == 0 or first in self.stations

@@ -6,6 +6,7 @@
 | `choices`, `definition`, `keys`, `tables`, `acts` | RULES.md §5, §6, §11b, §14 |
 | `units`, `capacity`, `protocols`, `seals`, `stubs`, `acts` | RULES.md §1 to §3a, §8 to §11d, §13, §14 |
 | `holders`, `proofs`, `sets`, `releases` | remote-totals.md |
+| `paper_records`, `paper_state` | RULES.md §14a |
 | `results`, `outcomes` | certain-results.md |
 """
 

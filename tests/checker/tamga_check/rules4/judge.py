@@ -4,7 +4,21 @@ from collections.abc import Callable
 
 from ..record import Entry, Record
 from ..rules.base import need
-from . import acts, capacity, definition, holders, keys, proofs, protocols, releases, seals, stubs, tables, units
+from . import (
+    acts,
+    capacity,
+    definition,
+    holders,
+    keys,
+    paper_records,
+    proofs,
+    protocols,
+    releases,
+    seals,
+    stubs,
+    tables,
+    units,
+)
 from .state import Decision, State
 
 CLOCK_CORRECTION = 20
@@ -28,7 +42,11 @@ RULES: dict[int, Callable[[State, Record, int], Decision]] = {
     28: releases.judge_release,
     29: units.judge_notice,
     30: units.judge_setup,
+    31: paper_records.judge_plan,
+    32: paper_records.judge_seed,
     33: capacity.judge_admission_table,
+    34: paper_records.judge_count,
+    35: keys.judge_replacement,
 }
 
 

@@ -8,7 +8,7 @@ from ..rules.base import Refused, need
 from ..rules.sealing import VOTING
 from .choices import ascends
 from .holders import require_holder
-from .sets import digest_set, find_next_set
+from .sets import digest_set, find_next_set, find_repaired_set
 from .state import Decision, Proposal, RemoteTotal, State, count_flags
 
 PROPOSE, APPROVE, SUM = 1, 2, 3
@@ -25,24 +25,27 @@ def judge_release(state: State, record: Record, time: int) -> Decision:
         need(bool(digest) == (step != PROPOSE) and bool(summed) == (step == SUM), 107)
     need(VOTING in state.seals and time >= state.embargo_end(record.scope, time), 248)
     changes = []
-    second_releases = 0
+    second_releases = repairs = 0
     for constituency, digest, summed in items:
         total = state.remote_totals[constituency]
         if step == PROPOSE:
             changes.append(check_proposal(state, constituency, holder, time))
         elif step == APPROVE:
-            change, releases = check_approval(total, holder, digest, context.threshold)
+            change, released = check_approval(total, holder, digest, context.threshold)
             changes.append(change)
-            second_releases += releases and len(total.releases) == 1
+            if released is not None:
+                repairs += released.is_repair
+                second_releases += not released.is_repair and len(total.releases) == 1
         else:
             release = require_proposal(total.releases, digest)
-            changes.append(check_sum(release, holder, summed, state.count_positions(constituency), context.threshold))
+            positions = state.count_positions(constituency)
+            changes.append(check_sum(total, release, holder, summed, positions, context.threshold))
 
     def effect(_leaf: int, _time: int) -> None:
         for change in changes:
             change()
 
-    return count_flags((52, second_releases)), effect
+    return count_flags((52, second_releases), (78, repairs)), effect
 
 
 def require_proposal(proposals: Iterable[Proposal], digest: bytes) -> Proposal:
@@ -57,16 +60,17 @@ def check_proposal(state: State, constituency: int, holder: int, time: int) -> C
     cells = find_next_set(state, constituency, time)
     digest = digest_set(state, constituency, cells)
     need(holder not in total.pending or total.pending[holder].digest != digest, 253)
+    is_repair = find_repaired_set(state, constituency) is not None
 
     def change() -> None:
         same_set = (proposal for proposal in total.pending.values() if proposal.digest == digest)
-        total.pending[holder] = next(same_set, Proposal(digest, cells))
+        total.pending[holder] = next(same_set, Proposal(digest, cells, is_repair=is_repair))
 
     return change
 
 
-def check_approval(total: RemoteTotal, holder: int, digest: bytes, threshold: int) -> tuple[Change, bool]:
-    """Also returns whether this approval turns the proposal into a release."""
+def check_approval(total: RemoteTotal, holder: int, digest: bytes, threshold: int) -> tuple[Change, Proposal | None]:
+    """Also returns the proposal, if this approval turns it into a release."""
     proposal = require_proposal([*total.releases, *total.pending.values()], digest)
     need(holder not in proposal.approvals, 253)
     releases = len(proposal.approvals) + 1 == threshold
@@ -74,13 +78,17 @@ def check_approval(total: RemoteTotal, holder: int, digest: bytes, threshold: in
     def change() -> None:
         proposal.approvals.add(holder)
         if releases:
+            if proposal.is_repair:
+                total.releases.pop()
             total.releases.append(proposal)
             total.pending.clear()
 
-    return change, releases
+    return change, proposal if releases else None
 
 
-def check_sum(release: Proposal, holder: int, summed: bytes, positions: int, threshold: int) -> Change:
+def check_sum(
+    total: RemoteTotal, release: Proposal, holder: int, summed: bytes, positions: int, threshold: int
+) -> Change:
     need(holder not in release.sums, 253)
     sharing = add_sharings(cell.sharing for cell in release.cells.values())
     need(is_good_share(summed, holder, positions, sharing), 254)
@@ -89,5 +97,6 @@ def check_sum(release: Proposal, holder: int, summed: bytes, positions: int, thr
         release.sums[holder] = summed
         if len(release.sums) == threshold:
             release.counts, _ = open_total(release.sums, sharing)
+            total.pending = {number: one for number, one in total.pending.items() if not one.is_repair}
 
     return change

@@ -26,10 +26,13 @@ def digest_set(state: State, constituency: int, cells: CellSet) -> bytes:
 def is_known(state: State, unit: UnitId, constituency: int) -> bool:
     """Whether the cell's counts may be known outside its station."""
     facts = state.facts[unit]
-    disputed_proofs = (accepted.proof for accepted in facts.proofs if accepted.has_complaint)
-    disputed = {cell.constituency for proof in disputed_proofs for cell in proof.cells}
     shown = facts.has_shown_counts and state.home(unit[0]) == constituency
-    return facts.was_transcribed or shown or constituency in disputed
+    return facts.was_transcribed or shown or is_disputed(state, unit, constituency)
+
+
+def is_disputed(state: State, unit: UnitId, constituency: int) -> bool:
+    proofs = (accepted.proof for accepted in state.facts[unit].proofs if accepted.has_complaint)
+    return any(cell.constituency == constituency for proof in proofs for cell in proof.cells)
 
 
 def has_enough_secret_cells(state: State, constituency: int, cells: CellSet, stations_min: int) -> bool:
@@ -56,14 +59,62 @@ def list_countable(state: State, constituency: int, released: CellSet, time: int
 
 def find_next_set(state: State, constituency: int, time: int) -> CellSet:
     """Returns the next set, or rejects with code 250 or 249 if there is none."""
+    repaired = find_repaired_set(state, constituency)
+    if repaired is not None:
+        return repaired
     releases = state.remote_totals[constituency].releases
     need(len(releases) < 2, 250)
     first = releases[0].cells if releases else {}
     cells = list_countable(state, constituency, first, time)
     if releases:
         cells = apply_large_changes(state, constituency, first, cells)
+    else:
+        check_first_set_stations(state, constituency, cells, time)
     need(has_enough_secret_cells(state, constituency, cells, 1), 249)
     return cells
+
+
+def check_first_set_stations(state: State, constituency: int, cells: CellSet, time: int) -> None:
+    """Rejects a first set that annulments have narrowed down to one or two stations."""
+    annulled = [unit for unit in annulled_units(state, time) if get_hidden_cell(state, unit, constituency)[0]]
+    covered = {unit[0] for unit in cells if not is_known(state, unit, constituency)}
+    stations = covered | {unit[0] for unit in annulled if not is_known(state, unit, constituency)}
+    need(len(covered) >= min(len(stations), STATIONS_MIN), 249)
+
+
+def get_hidden_cell(state: State, unit: UnitId, constituency: int) -> tuple[int, bytes]:
+    """The ballots and commitment of a cell in the unit's hand protocol. There are no ballots if there is no cell."""
+    protocol = state.get_hand_protocol(unit)
+    cell: tuple[int, bytes] = (protocol["cells"] if protocol else {}).get(constituency, (0, b""))
+    return cell
+
+
+def find_repaired_set(state: State, constituency: int) -> CellSet | None:
+    """Returns the set that may replace an unopened release with invalid shares, if there is one."""
+    releases = state.remote_totals[constituency].releases
+    if not releases or releases[-1].counts is not None:
+        return None
+    cells = {}
+    for unit, released in releases[-1].cells.items():
+        proofs = list_proofs(state, unit, constituency, released.ballots, released.commitment)
+        newest, proven = proofs[-1]
+        if not any(accepted.has_complaint and accepted.leaf == released.proof_leaf for accepted, _ in proofs):
+            cells[unit] = released
+        elif not newest.has_complaint and get_hidden_cell(state, unit, constituency) == released[:2]:
+            cells[unit] = released._replace(proof_leaf=newest.leaf, sharing=proven.sharing)
+    is_safe = all(differs_safely(state, constituency, first.cells, cells) for first in releases[:-1])
+    is_large = has_enough_secret_cells(state, constituency, cells, 1)
+    return cells if cells != releases[-1].cells and is_safe and is_large else None
+
+
+def differs_safely(state: State, constituency: int, first: CellSet, second: CellSet) -> bool:
+    """Whether two sets differ, and only by large groups. Disputed cells are ignored."""
+    units = [unit for unit in first | second if not is_disputed(state, unit, constituency)]
+    additions = {unit: second[unit] for unit in units if unit not in first}
+    removals = {unit: first[unit] for unit in units if unit not in second}
+    has_corrections = any(unit in first and unit in second and first[unit][:2] != second[unit][:2] for unit in units)
+    groups = [group for group in (additions, removals) if group or has_corrections]
+    return bool(groups) and all(has_enough_secret_cells(state, constituency, group, STATIONS_MIN) for group in groups)
 
 
 def apply_large_changes(state: State, constituency: int, first: CellSet, countable: CellSet) -> CellSet:

@@ -15,8 +15,9 @@ from ..rules.hours import closing_hour, last_hour
 from ..rules.sealing import VOTING
 from . import choices
 from .choices import Choices
+from .paper_state import PaperAudit
 
-ORGANISATION, MEMBER, NODE, OBSERVER, CUSTODIAN, HOLDER, TERRITORIAL = 1, 5, 6, 7, 8, 9, 10
+ORGANISATION, DEVICE, SCANNER, MEMBER, NODE, OBSERVER, CUSTODIAN, HOLDER, TERRITORIAL = 1, 3, 4, 5, 6, 7, 8, 9, 10
 ELECTION_SCOPE = [0, 0, 0]
 
 Flags = list[tuple[int, int]]
@@ -94,6 +95,7 @@ class Proposal:
     approvals: set[int] = field(default_factory=set)
     sums: dict[int, bytes] = field(default_factory=dict)
     counts: list[int] | None = None
+    is_repair: bool = False
 
 
 @dataclass
@@ -123,6 +125,10 @@ class State(Judge):
         self.territorial_tables: dict[bytes, dict[str, Any]] = {}
         self.latest_step_back: int | None = None
         self.unconfirmed_time = 0
+        self.paper_audits: list[PaperAudit] = []
+        self.replaced_keys: set[bytes] = set()
+        # How many keys each station's own members have replaced.
+        self.member_replacements: Counter[int] = Counter()
 
     # ---- the definition
 
@@ -199,6 +205,12 @@ class State(Judge):
 
     def has_quorum(self, record: Record) -> bool:
         return bool(self.policy().satisfied_by_organisations(self.signed_organisations(record)))
+
+    def require_batch_signers(self, record: Record) -> None:
+        if self.list_classes(record) != [SCANNER]:
+            self.member_quorum(record)
+            scanners = [key for key in self.keys.values() if key.holder == SCANNER and key.scope == record.scope]
+            need(all(key.revoked for key in scanners) and not self.get_unit(unit_of(record.scope)).last_batch, 100)
 
     def require_two_organisations(self, record: Record) -> None:
         need(set(self.list_classes(record)) == {ORGANISATION}, 100)

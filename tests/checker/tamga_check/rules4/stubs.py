@@ -5,12 +5,14 @@ from ..rules.base import Refused, need
 from ..rules.sealing import is_closed
 from .state import ELECTION_SCOPE, State
 
-STUB_KINDS = (11, 12, 13, 15, 27, 28)
+STUB_KINDS = (11, 12, 13, 15, 27, 28, 34)
 
 
 def has_secret_content(state: State, record: Record) -> bool:
     if record.kind == 28:
         return any(summed for _, _, summed in record.body[1])
+    if record.kind == 34:
+        return bool(record.body[2] or record.body[4])
     if record.kind not in (12, 13, 15):
         return record.kind in STUB_KINDS
     body = record.body[2] if record.kind_version == 2 else record.body
