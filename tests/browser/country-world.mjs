@@ -128,7 +128,7 @@ export async function country(tamga, tamgaNode, options = {}) {
     return `${one.number},${number},${one.surname} А. Б.`;
   }));
   writeFileSync(join(folder, "voters.csv"), ["pin,station,name", ...rows, ""].join("\n"));
-  await run(tamga, "roll", "import", "voters.csv", "--definition", "founding/election", "--new-keys", ...TAG_KEYS, "--out", "roll.tamga");
+  await run(tamga, "roll", "import", "voters.csv", "--definition", "founding/election", "--pin-column", "pin", "--station-column", "station", "--new-keys", ...TAG_KEYS, "--out", "roll.tamga");
   await run(tamga, "roll", "submit", "roll.tamga", ELECTION, "--key", "registry/record.key", "--records", "roll.records");
 
   for (const name of NODES) await run(tamga, "holders", "new", "--clear", "--out", `${name}-holder`, "--organisation", name);
