@@ -1,0 +1,39 @@
+//! The language code with which the path of every page begins.
+
+use axum::extract::FromRequestParts;
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{IntoResponse as _, Redirect, Response};
+use tamga_words::Language;
+
+/// Extracts the language from the first segment of a request's path. An unknown code is answered with status 404.
+#[derive(Debug, Clone, Copy)]
+pub struct PageLanguage(pub Language);
+
+impl<S: Send + Sync> FromRequestParts<S> for PageLanguage {
+    type Rejection = StatusCode;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, StatusCode> {
+        let code = parts.uri.path().split('/').nth(1);
+        let language = Language::ALL.into_iter().find(|language| Some(language_code(*language)) == code);
+        language.map(Self).ok_or(StatusCode::NOT_FOUND)
+    }
+}
+
+/// Returns the language's two-letter code.
+#[must_use]
+pub const fn language_code(language: Language) -> &'static str {
+    language.select("ky", "ru", "en")
+}
+
+/// Returns the URL of the page at `path`, such as `/day`, in the given language.
+#[must_use]
+pub fn url(language: Language, path: &str) -> String {
+    format!("/{}{path}", language_code(language))
+}
+
+/// Redirects to the page at `path`, so that reloading it does not submit a form again.
+#[must_use]
+pub fn redirect(language: Language, path: &str) -> Response {
+    Redirect::to(&url(language, path)).into_response()
+}

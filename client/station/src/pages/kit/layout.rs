@@ -1,0 +1,142 @@
+//! The frame around a page's content.
+
+use super::{language_code, url};
+use axum::http::header;
+use axum::response::{IntoResponse as _, Response};
+use maud::{DOCTYPE, Markup, html};
+use tamga_words::Language;
+
+/// Builds a whole page: a header with the navigation and the language switch, the content, and a footer.
+#[must_use]
+pub struct Layout {
+    language: Language,
+    path: String,
+    title: String,
+    place: Option<Markup>,
+    links: Vec<(String, String)>,
+    is_rehearsal: bool,
+    stylesheets: Vec<&'static str>,
+    footer: Option<Markup>,
+}
+
+impl Layout {
+    /// Starts a page. `path` is its path and query without the language code, and `title` is the window's title.
+    pub fn new(language: Language, path: &str, title: &str) -> Self {
+        Self {
+            language,
+            path: path.to_owned(),
+            title: title.to_owned(),
+            place: None,
+            links: Vec::new(),
+            is_rehearsal: false,
+            stylesheets: Vec::new(),
+            footer: None,
+        }
+    }
+
+    /// Sets the text at the start of the header, which says whose pages these are.
+    pub fn place(self, place: Markup) -> Self {
+        Self { place: Some(place), ..self }
+    }
+
+    /// Adds a link to the navigation. The link with the longest prefix of the page's path is marked as current.
+    pub fn link(mut self, path: &str, title: &str) -> Self {
+        self.links.push((path.to_owned(), title.to_owned()));
+        self
+    }
+
+    /// Sets whether the page warns that the election is a rehearsal.
+    pub fn rehearsal(self, is_rehearsal: bool) -> Self {
+        Self { is_rehearsal, ..self }
+    }
+
+    /// Adds a stylesheet after the shared one.
+    pub fn stylesheet(mut self, href: &'static str) -> Self {
+        self.stylesheets.push(href);
+        self
+    }
+
+    /// Sets the footer's content.
+    pub fn footer(self, footer: Markup) -> Self {
+        Self { footer: Some(footer), ..self }
+    }
+
+    /// Returns the page with `main` as its content, which should begin with a heading.
+    #[must_use]
+    pub fn render(self, main: &Markup) -> Response {
+        let language = self.language;
+        let page = html! {
+            (DOCTYPE)
+            html lang=(language_code(language)) {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    title { (self.title) }
+                    link rel="stylesheet" href="/kit.css";
+                    @for href in &self.stylesheets { link rel="stylesheet" href=(href); }
+                    script src="/kit.js" defer {}
+                }
+                body {
+                    (self.render_header())
+                    main id="main" { (main) }
+                    @if let Some(footer) = &self.footer { footer { (footer) } }
+                }
+            }
+        };
+        ([(header::CONTENT_TYPE, "text/html; charset=utf-8")], page.into_string()).into_response()
+    }
+
+    fn render_header(&self) -> Markup {
+        let language = self.language;
+        let paths = self.links.iter().map(|(path, _)| path);
+        let current = paths.filter(|path| self.path.starts_with(*path)).max_by_key(|path| path.len());
+        html! {
+            header {
+                a.skip href="#main" { (language.say("Skip to content")) }
+                @if self.is_rehearsal { p.rehearsal { (language.say("Rehearsal: these votes do not count.")) } }
+                @if let Some(place) = &self.place { div.place { (place) } }
+                nav.languages aria-label=(language.say("Language")) {
+                    @for other in Language::ALL {
+                        a href=(url(other, &self.path)) lang=(language_code(other))
+                            aria-current=[(other == language).then_some("true")] {
+                            (other.of("Кыргызча", "Русский", "English"))
+                        }
+                    }
+                }
+                @if !self.links.is_empty() {
+                    nav.pages aria-label=(language.say("Pages")) {
+                        @for (path, title) in &self.links {
+                            a href=(url(language, path)) aria-current=[(Some(path) == current).then_some("page")] {
+                                (title)
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Renders a message about something that succeeded.
+#[must_use]
+pub fn notice(text: &str) -> Markup {
+    html! { p.notice role="status" { (text) } }
+}
+
+/// Renders a message about something that failed or needs attention.
+#[must_use]
+pub fn error_notice(text: &str) -> Markup {
+    html! { p.notice.bad role="alert" { (text) } }
+}
+
+/// Returns a response that serves `text` as a stylesheet.
+#[must_use]
+pub fn stylesheet(text: &'static str) -> Response {
+    ([(header::CONTENT_TYPE, "text/css; charset=utf-8")], text).into_response()
+}
+
+/// Returns a response that serves `text` as a script.
+#[must_use]
+pub fn script(text: &'static str) -> Response {
+    ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], text).into_response()
+}
