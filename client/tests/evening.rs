@@ -2,9 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use crate::common::pages::{http, serve, signatures};
+use crate::common::pages::{Browser, http, serve, signatures};
 use crate::common::{CLOSES_MS, OPENS_MS, ROLL, Setting, World, key, unit};
 use std::net::TcpListener;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
@@ -33,8 +34,7 @@ const PROTOCOL: &str = "/en/protocol";
 /// The pages of station 1, and a browser that has opened them.
 struct StationBrowser {
     clock: Arc<ManualClock>,
-    host: String,
-    headers: String,
+    browser: Browser,
     /// A node that never answers.
     _silent: TcpListener,
     /// The members' keys.
@@ -69,21 +69,15 @@ impl StationBrowser {
         };
         let desk = Desk::open(std::path::Path::new("/station"), plan).unwrap();
         let (host, keys) = serve(desk, &["chair", "secretary", "member"]).await;
-        let (head, _) = http(&host, "GET /?start=browser", &format!("Host: {host}\r\n"), "").await;
-        let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
-        let headers = format!("Host: {host}\r\nCookie: {}\r\n", cookie.split(';').next().unwrap());
-        Self { clock, host, headers, _silent: silent, _keys: keys }
+        Self { clock, browser: Browser::open(&host).await, _silent: silent, _keys: keys }
     }
+}
 
-    async fn get(&self, path: &str) -> String {
-        http(&self.host, &format!("GET {path}"), &self.headers, "").await.1
-    }
+impl Deref for StationBrowser {
+    type Target = Browser;
 
-    /// Submits a form and returns the page that a browser would show next.
-    async fn post(&self, path: &str, form: &str) -> String {
-        let more = format!("Content-Type: application/x-www-form-urlencoded\r\nOrigin: http://{}\r\n", self.host);
-        let (head, page) = http(&self.host, &format!("POST {path}"), &(self.headers.clone() + &more), form).await;
-        if head.starts_with("HTTP/1.1 303") { self.get(path).await } else { page }
+    fn deref(&self) -> &Browser {
+        &self.browser
     }
 }
 
@@ -112,7 +106,7 @@ async fn what_was_typed_stays_when_it_could_not_be_signed() {
 
     // Nothing tells this machine that the unit has closed, and a figure is missing.
     let page = evening.post(PROTOCOL, "step=type&closed=yes&by=secretary&f0-0=17&f0-1=").await;
-    assert!(page.contains("Enter a number for") && page.contains(r#"value="17""#), "{page}");
+    assert!(page.contains("Enter a number.") && page.contains(r#"value="17""#), "{page}");
     assert!(page.contains(r#"name="closed" value="yes""#), "{page}");
     // Ballots for constituency 2 turn up, and one more figure was typed in the meantime.
     let page = evening.post(PROTOCOL, "step=show&closed=yes&also=2&by=secretary&f0-0=17&f0-1=16").await;
@@ -187,7 +181,7 @@ async fn a_unit_that_was_closed_too_early_goes_on_only_with_a_line() {
         page.contains("Closing: signed and saved") && page.contains("can resume voting until closing time"),
         "{page}"
     );
-    let page = evening.post("/en", "number=10000000000001").await;
+    let page = evening.identify("10000000000001").await;
     assert!(page.contains("The polls are closed") && page.contains("Voting here has ended."), "{page}");
 
     // If the report were spooled, it would reach the ledger too late, and the second closing would be refused with it.
@@ -219,14 +213,14 @@ async fn members_say_that_a_voter_had_the_ballot_before_the_power_went() {
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
-    let page = evening.post("/en", "number=10000000000001").await;
+    let page = evening.identify("10000000000001").await;
     assert!(page.contains("Ballot of constituency 1"), "{page}");
     let page = evening.get(DAY).await;
     assert!(page.contains("Was the ballot handed out?"), "{page}");
     let identification = page.split(r#"name="identification" value=""#).nth(1).unwrap().split('"').next().unwrap();
     evening.post("/en/day/ballot", &format!("identification={identification}")).await;
     assert!(!evening.get(DAY).await.contains("Was the ballot handed out?"));
-    let page = evening.post("/en", "number=10000000000001").await;
+    let page = evening.identify("10000000000001").await;
     assert!(page.contains("and received a ballot"), "{page}");
     // A list that was printed in the morning does not know who came at noon.
     let list = evening.get("/en/paper/voters").await;
@@ -263,24 +257,24 @@ async fn a_key_pressed_once_too_often_and_a_jammed_printer_cost_no_voter_the_bal
     let evening = StationBrowser::start().await;
     evening.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
     evening.post(DAY, &format!("phase=4{SIGNED}")).await;
-    let [first, second] = ["number=10000000000001", "number=10000000000002"];
-    evening.post("/en", first).await;
+    let [first, second] = ["10000000000001", "10000000000002"];
+    evening.identify(first).await;
     // The second press of Enter arrives after the page with the answer has loaded.
     let page = evening.post("/en", "number=").await;
     assert!(page.contains("Ballot of constituency 1: handed out.") && page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
-    let page = evening.post("/en", first).await;
+    let page = evening.identify(first).await;
     assert!(page.contains("and has not received a ballot yet."), "{page}");
 
     evening.clock.advance(5 * 60_000);
-    let page = evening.post("/en", first).await;
+    let page = evening.identify(first).await;
     assert!(page.contains("and received a ballot") && page.contains(BUTTON), "{page}");
     evening.post("/en/kept", "").await;
-    let page = evening.post("/en", first).await;
+    let page = evening.identify(first).await;
     assert!(page.contains("and has not received a ballot yet."), "{page}");
 
     // The next voter's arrival makes it final.
-    evening.post("/en", second).await;
-    let page = evening.post("/en", first).await;
+    evening.identify(second).await;
+    let page = evening.identify(first).await;
     assert!(page.contains("and received a ballot") && !page.contains(BUTTON), "{page}");
 }

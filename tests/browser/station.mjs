@@ -68,6 +68,15 @@ async function reads(text, place = "main") {
   expect(found.includes(text), `"${text}" is not in: ${found}`);
 }
 
+/** Confirms a typed number. This registry has no names, so a visitor's number is typed twice. @param {string} number */
+async function confirm(number) {
+  while ((await page.locator("#confirmation").count()) > 0) {
+    const step = await page.getAttribute("#confirmation", "data-step");
+    await (step === "name" ? to("#admit") : type(step === "surname" ? "Vot" : number));
+    await go();
+  }
+}
+
 /** Identifies somebody. @param {string} voter @param {string} answer */
 async function identify(voter, answer) {
   /** @type {string | null} */
@@ -77,6 +86,7 @@ async function identify(voter, answer) {
     await to("#number");
     await type(numbers[voter] ?? voter);
     await go();
+    await confirm(numbers[voter] ?? voter);
     found = await page.getAttribute("[data-answer]", "data-answer");
   }
   expect(found === answer, `${voter}: ${found} and not ${answer}: ${await page.innerText("main")}`);
@@ -100,11 +110,6 @@ async function report(phase, fields = {}) {
     await page.keyboard.press("Control+A");
     await type(value);
   }
-  const early = await page.locator(`${form} input[name="early"]`).count();
-  if (early > 0) {
-    await to(`${form} input[name="early"]`);
-    await page.keyboard.press("Space");
-  }
   await to(`${form} button`);
   await go();
 }
@@ -127,6 +132,10 @@ const [firstDigit = "", ...otherDigits] = numbers.remote ?? "";
 await type(firstDigit);
 expect(!(await page.innerText("main")).includes("allot"), `an old answer under a new number: ${await page.innerText("main")}`);
 await type(otherDigits.join(""));
+await go();
+await type("Vot");
+await go();
+await type(numbers.remote ?? "");
 // The browser answers no questions about a page that it is leaving, so the page reports what it has painted.
 await page.evaluate(() => document.addEventListener("submit", () => {
   requestAnimationFrame(() => console.info(document.querySelector("main")?.innerText));
@@ -220,6 +229,7 @@ for (let time = 0; time < 120 && !(await page.innerText("main")).includes("revok
   await page.waitForTimeout(500);
   await type("99999999999999");
   await go();
+  await confirm("99999999999999");
 }
 await reads("its key has been revoked");
 await page.close();
@@ -236,7 +246,7 @@ await report(9, { seals: "B1" });
 await reads("Mobile box returned: recorded.", ".notice");
 const figures = { printed_own: "6", printed_other: "1", spoiled: "0", slips: "7", signatures: "7", scanned: "7" };
 await report(6, { ...figures, slips: "5" });
-await reads("Slips kept: 5; voters admitted: 7.", ".notice");
+await reads("Slips kept: 5; voters admitted: 7.", "#slips-6-error");
 await picture("day");
 await report(7, figures);
 await reads("Closing: recorded", ".notice");
@@ -247,8 +257,10 @@ await open("/protocol");
 const counted = { "f0-6": "6", "f0-7": "1", "f0-8": "1", "f0-9": "5", "f1-0": "3", "f1-1": "1", "f1-2": "1", "f1-4": "1", "f2-1": "1" };
 for (const slip of [false, true]) {
   typed = 0;
-  const empty = await page.$$eval("form[data-check] input:not([type=hidden])", (inputs) =>
+  const ids = await page.$$eval("form[data-check] input:not([type=hidden])", (inputs) =>
     inputs.map((input) => /** @type {HTMLInputElement} */ (input)).filter((input) => input.value === "").map((input) => input.id));
+  // Enter skips the rest of constituency 2 once its only ballot has been typed.
+  const empty = ids.slice(0, ids.indexOf("f2-1") + 1);
   for (const [place, id] of empty.entries()) {
     expect(await page.evaluate((wanted) => document.activeElement?.id === wanted, id), `Enter leads to ${id}`);
     await type(slip && id === "f0-9" ? "7" : counted[id] ?? "0");
@@ -263,7 +275,7 @@ await reads("different figures");
 await type("5");
 await go();
 await reads("Both members typed the same figures. Check them");
-await to("form button");
+await to("#draft button");
 await go();
 for (const _ of ["chair", "secretary", "member"]) await go();
 expect(typed <= 200, `${typed} characters for a protocol`);

@@ -6,9 +6,13 @@
 #[path = "../../tests/common/mod.rs"]
 mod common;
 use common::mirror;
-use common::pages::{http, serve, signatures};
+use common::pages::{Browser, http, serve, signatures};
 #[path = "station/answers.rs"]
 mod answers;
+#[path = "station/confirmation.rs"]
+mod confirmation;
+#[path = "station/evening.rs"]
+mod evening;
 #[path = "station/interrupted.rs"]
 mod interrupted;
 mod node;
@@ -185,8 +189,8 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
     let (_, day) = http(&host, "GET /en/day", &cookie, "").await;
     assert!(day.contains("Opening: recorded."), "{day}");
 
-    let (head, _) = http(&host, "POST /en", &own, "number=1000+0000+0000+01").await;
-    assert!(head.starts_with("HTTP/1.1 303"), "{head}");
+    let browser = Browser::open(&host).await;
+    browser.identify("1000+0000+0000+01").await;
     for (language, words) in [("en", "Ballot of constituency 1"), ("ru", "Бюллетень"), ("ky", "бюллетен")]
     {
         let (_, page) = http(&host, &format!("GET /{language}"), &cookie, "").await;
@@ -196,7 +200,7 @@ async fn the_pages_answer_this_browser_and_nobody_else() {
     assert_eq!(town.admitted(), 1);
     // Pressing Enter on its own confirms that the voter has the ballot.
     http(&host, "POST /en", &own, "number=").await;
-    http(&host, "POST /en", &own, "number=10000000000001").await;
+    browser.identify("10000000000001").await;
     let (_, page) = http(&host, "GET /en", &cookie, "").await;
     assert!(page.contains("and received a ballot"), "{page}");
 
@@ -256,50 +260,6 @@ async fn the_registry_answers_known_devices_about_voters_before_them() {
     assert!(line(&device, stranger.spki_sha256()).attest(&number, asking).await.is_err());
 }
 
-/// A browser that has opened the station's address.
-struct Browser {
-    host: String,
-    headers: String,
-}
-
-impl Browser {
-    async fn open(host: &str) -> Self {
-        let (head, _) = http(host, "GET /?start=browser", &format!("Host: {host}\r\n"), "").await;
-        let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
-        let cookie = cookie.split(';').next().unwrap();
-        Self { host: host.to_owned(), headers: format!("Host: {host}\r\nCookie: {cookie}\r\n") }
-    }
-
-    async fn get(&self, path: &str) -> String {
-        http(&self.host, &format!("GET {path}"), &self.headers, "").await.1
-    }
-
-    /// Submits a form and returns the page that a browser would show next.
-    async fn post(&self, path: &str, form: &str) -> String {
-        let more = format!("Content-Type: application/x-www-form-urlencoded\r\nOrigin: http://{}\r\n", self.host);
-        let (head, page) = http(&self.host, &format!("POST {path}"), &(self.headers.clone() + &more), form).await;
-        match head.lines().find_map(|line| line.strip_prefix("location: ")) {
-            Some(location) => self.get(location).await,
-            None => page,
-        }
-    }
-
-    /// Has both members type these figures and sign. Returns the page shown after the last signature.
-    async fn protocol(&self, figures: &str) -> String {
-        for member in ["chair", "secretary"] {
-            self.post(PROTOCOL, &format!("step=type&by={member}{figures}")).await;
-        }
-        let page = self.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
-        let members = signatures(&page);
-        assert_eq!(members.len(), 2, "{page}");
-        let mut signed = String::new();
-        for member in members {
-            signed = self.post(PROTOCOL, &member).await;
-        }
-        signed
-    }
-}
-
 const PROTOCOL: &str = "/en/protocol";
 /// The hand count of a [`closed`] unit.
 const FIGURES: &str = "&f0-0=4&f0-1=4&f0-2=4&f0-3=1&f0-4=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
@@ -340,7 +300,7 @@ async fn a_machine_whose_clock_is_hours_fast_says_so_and_does_not_close_early_un
     assert!(page.contains("Opening: recorded.") && page.contains("This computer's clock is wrong"), "{page}");
     let figures = "printed_own=0&printed_other=0&spoiled=0&slips=0&signatures=0&scanned=0";
     let page = browser.post("/en/day", &format!("phase=7&{figures}{SIGNED}")).await;
-    assert!(page.contains("It is not closing time yet. Nothing was signed."), "{page}");
+    assert!(page.contains("An earlier closing is flagged in public."), "{page}");
 }
 
 #[tokio::test]
@@ -409,7 +369,7 @@ async fn a_protocol_is_typed_twice_settled_signed_by_one_after_the_other_and_pri
 
     let page = browser.post(PAGE, &format!("step=type&by=chair{}&f1-0=1", lines(4, 2))).await;
     assert!(
-        page.contains("Enter a number for “2. К2”") && page.contains(r#"value="4""#),
+        page.contains(r#"data-about="f1-1">Enter a number."#) && page.contains(r#"value="4""#),
         "what was typed stays: {page}"
     );
     let page = browser.post(PAGE, &format!("step=type&by=chair{}{votes}", lines(7, 2))).await;
@@ -489,14 +449,14 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
     browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
-    browser.post("/en", "number=10000000000001").await;
+    browser.identify("10000000000001").await;
     browser.post("/en", "number=").await;
 
     let page = browser.post(DAY, &format!("phase=8&seals=B1,+B2{SIGNED}")).await;
     assert!(page.contains("Mobile box taken out: recorded."), "{page}");
     // A typing mistake does not count as a different seal.
     let page = browser.post(DAY, &format!("phase=9&seals=B1{SIGNED}")).await;
-    assert!(page.contains("Previously reported: B1, B2. Nothing was signed."), "{page}");
+    assert!(page.contains("Previously reported: B1, B2."), "{page}");
     let page = browser.post(DAY, &format!("phase=9&seals=B2+B1{SIGNED}")).await;
     assert!(page.contains("Mobile box returned: recorded."), "{page}");
     browser.post(DAY, &format!("phase=8&seals=B1+B2{SIGNED}")).await;
@@ -506,24 +466,24 @@ async fn the_day_has_a_mobile_box_a_balance_that_adds_up_lists_on_paper_and_anot
     assert!(page.contains("· suspended") && page.contains("Resume voting"), "{page}");
     browser.post(DAY, &format!("phase=3&seals=P1{SIGNED}")).await;
     let page = browser.post(DAY, &format!("phase=10&old=KEG1&new=KEG-2{SIGNED}")).await;
-    assert!(page.contains("Previously reported: KEG-1. Nothing was signed."), "{page}");
+    assert!(page.contains("Previously reported: KEG-1."), "{page}");
     let page = browser.post(DAY, &format!("phase=10&old=KEG-1&new=KEG-2{SIGNED}")).await;
     assert!(page.contains("Replacement: recorded."), "{page}");
 
     let figures = "printed_own=1&printed_other=0&spoiled=0&signatures=1&scanned=1";
     let page = browser.post(DAY, &format!("phase=6&slips=0&{figures}{SIGNED}")).await;
-    assert!(page.contains("Slips kept: 0; voters admitted: 1. Nothing was signed."), "{page}");
+    assert!(page.contains("Slips kept: 0; voters admitted: 1."), "{page}");
     let page = browser.post(DAY, &format!("phase=6&slips=1&{figures}{SIGNED}")).await;
     assert!(page.contains("Balance: recorded."), "{page}");
     let page = browser.post(DAY, &format!("phase=7&slips=1&{figures}{SIGNED}")).await;
-    assert!(page.contains("It is not closing time yet. Nothing was signed."), "{page}");
+    assert!(page.contains("An earlier closing is flagged in public."), "{page}");
 
     let list = browser.get("/en/paper/voters").await;
     let [first, second] = ["Айгүл", "Бакыт"].map(|name| list.split(name).nth(1).unwrap());
     assert!(first.starts_with("</td><td>06:1") && second.starts_with("</td><td></td>"), "{list}");
     assert!(!list.contains("Elsewhere") && !list.contains("1000000000"), "{list}");
     let form = browser.get("/en/paper/protocol?also=2").await;
-    assert!(form.contains("1. К1") && form.contains("Votes, constituency 2"), "{form}");
+    assert!(form.contains("К1") && form.contains("Votes, constituency 2"), "{form}");
 
     // The machine fails. Another one takes over, using the figures from the paper list.
     town.clock.advance(600_000);
@@ -567,16 +527,16 @@ async fn a_wrong_number_of_voters_from_a_machine_that_failed_can_be_corrected() 
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
     browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment=KEG-1{SIGNED}")).await;
-    browser.post("/en", "number=10000000000001").await;
+    browser.identify("10000000000001").await;
 
     let (host, _folder) = pages(town.another_desk()).await;
     let browser = Browser::open(&host).await;
     browser.post(DAY, &format!("phase=10&list_total=4&own=11&other=0&old=KEG-1&new=KEG-2{SIGNED}")).await;
     let closing = "phase=7&early=yes&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
-    assert!(page.contains("voters admitted: 11. Nothing was signed."), "{page}");
+    assert!(page.contains("voters admitted: 11."), "{page}");
     let page = browser.post("/en/day/admitted", "own=1&other=").await;
-    assert!(page.contains("is not a number"), "{page}");
+    assert!(page.contains(r#"id="other-10-error">Enter a number."#), "{page}");
     browser.post("/en/day/admitted", "own=1&other=0").await;
     let page = browser.post(DAY, &format!("{closing}{SIGNED}")).await;
     assert!(page.contains("Closing: recorded."), "{page}");
@@ -590,10 +550,10 @@ async fn a_voter_who_leaves_without_a_ballot_costs_the_unit_no_remark() {
     let (host, _folder) = pages(town.desk()).await;
     let browser = Browser::open(&host).await;
     browser.post(DAY, &format!("phase=1&list_total=4&seals=&equipment={SIGNED}")).await;
-    browser.post("/en", "number=10000000000001").await;
+    browser.identify("10000000000001").await;
     // The printer fails, and two voters do not wait.
     for number in ["10000000000002", "10000000000003"] {
-        browser.post("/en", &format!("number={number}")).await;
+        browser.identify(number).await;
         browser.post("/en/kept", "").await;
     }
     let balance = "phase=6&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=0";
@@ -602,7 +562,7 @@ async fn a_voter_who_leaves_without_a_ballot_costs_the_unit_no_remark() {
 
     // The closing form names both voters. Before it is signed, one of them comes back for the ballot.
     let left = page.split(r#"name="left" value=""#).nth(1).unwrap().split('"').next().unwrap().replace(' ', "+");
-    let page = browser.post("/en", "number=10000000000002").await;
+    let page = browser.identify("10000000000002").await;
     assert!(page.contains("has not received a ballot yet."), "{page}");
     browser.post("/en", "number=").await;
     let figures = "printed_own=2&printed_other=0&spoiled=0&slips=2&signatures=2&scanned=0";

@@ -191,9 +191,12 @@ impl DeskAnswer {
                      “Election day” page.",
                 )
                 .to_owned(),
-            Self::NoAnswer => {
-                language.say("The request has been saved. Type the same number again in a minute.").to_owned()
-            }
+            Self::NoAnswer => language
+                .say(
+                    "The request has been saved. Type the same number again in a minute. If the connection stays \
+                     down, commission members can switch to offline work on the “Election day” page.",
+                )
+                .to_owned(),
             Self::NoPack => language.say("This device has no offline voter list for the station.").to_owned(),
             Self::OnlyOwn => language
                 .say("Not on this station's roll. Ask the voter to wait until the connection is restored.")

@@ -1,6 +1,7 @@
 //! The interface for getting the registry's attestation that a voter is present, from a server ([`super::connection`])
 //! or from a country's own system.
 
+use crate::surname::{SurnameCheck, SurnameFuture};
 use std::pin::Pin;
 use tamga_author::registry::{PersonalNumber, Registry, RegistryAdapter, RegistryError, RollEntry};
 use tamga_ledger::ids::KeyId;
@@ -37,6 +38,21 @@ pub type AttestationFuture<'a> =
 pub trait Attestor: Send + Sync {
     /// Requests an attestation. Resolves to `None` if the voter is not on any roll.
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a>;
+
+    /// Returns whether it is worth asking the clerk for a surname. If not, the clerk types the number twice instead.
+    fn can_check_surnames(&self) -> bool {
+        false
+    }
+
+    /// Asks whether the surname of the voter with this number begins with `letters`.
+    fn check_surname<'a>(
+        &'a self,
+        _number: &'a PersonalNumber,
+        _letters: &'a str,
+        _request: AttestationRequest,
+    ) -> SurnameFuture<'a> {
+        Box::pin(async { Ok(SurnameCheck::Unknown) })
+    }
 }
 
 /// An in-process registry, for rehearsals and tests.

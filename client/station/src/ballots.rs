@@ -6,7 +6,7 @@
 
 use super::desk::Desk;
 use super::error::{DeskError, ReportOutcome};
-use super::journal::VisitState;
+use super::journal::{Day, Visit, VisitState};
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::kinds::{IdentificationVoid, Setup, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
@@ -44,6 +44,18 @@ pub(crate) struct AnswerSubject {
 /// The period during which entering the same voter again counts as a retry, for example after an error or a double
 /// press of Enter. Once it has passed, the voter's ballot is assumed to have been handed out.
 const RETRY_WINDOW_MS: u64 = 2 * 60_000;
+
+impl Day {
+    /// Returns the voters who were admitted on this machine and have not left without a ballot.
+    pub(crate) fn visits_with_ballot(&self) -> impl Iterator<Item = &Visit> {
+        let has_ballot = |visit: &&Visit| match visit.progress() {
+            VisitState::Given => true,
+            VisitState::Due => !self.has_left(visit),
+            VisitState::Asked | VisitState::Refused => false,
+        };
+        self.visits.values().filter(has_ballot)
+    }
+}
 
 impl Desk {
     /// Records that the most recently admitted voter has received their ballot.

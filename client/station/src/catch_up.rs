@@ -9,14 +9,16 @@ use super::desk::{Desk, PATIENCE, RECEIPT_WITHIN};
 use super::error::DeskError;
 use super::journal::{Day, Elsewhere, MemberReport, Visit, VisitState, listed_numbers};
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use tamga_author::registry::RollEntry;
 use tamga_device::{DeviceError, Question};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::inquiry::VoterPresence;
-use tamga_ledger::kinds::{ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, StationPhase};
+use tamga_ledger::kinds::{
+    ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, Protocol, ProtocolBasis, StationPhase,
+};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 
@@ -53,6 +55,16 @@ struct UnitSummary {
     identified_local: u32,
     identified_remote: u32,
     batches_complete: Option<bool>,
+    papers: Option<u64>,
+}
+
+/// What a node reports about the ballot batches of this unit.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RecordedBatches {
+    /// Whether the unit owes no further batch.
+    pub(crate) is_complete: bool,
+    /// The number of ballots in the batches.
+    pub(crate) ballots: u64,
 }
 
 impl Desk {
@@ -78,6 +90,8 @@ impl Desk {
                     let receipt = self.device().client().receipt_of_leaf(leaf, RECEIPT_WITHIN).await;
                     let receipt = receipt.map_err(tamga_device::DeliveryError::from)?.receipt;
                     self.observe_node_time(&receipt);
+                    self.ledger_has_protocol
+                        .fetch_or(is_hand_protocol(receipt.entry(), self.unit()), Ordering::Relaxed);
                     self.journal()
                         .update(|day| day.apply_entry(receipt.record_id(), receipt.entry(), leaf, self.unit()))?;
                 }
@@ -89,8 +103,7 @@ impl Desk {
         }
         // The node's count is only comparable with ours when no records are in flight.
         if self.waiting().is_empty() {
-            let StationView { checkpoint, units } = self.fetch_json(&format!("/api/v1/stations/{station}")).await?;
-            let own = units.into_iter().find(|one| one.unit == self.unit());
+            let (checkpoint, own) = self.fetch_unit().await?;
             let counted = own.map_or([0; 2], |own| [own.identified_local, own.identified_remote]);
             self.journal().update(|day| day.count_elsewhere(counted, &checkpoint))?;
         }
@@ -98,14 +111,30 @@ impl Desk {
         Ok(())
     }
 
-    /// Returns whether a node says that the scanner's last ballot batch is missing. Returns `false` if no node answers.
-    pub(crate) async fn lacks_last_batch(&self) -> bool {
-        if self.day().is_offline() {
-            return false;
-        }
+    /// Fetches a node's summary of this unit, and remembers what it says about the ballot batches.
+    async fn fetch_unit(&self) -> Result<(CheckpointSummary, Option<UnitSummary>), DeskError> {
         let address = format!("/api/v1/stations/{}", self.unit().station);
-        let Ok(StationView { units, .. }) = self.fetch_json(&address).await else { return false };
-        units.iter().any(|one| one.unit == self.unit() && one.batches_complete == Some(false))
+        let StationView { checkpoint, units } = self.fetch_json(&address).await?;
+        let own = units.into_iter().find(|one| one.unit == self.unit());
+        let batches = own.as_ref().and_then(|own| {
+            Some(RecordedBatches { is_complete: own.batches_complete?, ballots: own.papers.unwrap_or(0) })
+        });
+        *self.batches.lock().unwrap_or_else(PoisonError::into_inner) = batches;
+        Ok((checkpoint, own))
+    }
+
+    /// Asks a node about the unit's ballot batches. Returns `None` if the station is offline or no node answers.
+    pub(crate) async fn fetch_batches(&self) -> Option<RecordedBatches> {
+        if self.day().is_offline() {
+            return None;
+        }
+        self.fetch_unit().await.ok()?;
+        self.last_known_batches()
+    }
+
+    /// Returns what a node last said about the unit's ballot batches.
+    pub(crate) fn last_known_batches(&self) -> Option<RecordedBatches> {
+        *self.batches.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Corrects the number of voters admitted in this unit so far. `counted` is
@@ -164,15 +193,22 @@ impl Desk {
     }
 }
 
+/// Returns whether the entry is an accepted protocol of the unit's hand count.
+fn is_hand_protocol(entry: &Entry, unit: UnitId) -> bool {
+    let Payload::Full(signed) = &entry.payload else { return false };
+    let Ok(record) = signed.parse() else { return false };
+    entry.verdict.is_accepted()
+        && record.kind == Kind::Protocol as u16
+        && record.scope == Scope::Unit(unit)
+        && Protocol::from_bytes(&record.body).is_ok_and(|protocol| protocol.basis != ProtocolBasis::Machine as u8)
+}
+
 impl Day {
     /// Applies an entry about this station. Applying it again has no effect.
     fn apply_entry(&mut self, record: RecordId, entry: &Entry, leaf: LeafIndex, unit: UnitId) {
         let Payload::Full(signed) = &entry.payload else { return };
         let Ok(parsed) = signed.parse() else { return };
-        if let Some(author) = parsed.author_key() {
-            let used = self.numbers.get_or_insert_with(BTreeMap::new).entry(author).or_default();
-            *used = (*used).max(parsed.sequence);
-        }
+        self.note_sequence(&parsed);
         let about_here = [Scope::Station(unit.station), Scope::Unit(unit)].contains(&parsed.scope);
         if about_here
             && parsed.kind == Kind::LegalAct as u16

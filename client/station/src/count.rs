@@ -10,21 +10,24 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | `ballot_checks` | compares the counted ballots with those handed out |
 //! | `signing` | drafts, signs and sends the protocol |
 //! | `attachments` | the records that accompany it under rules version 4: its notice and its proofs |
 //! | `proofs` | drafts and sends those records |
 //! | `secrets` | the seed and, up to rules version 3, the part |
 
 mod attachments;
+mod ballot_checks;
 mod proofs;
 mod secrets;
 mod signing;
 
 pub use attachments::ProofStatus;
+pub(crate) use ballot_checks::BallotRemark;
 
 use super::desk::Desk;
 use super::error::DeskError;
-use super::journal::{Day, VisitState};
+use super::journal::Day;
 use super::known_lines::{LineQuantity, line_quantity};
 use super::sheet::{Field, Figures, Sheet};
 use attachments::Attachment;
@@ -85,6 +88,9 @@ pub struct Count {
     /// The protocol's notice and proofs, oldest first. Includes the accepted proofs of the protocols that it corrects.
     #[n(10)]
     attachments: Option<Vec<Attachment>>,
+    /// When the last signature was added, in milliseconds since the Unix epoch.
+    #[n(11)]
+    pub(crate) signed_ms: Option<u64>,
 }
 
 /// One member's signature over a draft, as the journal stores it.
@@ -201,6 +207,7 @@ fn known_figure(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> 
         LineQuantity::PrintedOwn => counters.map(|counters| counters.printed_own),
         LineQuantity::PrintedOther => counters.map(|counters| counters.printed_other),
         LineQuantity::Spoiled => counters.map(|counters| counters.spoiled),
+        LineQuantity::CountedOther => None,
     }
 }
 
@@ -225,10 +232,11 @@ impl Desk {
         let code = typed.filter(|count| !count.typed.is_empty()).map(|count| count.form.as_str()).or(form);
         let form = *forms.iter().find(|form| code == Some(form.code.as_str())).or_else(|| forms.first())?;
         let home = self.definition().shown_constituency(self.unit().station);
-        let admitted =
-            day.visits.values().filter(|visit| matches!(visit.progress(), VisitState::Due | VisitState::Given));
-        let handed_out = admitted.map(|visit| visit.constituency);
-        let fields = typed.into_iter().flat_map(|count| &count.typed).flat_map(|typed| typed.figures.keys());
+        let handed_out = day.visits_with_ballot().map(|visit| visit.constituency);
+        // A correction starts with the constituencies of the protocol that it replaces.
+        let corrected = day.corrected.as_ref().filter(|_| typed.is_none_or(|count| !count.has_begun()));
+        let counts = typed.into_iter().chain(corrected);
+        let fields = counts.flat_map(|count| &count.typed).flat_map(|typed| typed.figures.keys());
         let others: BTreeSet<u32> =
             handed_out.chain(fields.map(|field| field.constituency)).chain(also.iter().copied()).collect();
         let others = others.into_iter().filter(|number| *number != home);
@@ -347,7 +355,7 @@ impl Desk {
 
 #[cfg(test)]
 mod tests {
-    use super::super::journal::{MemberReport, Visit};
+    use super::super::journal::{MemberReport, Visit, VisitState};
     use super::*;
     use tamga_ledger::ids::RollLeaf;
     use tamga_ledger::record::Title;

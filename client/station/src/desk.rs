@@ -2,17 +2,24 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | `confirm` | confirms that a typed number belongs to the person at the desk |
 //! | `identify` | identifies voters, online and offline |
 //! | `reports` | signs the members' reports, and delivers stored records |
 
+mod confirm;
 mod identify;
 mod reports;
 
+pub(crate) use confirm::Confirmation;
+
+use super::annex::Annex;
 use super::attestor::Attestor;
 use super::ballots::AnnouncedBallot;
+use super::catch_up::RecordedBatches;
 use super::count::Count;
+use super::encrypted_file::EncryptedFile;
 use super::error::DeskError;
-use super::journal::{Day, StationJournal, VisitState};
+use super::journal::{Day, StationJournal, Visit, VisitState};
 use super::ledger_facts::LedgerFacts;
 use super::voter_list::OfflineVoterList;
 use ed25519_dalek::SigningKey;
@@ -23,12 +30,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use tamga_author::author::RecordBuilder;
-use tamga_author::counting::OpeningKey;
 use tamga_device::{Device, DeviceClient, DeviceOptions, PendingRecord};
 use tamga_ledger::codec;
 use tamga_ledger::definition::{Definition, Visitors};
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, IdentificationSecret, Station};
+use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Election, IdentificationSecret, Station};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::record::UnitId;
@@ -96,8 +102,9 @@ pub struct Desk {
     builder: RecordBuilder,
     device: Device,
     attestor: Option<Arc<dyn Attestor>>,
-    voter_list: Option<OfflineVoterList>,
+    voter_list: Mutex<Option<Arc<OfflineVoterList>>>,
     journal: Mutex<StationJournal>,
+    annex: Mutex<EncryptedFile<Annex>>,
     disk: Arc<dyn Disk>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
@@ -118,6 +125,10 @@ pub struct Desk {
     pub(crate) has_read_ledger: AtomicBool,
     /// The election's legal acts, and how far the ledger has been searched for acts and Holders records.
     pub(crate) facts: Mutex<LedgerFacts>,
+    /// What a node last said about the unit's ballot batches.
+    pub(crate) batches: Mutex<Option<RecordedBatches>>,
+    /// Whether a hand protocol of this unit has been seen in the ledger, wherever it was signed.
+    pub(crate) ledger_has_protocol: AtomicBool,
 }
 
 impl std::fmt::Debug for Desk {
@@ -138,13 +149,8 @@ impl Desk {
         let election = *client.trust().election_id();
         let offline_max = client.trust().election().offline_identifications_max;
         let (device, _) = Device::open(Arc::clone(&disk), folder, client)?;
-        let journal = StationJournal::open(
-            Arc::clone(&disk),
-            Arc::clone(&entropy),
-            folder,
-            OpeningKey::from_record_key(&key),
-            &election,
-        )?;
+        let journal = EncryptedFile::open(&disk, &entropy, folder, &key, &election)?;
+        let annex = EncryptedFile::open(&disk, &entropy, folder, &key, &election)?;
         let builder = RecordBuilder::new(election, Arc::clone(&entropy));
         let author = sign::public_key(&key).id();
         builder.resume(author, device.used_numbers(&author)?.sequence);
@@ -157,8 +163,9 @@ impl Desk {
             builder,
             device,
             attestor,
-            voter_list: pack,
+            voter_list: Mutex::new(pack.map(Arc::new)),
             journal: Mutex::new(journal),
+            annex: Mutex::new(annex),
             disk,
             clock,
             entropy,
@@ -170,6 +177,8 @@ impl Desk {
             next_unread_leaf: AtomicU64::new(0),
             has_read_ledger: AtomicBool::new(false),
             facts: Mutex::default(),
+            batches: Mutex::default(),
+            ledger_has_protocol: AtomicBool::new(false),
         })
     }
 
@@ -191,9 +200,14 @@ impl Desk {
         &self.definition
     }
 
+    /// Returns the body of the election's genesis record.
+    pub(crate) fn election(&self) -> &Election {
+        self.device.client().trust().election()
+    }
+
     /// Whether the election has rules version 4 or later.
     pub(crate) fn has_rules_4(&self) -> bool {
-        self.device.client().trust().election().rules_version >= 4
+        self.election().rules_version >= 4
     }
 
     /// Whether voters may vote at any station. If so, a visitor may come from this station's own constituency.
@@ -204,24 +218,41 @@ impl Desk {
     /// Returns when voting ends here, including any extension by a legal act, in milliseconds since the Unix epoch.
     #[must_use]
     pub fn closes_ms(&self) -> u64 {
-        self.station.closes_ms.max(self.journal().day().extended_ms.unwrap_or(0))
+        // The journal does not know about cancelled acts, so it only serves until the acts have been read.
+        let extended_ms = self.extension_in_force_ms().or_else(|| self.journal().day().extended_ms);
+        self.station.closes_ms.max(extended_ms.unwrap_or(0))
     }
 
     /// Whether a closed unit can reopen. Reopening requires rules version 2 or later. It must happen before counting
     /// begins and before the closing time, including any extension by a legal act.
     #[must_use]
     pub fn can_reopen(&self) -> bool {
-        let rules = self.device.client().trust().election().rules_version;
+        let rules = self.election().rules_version;
         let day = self.day();
         // After counting, the members know the votes, and a signed protocol would be sent with outdated figures.
-        let is_counted = day.count.as_ref().is_some_and(Count::has_begun);
+        let is_counted = day.count.as_ref().is_some_and(Count::has_begun) || self.scanner_count().is_signed();
         rules > 1 && day.is_closed() && !is_counted && self.node_time_ms() < self.closes_ms()
     }
 
     /// Returns the number of voters on the offline voter list, or `None` if the desk has no such list.
     #[must_use]
     pub fn listed(&self) -> Option<usize> {
-        self.voter_list.as_ref().map(OfflineVoterList::voters)
+        self.voter_list().map(|list| list.voters())
+    }
+
+    /// Replaces the offline voter list, for example with one that was downloaded after the program started. The caller
+    /// must have checked who signed it.
+    pub fn set_voter_list(&self, list: OfflineVoterList) {
+        *self.voter_list.lock().unwrap_or_else(PoisonError::into_inner) = Some(Arc::new(list));
+    }
+
+    fn voter_list(&self) -> Option<Arc<OfflineVoterList>> {
+        self.voter_list.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Returns the name of a voter who has been here, if the offline voter list has it.
+    pub(crate) fn name_of(&self, visit: &Visit) -> Option<String> {
+        self.voter_list()?.name_by_hash(visit.listed.as_ref()?).map(str::to_owned)
     }
 
     /// Returns the station's own voters sorted by name, with their admission times. Empty unless the offline voter list
@@ -231,7 +262,8 @@ impl Desk {
         let visits = self.day().visits.into_values();
         let admitted = visits.filter(|visit| matches!(visit.progress(), VisitState::Due | VisitState::Given));
         let admitted: BTreeMap<_, _> = admitted.filter_map(|visit| Some((visit.listed?, visit.at_ms))).collect();
-        let voters = self.voter_list.iter().flat_map(OfflineVoterList::names).filter(|(_, name)| !name.is_empty());
+        let list = self.voter_list();
+        let voters = list.iter().flat_map(|list| list.names()).filter(|(_, name)| !name.is_empty());
         let listed = |(place, name): (&_, &String)| ListedVoter {
             name: name.clone(),
             admitted_ms: admitted.get(place).copied(),
@@ -317,7 +349,12 @@ impl Desk {
         self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(crate) fn annex(&self) -> MutexGuard<'_, EncryptedFile<Annex>> {
+        self.annex.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn apply_verdict(&self, record: &RecordId, judged: &Judgement) -> io::Result<()> {
+        self.apply_tracked_verdict(record, judged)?;
         self.journal().update(|day| day.apply_verdict(record, judged))
     }
 }

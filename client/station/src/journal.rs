@@ -5,21 +5,14 @@
 //! ballot numbers.
 
 use super::count::Count;
+use super::encrypted_file::{EncryptedFile, FileContent};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
-use std::io;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use tamga_author::counting::{OpeningKey, encrypt_to};
-use tamga_ledger::ids::{ElectionId, KeyId, RecordId, RollLeaf};
+use tamga_ledger::ids::{KeyId, RecordId, RollLeaf};
 use tamga_ledger::kinds::{Counters, Phase, StationPhase};
 use tamga_ledger::promise::Judgement;
+use tamga_ledger::record::Record;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_platform::disk::Disk;
-use tamga_platform::entropy::Entropy;
-
-const HEADER: &[u8] = b"tamga station book v1\n";
-const BYTES_MAX: usize = 64 << 20;
 
 /// A voter whom this station has asked about or identified.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -193,7 +186,7 @@ pub struct Day {
     /// The number of voters admitted on this unit's other machines, according to the ledger.
     #[n(8)]
     pub elsewhere: Option<Elsewhere>,
-    /// Each member's highest sequence number that is known to be in the ledger.
+    /// Each member's highest sequence number that is in the ledger or was signed on this machine.
     #[n(9)]
     pub numbers: Option<BTreeMap<KeyId, u64>>,
     /// The time until which a legal act has extended voting here, in milliseconds since the Unix epoch.
@@ -307,6 +300,14 @@ impl Day {
         self.reports.push(MemberReport { named: listed_numbers(phase), ..report });
     }
 
+    /// Remembers the record's sequence number, so that its author does not use the number again.
+    pub(crate) fn note_sequence(&mut self, record: &Record) {
+        if let Some(author) = record.author_key() {
+            let used = self.numbers.get_or_insert_default().entry(author).or_default();
+            *used = (*used).max(record.sequence);
+        }
+    }
+
     /// Stores how many voters were admitted before this machine took over. The argument is the members' total for the
     /// unit so far, as `[own constituency, other constituencies]`. This machine's admissions are subtracted from it.
     pub(crate) fn set_admitted_before(&mut self, [own, other]: [u32; 2]) {
@@ -398,7 +399,7 @@ impl Day {
     }
 
     /// Returns the number of voters admitted on this machine, as `[own constituency, other constituencies]`.
-    fn admitted_here(&self) -> [u32; 2] {
+    pub(crate) fn admitted_here(&self) -> [u32; 2] {
         let mut admitted = [0; 2];
         for visit in
             self.visits.values().filter(|visit| matches!(visit.progress(), VisitState::Due | VisitState::Given))
@@ -435,58 +436,16 @@ impl Day {
 }
 
 /// The station journal and its file.
-#[derive(Debug)]
-pub(crate) struct StationJournal {
-    disk: Arc<dyn Disk>,
-    entropy: Arc<dyn Entropy>,
-    path: PathBuf,
-    key: OpeningKey,
-    associated_data: Vec<u8>,
-    day: Day,
+pub(crate) type StationJournal = EncryptedFile<Day>;
+
+impl FileContent for Day {
+    const FILE_NAME: &'static str = "book";
+    const HEADER: &'static [u8] = b"tamga station book v1\n";
 }
 
 impl StationJournal {
-    /// Opens the journal, or starts an empty one if there is no file.
-    pub(crate) fn open(
-        disk: Arc<dyn Disk>,
-        entropy: Arc<dyn Entropy>,
-        folder: &Path,
-        key: OpeningKey,
-        election: &ElectionId,
-    ) -> io::Result<Self> {
-        let path = folder.join("book");
-        let associated_data = [HEADER, election.as_ref()].concat();
-        let damaged = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
-        let day = match disk.read(&path, BYTES_MAX as u64) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Day::default(),
-            Err(error) => return Err(error),
-            Ok(bytes) => {
-                let ciphertext = bytes.strip_prefix(HEADER).ok_or_else(|| damaged("this is no station's book"))?;
-                let plain = key.decrypt(ciphertext, &associated_data);
-                let plain = plain.map_err(|_| damaged("the book is of another device or election, or damaged"))?;
-                minicbor::decode(&plain).map_err(|error| damaged(&error.to_string()))?
-            }
-        };
-        Ok(Self { disk, entropy, path, key, associated_data, day })
-    }
-
     pub(crate) const fn day(&self) -> &Day {
-        &self.day
-    }
-
-    /// Updates the journal. On success the change is durable, and on failure it is not applied.
-    pub(crate) fn update(&mut self, change: impl FnOnce(&mut Day)) -> io::Result<()> {
-        let mut day = self.day.clone();
-        change(&mut day);
-        if day == self.day {
-            return Ok(());
-        }
-        let plain = minicbor::to_vec(&day).map_err(io::Error::other)?;
-        let ciphertext =
-            encrypt_to(self.key.public(), &plain, &self.associated_data, &*self.entropy).map_err(io::Error::other)?;
-        self.disk.replace(&self.path, &[HEADER, &ciphertext].concat())?;
-        self.day = day;
-        Ok(())
+        self.content()
     }
 }
 

@@ -16,6 +16,8 @@ pub(crate) enum LineQuantity {
     PrintedOwn,
     PrintedOther,
     Spoiled,
+    /// The ballots of other constituencies in the boxes. The station checks this line, but does not fill it in.
+    CountedOther,
 }
 
 /// The titles of the protocol form lines that the station can fill in itself.
@@ -31,6 +33,7 @@ impl LineQuantity {
             "printed-own" => Self::PrintedOwn,
             "printed-other" => Self::PrintedOther,
             "spoiled" => Self::Spoiled,
+            "counted-other" => Self::CountedOther,
             _ => return None,
         })
     }
@@ -79,6 +82,8 @@ mod tests {
             Some(LineQuantity::PrintedOwn),
             Some(LineQuantity::PrintedOther),
             Some(LineQuantity::Spoiled),
+            None,
+            Some(LineQuantity::CountedOther),
         ];
         for language in 0..3 {
             let found = form.lines.iter().map(|line| {
@@ -91,8 +96,8 @@ mod tests {
                 line_quantity(&line)
             });
             let found: Vec<_> = found.collect();
-            assert_eq!(found[..6], expected);
-            assert!(found[6..].iter().all(Option::is_none));
+            assert_eq!(found[..8], expected);
+            assert!(found[8..].iter().all(Option::is_none));
         }
         assert_eq!(line_quantity(&shipped("ru-20fz-12").lines[0]), Some(LineQuantity::Listed));
     }

@@ -4,7 +4,7 @@
 //! Every record is verified with its receipt, so a node cannot invent one. The holders are saved in the station's
 //! folder, so that members can sign their proofs offline after a restart.
 
-use super::desk::{Desk, RECEIPT_WITHIN};
+use super::desk::{Desk, PATIENCE, RECEIPT_WITHIN};
 use super::error::DeskError;
 use serde::Deserialize;
 use std::io;
@@ -13,10 +13,11 @@ use tamga_author::author::embargo_end_ms;
 use tamga_author::counting::ShareRecipients;
 use tamga_device::DeliveryError;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
-use tamga_ledger::state::RecordedAct;
+use tamga_ledger::state::{RecordedAct, in_force};
 use tamga_ledger::tree::LeafIndex;
+use tokio::time::timeout;
 use zeroize::Zeroizing;
 
 /// The name of the file that stores the Holders record. The file contains an authentication tag, the record's leaf
@@ -129,6 +130,30 @@ impl Desk {
     /// Returns the holders that this machine last read from the ledger.
     pub(crate) fn share_recipients(&self) -> Option<ShareRecipients> {
         self.saved_holders().map(|(_, recipients)| recipients)
+    }
+
+    /// Returns the time until which the acts in force extend voting at this unit, or 0 if none does. Returns `None`
+    /// until the acts have been read.
+    pub(crate) fn extension_in_force_ms(&self) -> Option<u64> {
+        let now_ms = self.node_time_ms();
+        let here = [Scope::Station(self.unit().station), Scope::Unit(self.unit())];
+        let facts = self.ledger_facts();
+        let acts = in_force(facts.acts.as_deref()?, now_ms).into_iter().filter(|act| here.contains(&act.scope));
+        let extensions = acts.filter_map(|act| match act.act.effect {
+            ActEffect::Extend { until_ms } => Some(until_ms),
+            _ => None,
+        });
+        Some(extensions.max().unwrap_or(0))
+    }
+
+    /// Returns whether voting is still meant to continue here. It first looks for new acts, because one may have
+    /// changed the closing time a moment ago.
+    pub(crate) async fn is_before_closing_time(&self) -> bool {
+        if self.has_rules_4() && !self.day().is_offline() {
+            // Without a connection, the acts that are already known decide.
+            let _ = timeout(PATIENCE.deadline, self.read_facts()).await;
+        }
+        self.node_time_ms() < self.closes_ms()
     }
 
     /// Returns when the embargo on this unit's counts ends, in milliseconds since the Unix epoch.

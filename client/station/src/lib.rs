@@ -40,10 +40,17 @@
 //! | `answer` | [`DeskAnswer`]: what to do with the voter, in three languages |
 //! | `attestor` | [`Attestor`]: gets the registry's attestation for a voter who is present |
 //! | `voter_list` | [`OfflineVoterList`]: the station's own voters, encrypted for one device |
+//! | `directory` | [`VoterDirectory`]: the registry's lists and names, for downloads and surname checks |
+//! | `surname` | compares the first letters of a surname |
 //! | `voter_list_file` | [`VoterListFile`]: the registry's signature on that list |
 //! | `card` | [`StationCard`]: a device's public details, for the registry |
 //! | [`connection`] | the client and server for the registry, over mutual TLS |
 //! | `journal` | the station journal, encrypted on disk |
+//! | `annex` | the members' records that are not reports or protocols, from signing to verdict |
+//! | `encrypted_file` | the file format of the journal and its annex |
+//! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
+//! | `cases` | complaints, incidents, dissenting opinions and disputed admissions |
+//! | `checklist` | what remains to be done before the machine may be switched off |
 //! | `ballots` | tracks who has received a ballot, and who left without one |
 //! | `unanswered` | identifications that were in flight when the connection failed |
 //! | `catch_up` | reads the unit's records that were not signed on this machine |
@@ -58,24 +65,31 @@
 //! Invariants: a personal number exists only in memory, while it is looked up. Nothing about a voter is logged. A voter
 //! is never linked to an individual ballot, only to the constituency whose ballot they receive.
 
+mod annex;
 mod answer;
 mod attestor;
 mod ballots;
 mod card;
+mod cases;
 mod catch_up;
+mod checklist;
 mod compat;
 pub mod connection;
 mod count;
 mod desk;
+mod directory;
+mod encrypted_file;
 pub mod enrolment;
 mod error;
 mod journal;
 mod known_lines;
 mod ledger_facts;
 pub mod pages;
+mod scanner;
 mod sequence_numbers;
 mod setup;
 mod sheet;
+mod surname;
 mod unanswered;
 mod voter_list;
 mod voter_list_file;
@@ -89,9 +103,11 @@ pub use attestor::{AttestationFuture, AttestationRequest, AttestationResponse, A
 pub use card::{CARD_BYTES_MAX, CardInvalid, StationCard};
 pub use count::{Count, MemberFigures, ProofStatus};
 pub use desk::{DELIVER_EVERY, Desk, DeskPlan, ListedVoter, PATIENCE, RECEIPT_WITHIN};
+pub use directory::VoterDirectory;
 pub use error::{DeskError, ReportOutcome};
 pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
 pub use sheet::{Field, Figures, Remark, Sheet};
+pub use surname::{SurnameCheck, SurnameFuture};
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};
 pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListError};
 pub use voter_list_file::VoterListFile;

@@ -37,6 +37,11 @@ impl Day {
         setups.filter(move |(number, _)| *number == unit.unit).map(|(_, setup)| setup)
     }
 
+    /// Whether the members have reported that the unit's scanner failed.
+    pub(crate) fn has_scanner_failed(&self, unit: UnitId) -> bool {
+        self.setups(unit).any(|setup| setup == Setup::ScannerFailed)
+    }
+
     /// Adds an accepted record to the reports if it is a new `UnitSetup` record for one of this station's units.
     pub(crate) fn apply_setup(&mut self, id: RecordId, record: &Record, at_ms: u64, leaf: LeafIndex, station: u32) {
         let Scope::Unit(unit) = record.scope else { return };
@@ -75,8 +80,8 @@ impl Desk {
     /// Whether the members can still report that the unit's scanner has failed.
     #[must_use]
     pub fn can_report_scanner_failure(&self) -> bool {
-        let has_failed = self.day().setups(self.unit()).any(|setup| setup == Setup::ScannerFailed);
-        self.has_rules_4() && self.has_scanner() && !has_failed
+        let has_failed = self.day().has_scanner_failed(self.unit());
+        self.has_rules_4() && self.has_scanner() && !has_failed && !self.scanner_count().is_signed()
     }
 
     /// Returns the station's mobile boxes that this desk's members can still declare unused.

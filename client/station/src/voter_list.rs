@@ -23,7 +23,7 @@ use tamga_author::registry::{
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tamga_tables::read::{Format, Table, TableError, plain};
+use tamga_tables::read::{Format, Row, Table, TableError, plain};
 use zeroize::{Zeroize as _, Zeroizing};
 
 const HEADER: &[u8] = b"tamga station pack v1\n";
@@ -144,11 +144,7 @@ impl OfflineVoterList {
             let Some(found) = parse_number_cell(&row.text(pin)).ok().and_then(|number| self.index_of(&number)) else {
                 continue;
             };
-            let mut text = plain(&names.iter().map(|name| row.text(*name)).collect::<Vec<_>>().join(" "));
-            while text.len() > NAME_BYTES_MAX {
-                text.pop();
-            }
-            self.names[found] = text;
+            self.names[found] = read_name(&row, &names);
         }
         Ok(self.names.iter().filter(|name| !name.is_empty()).count())
     }
@@ -231,10 +227,63 @@ impl OfflineVoterList {
         Some(self.voters.get(self.index_of(number)?)?.0)
     }
 
+    /// Returns the voter's name, or `None` if the voter or their name is not on the list.
+    pub(crate) fn name_of(&self, number: &PersonalNumber) -> Option<&str> {
+        self.name_by_hash(&lookup_hash(&self.key, number))
+    }
+
+    /// Like [`name_of`](Self::name_of), but takes the voter's lookup hash.
+    pub(crate) fn name_by_hash(&self, hash: &[u8; LOOKUP_HASH_BYTES]) -> Option<&str> {
+        let index = self.voters.binary_search_by_key(hash, |(place, _)| *place).ok()?;
+        self.names.get(index).map(String::as_str).filter(|name| !name.is_empty())
+    }
+
     /// Returns each voter's lookup hash and name. Empty if the list has no names.
     pub(crate) fn names(&self) -> impl Iterator<Item = (&[u8; LOOKUP_HASH_BYTES], &String)> {
         self.voters.iter().map(|(place, _)| place).zip(&self.names)
     }
+}
+
+/// Collects one station's voters, with their names, into an [`OfflineVoterList`].
+pub(crate) struct VoterListBuilder {
+    key: Zeroizing<[u8; 32]>,
+    voters: Vec<([u8; LOOKUP_HASH_BYTES], [u8; 32], String)>,
+}
+
+impl VoterListBuilder {
+    /// Starts a list with the given secret key.
+    pub(crate) fn new(key: [u8; 32]) -> Self {
+        Self { key: Zeroizing::new(key), voters: Vec::new() }
+    }
+
+    /// Adds a voter, whose name may be empty.
+    pub(crate) fn add(&mut self, number: &PersonalNumber, tag: &Tag, name: String) -> Result<(), VoterListError> {
+        if self.voters.len() == VOTERS_MAX {
+            return Err(VoterListError::TooMany);
+        }
+        self.voters.push((lookup_hash(&self.key, number), mask_tag(&self.key, number, &tag.0), name));
+        Ok(())
+    }
+
+    /// Returns the list. If a voter was added twice, the first name is kept.
+    pub(crate) fn build(mut self) -> OfflineVoterList {
+        self.voters.sort_by_key(|(hash, ..)| *hash);
+        self.voters.dedup_by_key(|(hash, ..)| *hash);
+        let voters = self.voters.iter().map(|(hash, tag, _)| (*hash, *tag)).collect();
+        let has_names = self.voters.iter().any(|(.., name)| !name.is_empty());
+        let names = if has_names { self.voters.into_iter().map(|(.., name)| name).collect() } else { Vec::new() };
+        OfflineVoterList { key: self.key, voters, names }
+    }
+}
+
+/// Joins the row's name columns into one name, shortened if necessary.
+pub(crate) fn read_name(row: &Row<'_>, columns: &[usize]) -> String {
+    let mut name = plain(&columns.iter().map(|column| row.text(*column)).collect::<Vec<_>>().join(" "));
+    while name.len() > NAME_BYTES_MAX {
+        name.pop();
+    }
+    name.shrink_to_fit();
+    name
 }
 
 fn associated_data(header: &[u8], election: &ElectionId, station: u32) -> Vec<u8> {

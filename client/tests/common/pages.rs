@@ -40,12 +40,77 @@ pub async fn serve(desk: Desk, members: &[&str]) -> (String, TempDir) {
 
 /// Returns the form data that the protocol's page sends for each member who has not signed yet.
 pub fn signatures(page: &str) -> Vec<String> {
-    let value = |form: &str, name: &str| {
-        let field = format!(r#"name="{name}" value=""#);
-        form.split(&field).nth(1).unwrap().split('"').next().unwrap().to_owned()
-    };
-    let filled = |form| format!("step=sign&passphrase=&key={}&record={}", value(form, "key"), value(form, "record"));
+    let filled =
+        |form| format!("step=sign&passphrase=&key={}&record={}", field_value(form, "key"), field_value(form, "record"));
     page.split(r#"name="step" value="sign""#).skip(1).map(filled).collect()
+}
+
+/// Returns the value of the page's first field with this name.
+pub fn field_value<'a>(page: &'a str, name: &str) -> &'a str {
+    let field = page.split(&format!(r#"name="{name}" value=""#)).nth(1).unwrap_or_else(|| panic!("no {name}: {page}"));
+    field.split('"').next().unwrap()
+}
+
+/// A browser that has opened the station's address.
+pub struct Browser {
+    pub host: String,
+    headers: String,
+}
+
+impl Browser {
+    pub async fn open(host: &str) -> Self {
+        let (head, _) = http(host, "GET /?start=browser", &format!("Host: {host}\r\n"), "").await;
+        let cookie = head.lines().find_map(|line| line.strip_prefix("set-cookie: ")).unwrap();
+        let cookie = cookie.split(';').next().unwrap();
+        Self { host: host.to_owned(), headers: format!("Host: {host}\r\nCookie: {cookie}\r\n") }
+    }
+
+    /// Returns the page that a browser would show at this path.
+    pub async fn get(&self, path: &str) -> String {
+        self.follow(http(&self.host, &format!("GET {path}"), &self.headers, "").await).await
+    }
+
+    /// Submits a form and returns the page that a browser would show next.
+    pub async fn post(&self, path: &str, form: &str) -> String {
+        self.send(path, "application/x-www-form-urlencoded", form).await
+    }
+
+    /// Like [`post`](Self::post), for a body of any type.
+    pub async fn send(&self, path: &str, content_type: &str, body: &str) -> String {
+        let headers = format!("{}Content-Type: {content_type}\r\nOrigin: http://{}\r\n", self.headers, self.host);
+        self.follow(http(&self.host, &format!("POST {path}"), &headers, body).await).await
+    }
+
+    async fn follow(&self, (head, page): (String, String)) -> String {
+        match head.lines().find_map(|line| line.strip_prefix("location: ")) {
+            Some(location) => http(&self.host, &format!("GET {location}"), &self.headers, "").await.1,
+            None => page,
+        }
+    }
+
+    /// Types a voter's number, and confirms their name or types the number again. Returns the page with the answer.
+    pub async fn identify(&self, number: &str) -> String {
+        let page = self.post("/en", &format!("number={number}")).await;
+        if !page.contains(r#"id="confirmation""#) {
+            return page;
+        }
+        self.post("/en/confirm", &format!("voter={}&again={number}", field_value(&page, "voter"))).await
+    }
+
+    /// Has both members type these figures and sign, confirming any remarks. Returns the page after the last signature.
+    pub async fn protocol(&self, figures: &str) -> String {
+        const PAGE: &str = "/en/protocol";
+        for member in ["chair", "secretary"] {
+            self.post(PAGE, &format!("step=type&by={member}{figures}")).await;
+        }
+        let mut page = self.post(PAGE, "step=draft&seals=&recounted=yes&signs0=yes&signs1=yes").await;
+        let members = signatures(&page);
+        assert_eq!(members.len(), 2, "{page}");
+        for member in members {
+            page = self.post(PAGE, &member).await;
+        }
+        page
+    }
 }
 
 /// Sends one request as a browser or device would. Returns the status line with the headers, and the body.

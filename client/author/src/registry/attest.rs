@@ -94,6 +94,16 @@ impl AttestationSigner {
         &self.election
     }
 
+    #[doc(hidden)]
+    pub fn key(&self) -> Arc<dyn Signer> {
+        Arc::clone(&self.key)
+    }
+
+    #[doc(hidden)]
+    pub fn entropy(&self) -> Arc<dyn Entropy> {
+        Arc::clone(&self.entropy)
+    }
+
     /// Returns whether the last attempt to sign failed, or the hardware key device is too busy to take another request.
     #[doc(hidden)]
     pub fn is_failing(&self) -> bool {

@@ -197,6 +197,11 @@ impl LedgerRegistry {
     }
 
     #[doc(hidden)]
+    pub fn tag_keys(&self) -> &TagKeys {
+        &self.tags
+    }
+
+    #[doc(hidden)]
     pub fn clock(&self) -> Arc<dyn Clock> {
         Arc::clone(&self.clock)
     }

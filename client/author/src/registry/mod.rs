@@ -40,5 +40,5 @@ pub use roll_file::{
     FAULTS_LISTED_MAX, LINE_BYTES_MAX, RollColumns, RollFile, RollFileError, RollLine, RollRead, VOTERS_MAX, read_roll,
 };
 #[doc(hidden)]
-pub use roll_file::{find_name_columns, parse_number_cell};
+pub use roll_file::{find_name_columns, find_optional_name_columns, parse_number_cell};
 pub use tag::{CommissionKey, RegistryKey, TagKeys};

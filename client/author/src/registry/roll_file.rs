@@ -331,6 +331,18 @@ pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usi
     Ok((pin.unwrap_or_default(), names))
 }
 
+/// Like [`find_name_columns`], but also accepts a table without names.
+#[doc(hidden)]
+pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(usize, Vec<usize>), TableError> {
+    match find_name_columns(table) {
+        Err(TableError::Columns { .. }) => {
+            let heading = table.heading(&[Column::due("pin", PINS)])?;
+            Ok((heading.places.into_iter().next().flatten().unwrap_or_default(), Vec::new()))
+        }
+        found => found,
+    }
+}
+
 /// Converts the `TableError` for a file that cannot be read or is not a table into the roll's error types.
 fn table_error<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileError> {
     match error {

@@ -57,6 +57,7 @@ tag_key!(
 const REGISTRY_DOMAIN: &[u8] = b"tamga 2025 voter tag registry v1\n";
 const COMMISSION_DOMAIN: &[u8] = b"tamga 2025 voter tag commission v1\n";
 const FINGERPRINT_DOMAIN: &[u8] = b"tamga 2025 tag key fingerprint v1\n";
+const LIST_KEY_DOMAIN: &[u8] = b"tamga 2025 offline list key v1\n";
 
 impl RegistryKey {
     /// Computes a keyed hash of the personal number, as the first step in deriving a voter's tag. The hash is safe to
@@ -106,6 +107,15 @@ impl TagKeys {
     pub fn fingerprint(&self) -> Digest {
         let first = keyed_hash(&self.registry.0, FINGERPRINT_DOMAIN, &self.election, &[]);
         Digest(keyed_hash(&self.commission.0, FINGERPRINT_DOMAIN, &self.election, &first))
+    }
+
+    /// Derives the secret key of a station's offline voter list. It reveals nothing about the tag keys, and every
+    /// instance of the registry derives the same one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn offline_list_key(&self, station: u32) -> [u8; 32] {
+        let first = keyed_hash(&self.registry.0, LIST_KEY_DOMAIN, &self.election, &station.to_be_bytes());
+        keyed_hash(&self.commission.0, LIST_KEY_DOMAIN, &self.election, &first)
     }
 
     /// Computes the voter's tag, using both the registry's and the commission's key.

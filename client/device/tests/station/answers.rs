@@ -5,8 +5,8 @@ use crate::town::{Town, report};
 use crate::{Browser, pages};
 use tamga_client::author::open_phase;
 
-const FIRST: &str = "number=10000000000001";
-const SECOND: &str = "number=10000000000002";
+const FIRST: &str = "10000000000001";
+const SECOND: &str = "10000000000002";
 
 async fn open_station() -> (Town, Browser, tempfile::TempDir) {
     let town = Town::new().await;
@@ -22,7 +22,7 @@ fn answer_field(page: &str) -> String {
 }
 
 /// Sends a request as the identification device, and returns the status and the body.
-async fn device(browser: &Browser, path: &str, body: &str) -> (String, String) {
+pub(crate) async fn device(browser: &Browser, path: &str, body: &str) -> (String, String) {
     let headers =
         format!("Host: {}\r\nContent-Type: application/json\r\nAuthorization: Bearer device\r\n", browser.host);
     let (head, body) = http(&browser.host, &format!("POST /device/v1/{path}"), &headers, body).await;
@@ -32,8 +32,8 @@ async fn device(browser: &Browser, path: &str, body: &str) -> (String, String) {
 #[tokio::test]
 async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
     let (_town, browser, _folder) = open_station().await;
-    let first_tab = browser.post("/en", FIRST).await;
-    let second_tab = browser.post("/en", SECOND).await;
+    let first_tab = browser.identify(FIRST).await;
+    let second_tab = browser.identify(SECOND).await;
     assert!(first_tab.contains("Answer 1 at ") && first_tab.contains("number ending in 001"), "{first_tab}");
     assert!(second_tab.contains("Answer 2 at ") && second_tab.contains("number ending in 002"), "{second_tab}");
 
@@ -41,21 +41,21 @@ async fn a_button_applies_to_the_voter_of_its_own_tab_and_only_once() {
     browser.post("/en", &format!("number=&{}", answer_field(&first_tab))).await;
     assert!(browser.get("/en/day").await.contains("Ballots not yet handed out</td><td class=\"n\">1<"));
     browser.post("/en/kept", &answer_field(&first_tab)).await;
-    assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="still-due""#));
-    assert!(browser.post("/en", SECOND).await.contains(r#"data-answer="had-ballot""#));
+    assert!(browser.identify(FIRST).await.contains(r#"data-answer="still-due""#));
+    assert!(browser.identify(SECOND).await.contains(r#"data-answer="had-ballot""#));
 
     // The first voter has the ballot now. Neither the old page nor one from before a restart makes it due again.
     for field in [&answer_field(&first_tab), "answer=0123456789abcdef"] {
         let page = browser.post("/en/kept", field).await;
         assert!(page.contains("This page is out of date"), "{page}");
     }
-    assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="had-ballot""#));
+    assert!(browser.identify(FIRST).await.contains(r#"data-answer="had-ballot""#));
 }
 
 #[tokio::test]
 async fn a_tab_left_open_changes_nothing_after_the_closing() {
     let (_town, browser, _folder) = open_station().await;
-    let tab = browser.post("/en", FIRST).await;
+    let tab = browser.identify(FIRST).await;
     browser.post("/en", &format!("number=&{}", answer_field(&tab))).await;
     let figures = "printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1&scanned=1";
     let page = browser.post("/en/day", &format!("phase=7&early=yes&{figures}&signs0=yes&signs1=yes")).await;
@@ -71,13 +71,13 @@ async fn a_device_reports_on_its_own_voter_although_the_clerk_typed_another() {
         let (_, answer) = device(&browser, "identify", r#"{"personal_number":"10000000000001","method":"face"}"#).await;
         let id = answer.split(r#""id":""#).nth(1).unwrap().split('"').next().unwrap();
         let named = format!(r#"{{"handed_out":false,"id":"{id}"}}"#);
-        browser.post("/en", SECOND).await;
+        browser.identify(SECOND).await;
         for _retry in 0..2 {
             let body = if names_answer { &named } else { r#"{"handed_out":false}"# };
             assert_eq!(device(&browser, "ballot", body).await.0, "204");
         }
-        assert!(browser.post("/en", FIRST).await.contains(r#"data-answer="still-due""#));
-        assert!(browser.post("/en", SECOND).await.contains(r#"data-answer="had-ballot""#));
+        assert!(browser.identify(FIRST).await.contains(r#"data-answer="still-due""#));
+        assert!(browser.identify(SECOND).await.contains(r#"data-answer="had-ballot""#));
         assert_eq!(device(&browser, "ballot", &named).await.0, "409");
     }
 }

@@ -12,7 +12,7 @@ use tamga_client::holder::HolderKeys;
 use tamga_client::station::{Desk, DeskAnswer, Field, Figures, ProofStatus};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, LegalChoices, VisitorCounts, Visitors};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::Basis;
+use tamga_ledger::kinds::{Basis, RotationReason};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
 use tamga_ledger::state::State;
@@ -21,12 +21,12 @@ use tamga_platform::disk::{Disk as _, MemDisk};
 use tamga_platform::entropy::SeededEntropy;
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
-const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
-const COUNTERS: &str = "phase=7&printed_own=3&printed_other=1&spoiled=0&slips=4&signatures=4";
+pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
+pub(crate) const COUNTERS: &str = "phase=7&printed_own=3&printed_other=1&spoiled=0&slips=4&signatures=4";
 const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "20000000000001"];
 
 /// Returns a town whose station 1 has a mobile box. With [`VisitorCounts::Joined`] there is only one constituency.
-async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
+pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
     let setting = Setting { rules: 4, ..Setting::default() };
     let mut plan = definition(setting);
     plan.stations[0].units.push(BOX.unit);
@@ -41,6 +41,11 @@ async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
     parts.extend(extra.to_parts(parts.len() as u32));
     let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
     appoint_holders(&mut world);
+    // Members may only sign the counts of a scanner that has no key of its own.
+    let signers = ["cec/record", "observers/record"].map(key);
+    let scanner = [public_key(&key("scanner 1")).id()];
+    let draft = world.scribe.revoke_keys(&signers.each_ref().map(public_key), &scanner, RotationReason::Compromised);
+    assert!(world.submit(draft.unwrap().sign(&signers.each_ref()).unwrap()).is_accepted());
     Town::from_world(world).await
 }
 
@@ -58,17 +63,17 @@ fn appoint_holders(world: &mut World) {
     }
 }
 
-fn set_time(town: &Town, time_ms: u64) {
+pub(crate) fn set_time(town: &Town, time_ms: u64) {
     town.clock.set(time_ms);
     town.world.lock().unwrap().time_ms = time_ms;
 }
 
-fn state(town: &Town) -> State {
+pub(crate) fn state(town: &Town) -> State {
     town.world.lock().unwrap().state.clone()
 }
 
 /// Returns the verdicts since the polls opened that are not clean acceptances.
-fn irregular(town: &Town) -> Vec<Verdict> {
+pub(crate) fn irregular(town: &Town) -> Vec<Verdict> {
     let entries = town.world.lock().unwrap().entries.clone();
     let entries = entries.iter().map(|(entry, _)| Entry::from_bytes(entry).unwrap());
     let verdicts = entries.filter(|entry| entry.time_ms >= OPENS_MS).map(|entry| entry.verdict);
@@ -76,7 +81,7 @@ fn irregular(town: &Town) -> Vec<Verdict> {
 }
 
 /// Opens the unit, admits three of its own voters and one of station 2, and waits for the closing hour.
-async fn vote(town: &Town, desk: &Desk) {
+pub(crate) async fn vote(town: &Town, desk: &Desk) {
     report(desk, &open_phase(4)).await;
     for number in VOTERS {
         assert!(ask(desk, number).await.is_ballot());
@@ -235,7 +240,7 @@ async fn a_unit_does_not_close_without_its_last_batch_unless_the_scanner_has_fai
     let browser = Browser::open(&host).await;
     let closing = format!("{COUNTERS}&scanned=2&box2=used{SIGNED}");
     let page = browser.post("/en/day", &closing).await;
-    assert!(page.contains("last batch is not in the ledger yet"), "{page}");
+    assert!(page.contains("counts are missing"), "{page}");
     let page = browser.post("/en/day", &format!("{closing}&scanner_failed=yes")).await;
     assert!(page.contains("Closing: recorded."), "{page}");
 

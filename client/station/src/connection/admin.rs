@@ -16,6 +16,7 @@ use tamga_author::registry::RegistryAdapter;
 /// If the registry has not read the ledger for this long, it reports itself as not ready. It still answers stations.
 const LEDGER_AGE_MS_MAX: u64 = 30_000;
 const REQUESTS: &str = "tamga_registry_requests_total";
+const SURNAME_CHECKS: &str = "tamga_registry_surname_checks_total";
 const DURATION: &str = "tamga_registry_request_duration_seconds";
 const DURATION_BUCKETS_S: [f64; 8] = [0.000_5, 0.001, 0.005, 0.025, 0.1, 0.5, 1.5, 8.0];
 const OUTCOMES: [&str; 8] =
@@ -30,6 +31,7 @@ impl ServerMetrics {
         let recorder = builder.map_err(|error| ServerError::Metrics(error.to_string()))?.build_recorder();
         with_local_recorder(&recorder, || {
             describe_counter!(REQUESTS, "Requests from devices, by outcome.");
+            describe_counter!(SURNAME_CHECKS, "Surname checks from devices, by outcome.");
             describe_histogram!(DURATION, "Time from receiving a request to having its answer.");
             // A counter that starts at zero lets alerts see its first increase.
             OUTCOMES.into_iter().for_each(|outcome| counter!(REQUESTS, "outcome" => outcome).increment(0));
@@ -42,6 +44,10 @@ impl ServerMetrics {
             counter!(REQUESTS, "outcome" => outcome).increment(1);
             histogram!(DURATION).record(duration);
         });
+    }
+
+    pub(super) fn record_surname_check(&self, outcome: &'static str) {
+        with_local_recorder(&self.0, || counter!(SURNAME_CHECKS, "outcome" => outcome).increment(1));
     }
 
     /// Moves the recorded durations into their histogram buckets. Otherwise they would pile up until the metrics are

@@ -1,29 +1,45 @@
 //! The station's side of the connection to the registry.
 
 use super::signature::{self, SIGNATURE_HEADER, TIME_HEADER, sign_request};
-use super::{MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, TlsIdentity, Voter};
-use crate::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor};
+use super::{
+    MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, SURNAME_PATH, SurnameRequest, SurnameResponse, TlsIdentity,
+    VOTER_LIST_PATH, Voter,
+};
+use crate::{
+    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, StationCard, SurnameCheck, SurnameFuture,
+    VOTER_LIST_BYTES_MAX,
+};
 use axum::body::{Body, Bytes};
 use ed25519_dalek::SigningKey;
 use http::{Response, StatusCode};
 use http_body_util::{BodyExt as _, Limited};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
+use serde::Serialize;
 use serde_json::{Map, Value};
 use std::fmt::Display;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 use tamga_author::registry::{PersonalNumber, RegistryError};
 use tamga_device::pin;
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::clock::Clock;
 use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
+use zeroize::Zeroizing;
+
+const DOWNLOAD_WITHIN: Duration = Duration::from_secs(30);
+/// How long the station assumes that a registry without names still has none.
+const RETRY_NAMES_AFTER: Duration = Duration::from_secs(600);
 
 /// A client for a registry at one address, with a pinned TLS key.
 pub struct RegistryClient {
     address: String,
     tls: TlsConnector,
     signer: Option<RequestSigner>,
+    /// When the registry last answered that it does not check surnames.
+    found_no_names: Mutex<Option<Instant>>,
 }
 
 struct RequestSigner {
@@ -39,7 +55,12 @@ impl RegistryClient {
     /// Fails if the device's TLS key cannot be used.
     pub fn new(address: &str, registry_spki_sha256: Digest, own: &TlsIdentity) -> Result<Self, rustls::Error> {
         let config = pin::mutual_client_config(registry_spki_sha256, own.chain(), own.private_key()?)?;
-        Ok(Self { address: address.to_owned(), tls: TlsConnector::from(Arc::new(config)), signer: None })
+        Ok(Self {
+            address: address.to_owned(),
+            tls: TlsConnector::from(Arc::new(config)),
+            signer: None,
+            found_no_names: Mutex::default(),
+        })
     }
 
     /// Signs every request with the device's record key. Registries that do not check signatures ignore them.
@@ -48,19 +69,63 @@ impl RegistryClient {
         Self { signer: Some(RequestSigner { election, key, clock }), ..self }
     }
 
-    async fn ask(&self, payload: &RequestBody) -> Result<Option<AttestationResponse>, RegistryError> {
-        let mut response = self.send(payload, None).await?;
-        // A wrong clock at the station must not stop the voting, so sign again with the registry's time.
-        if response.status() == StatusCode::UNAUTHORIZED
-            && let Some(registry_ms) = signature::time_ms(response.headers())
-        {
-            response = self.send(payload, Some(registry_ms)).await?;
+    /// Downloads the signed offline voter list for the device on `card`. The list is encrypted for that device, so the
+    /// request needs no signature. Read the result with [`VoterListFile::from_bytes`](crate::VoterListFile::from_bytes).
+    ///
+    /// Returns `None` if this registry offers no lists, or the station has no voters.
+    ///
+    /// # Errors
+    /// [`RegistryError::Refused`] if the ledger does not list the device (yet), [`RegistryError::Revoked`] if its key
+    /// has been revoked, and [`RegistryError::Unavailable`] if the download should be retried.
+    pub async fn download_voter_list(&self, card: &StationCard) -> Result<Option<Vec<u8>>, RegistryError> {
+        let download = self.post(VOTER_LIST_PATH, card, VOTER_LIST_BYTES_MAX as usize);
+        let response = timeout(DOWNLOAD_WITHIN, download).await.map_err(unavailable)??;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Ok(None);
         }
+        check_status(response.status(), response.body())?;
+        Ok(Some(response.into_body().into()))
+    }
+
+    async fn ask(&self, payload: &RequestBody) -> Result<Option<AttestationResponse>, RegistryError> {
+        let response = self.post(PATH, payload, MESSAGE_BYTES_MAX).await?;
         parse_reply(response.status(), response.body())
     }
 
+    /// Sends a surname check. Only a lost connection is an error: whatever else an older or different registry answers,
+    /// the clerk must be able to continue.
+    async fn ask_surname(&self, payload: &SurnameRequest) -> Result<SurnameCheck, RegistryError> {
+        let response = self.post(SURNAME_PATH, payload, MESSAGE_BYTES_MAX).await?;
+        if response.status() == StatusCode::NOT_FOUND {
+            *self.found_no_names.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+        let reply = serde_json::from_slice::<SurnameResponse>(response.body()).ok();
+        Ok(reply.filter(|_| response.status() == StatusCode::OK).map_or(SurnameCheck::Unknown, |reply| reply.result))
+    }
+
+    async fn post(
+        &self,
+        path: &str,
+        payload: &(impl Serialize + Sync),
+        bytes_max: usize,
+    ) -> Result<Response<Bytes>, RegistryError> {
+        let body = Zeroizing::new(serde_json::to_vec(payload).map_err(unavailable)?);
+        let response = self.send(path, &body, None, bytes_max).await?;
+        // A wrong clock at the station must not stop the voting, so sign again with the registry's time.
+        match signature::time_ms(response.headers()).filter(|_| response.status() == StatusCode::UNAUTHORIZED) {
+            Some(registry_ms) => self.send(path, &body, Some(registry_ms), bytes_max).await,
+            None => Ok(response),
+        }
+    }
+
     /// Sends one request on a new connection. Voters arrive about once a minute, so connections are not reused.
-    async fn send(&self, payload: &RequestBody, time_ms: Option<u64>) -> Result<Response<Bytes>, RegistryError> {
+    async fn send(
+        &self,
+        path: &str,
+        body: &[u8],
+        time_ms: Option<u64>,
+        bytes_max: usize,
+    ) -> Result<Response<Bytes>, RegistryError> {
         let name = ServerName::try_from(pin::SERVER_NAME).map_err(unavailable)?;
         let stream = TcpStream::connect(&self.address).await.map_err(unavailable)?;
         // Otherwise the request waits until the end of the handshake has been acknowledged.
@@ -70,18 +135,17 @@ impl RegistryClient {
             hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unavailable)?;
         // The task ends when the sender is dropped.
         tokio::spawn(connection);
-        let body = serde_json::to_vec(payload).map_err(unavailable)?;
-        let mut request = http::Request::post(PATH)
+        let mut request = http::Request::post(path)
             .header(http::header::HOST, &self.address)
             .header(http::header::CONTENT_TYPE, "application/json");
         if let Some(RequestSigner { election, key, clock }) = &self.signer {
             let time_ms = time_ms.unwrap_or_else(|| clock.now_ms());
-            let signature = sign_request(key, election, time_ms, &body);
+            let signature = sign_request(key, election, time_ms, body);
             request = request.header(TIME_HEADER, time_ms).header(SIGNATURE_HEADER, signature.to_string());
         }
-        let request = request.body(Body::from(body)).map_err(unavailable)?;
+        let request = request.body(Body::from(body.to_vec())).map_err(unavailable)?;
         let (head, body) = sender.send_request(request).await.map_err(unavailable)?.into_parts();
-        let body = Limited::new(body, MESSAGE_BYTES_MAX).collect().await.map_err(unavailable)?;
+        let body = Limited::new(body, bytes_max).collect().await.map_err(unavailable)?;
         Ok(Response::from_parts(head, body.to_bytes()))
     }
 }
@@ -90,18 +154,22 @@ impl RegistryClient {
 /// gateway may return an error with a success status. If that were read as "not on any roll", voters would be turned
 /// away.
 fn parse_reply(status: StatusCode, body: &[u8]) -> Result<Option<AttestationResponse>, RegistryError> {
-    match status {
-        StatusCode::OK => {}
-        StatusCode::FORBIDDEN if body == REVOKED.as_bytes() => return Err(RegistryError::Revoked),
-        StatusCode::FORBIDDEN => return Err(RegistryError::Refused),
-        _ => return Err(unavailable(format!("it answers {status}"))),
-    }
+    check_status(status, body)?;
     let mut reply: Map<String, Value> = serde_json::from_slice(body).map_err(unavailable)?;
     let voter = reply.remove("voter").ok_or_else(|| unavailable("its reply has no key `voter`"))?;
     if voter.is_null() && reply.get("error").is_some_and(|error| !error.is_null()) {
         return Err(unavailable("its reply reports an error"));
     }
     Ok(serde_json::from_value::<Option<Voter>>(voter).map_err(unavailable)?.map(AttestationResponse::from))
+}
+
+fn check_status(status: StatusCode, body: &[u8]) -> Result<(), RegistryError> {
+    match status {
+        StatusCode::OK => Ok(()),
+        StatusCode::FORBIDDEN if body == REVOKED.as_bytes() => Err(RegistryError::Revoked),
+        StatusCode::FORBIDDEN => Err(RegistryError::Refused),
+        _ => Err(unavailable(format!("it answers {status}"))),
+    }
 }
 
 fn unavailable(error: impl Display) -> RegistryError {
@@ -114,6 +182,27 @@ impl Attestor for RegistryClient {
         let payload =
             RequestBody { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
         Box::pin(async move { self.ask(&payload).await })
+    }
+
+    fn can_check_surnames(&self) -> bool {
+        let found_no_names = *self.found_no_names.lock().unwrap_or_else(PoisonError::into_inner);
+        found_no_names.is_none_or(|at| at.elapsed() > RETRY_NAMES_AFTER)
+    }
+
+    fn check_surname<'a>(
+        &'a self,
+        number: &'a PersonalNumber,
+        letters: &'a str,
+        request: AttestationRequest,
+    ) -> SurnameFuture<'a> {
+        let payload = SurnameRequest {
+            personal_number: number.to_text(),
+            station: request.unit.station,
+            unit: request.unit.unit,
+            device: request.device,
+            letters: letters.to_owned(),
+        };
+        Box::pin(async move { self.ask_surname(&payload).await })
     }
 }
 

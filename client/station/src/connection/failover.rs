@@ -1,12 +1,12 @@
 //! Asks several instances of the registry, so that a station keeps working when one of them fails.
 
-use crate::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor};
+use crate::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, SurnameFuture};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tamga_author::registry::{PersonalNumber, RegistryError};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 
 /// How long to wait for one registry instance before also sending the request to the next.
 const ASK_NEXT_AFTER: Duration = Duration::from_millis(1_500);
@@ -89,6 +89,33 @@ const fn usefulness(answer: &Result<Option<AttestationResponse>, RegistryError>)
 impl Attestor for RegistryFailover {
     fn attest<'a>(&'a self, number: &'a PersonalNumber, request: AttestationRequest) -> AttestationFuture<'a> {
         Box::pin(self.ask(number, request))
+    }
+
+    fn can_check_surnames(&self) -> bool {
+        self.instances.iter().any(|instance| instance.can_check_surnames())
+    }
+
+    /// Asks the instances in turn until one answers. Asking several at once would count one wrong guess several times.
+    fn check_surname<'a>(
+        &'a self,
+        number: &'a PersonalNumber,
+        letters: &'a str,
+        request: AttestationRequest,
+    ) -> SurnameFuture<'a> {
+        Box::pin(async move {
+            let first = self.preferred.load(Ordering::Relaxed);
+            let count = self.instances.len();
+            for offset in 0..count {
+                let check = self.instances[(first + offset) % count].check_surname(number, letters, request);
+                if offset + 1 == count {
+                    return check.await;
+                }
+                if let Ok(Ok(result)) = timeout(SECOND_OPINION_WITHIN, check).await {
+                    return Ok(result);
+                }
+            }
+            Err(RegistryError::Unavailable(String::new()))
+        })
     }
 }
 

@@ -1,8 +1,14 @@
-//! The limit on how many voters one device may look up.
+//! The limits on how many voters one device may look up, and on how often it may guess a surname wrongly.
 
+use std::collections::HashMap;
 use std::num::NonZeroU32;
+use tamga_ledger::ids::RollLeaf;
 
 const MINUTE_MS: u64 = 60_000;
+/// How often a device may guess one voter's surname wrongly.
+const MISSES_PER_VOTER_MAX: u8 = 3;
+/// How many wrong guesses a device may make while the server runs. A busy desk makes a few dozen in a day.
+const MISSES_MAX: u32 = 300;
 
 /// A token bucket that holds one minute's worth of requests and starts full.
 #[derive(Debug, Default)]
@@ -29,9 +35,40 @@ impl RequestBudget {
     }
 }
 
+/// One device's wrong guesses of surnames. They never expire, so that waiting does not help to search the register.
+#[derive(Debug, Default)]
+pub(super) struct GuessLimit {
+    by_voter: HashMap<RollLeaf, u8>,
+    total: u32,
+}
+
+impl GuessLimit {
+    /// Returns whether the device may make another guess about this voter.
+    pub(super) fn allows(&self, voter: &RollLeaf) -> bool {
+        self.total < MISSES_MAX && self.by_voter.get(voter).is_none_or(|misses| *misses < MISSES_PER_VOTER_MAX)
+    }
+
+    /// Counts a wrong guess that [`allows`](Self::allows) permitted.
+    pub(super) fn record_miss(&mut self, voter: RollLeaf) {
+        *self.by_voter.entry(voter).or_default() += 1;
+        self.total += 1;
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_device_that_tries_many_voters_runs_out_of_guesses() {
+        let mut limit = GuessLimit::default();
+        for voter in (0..200).map(|number| RollLeaf([number; 16])) {
+            while limit.allows(&voter) {
+                limit.record_miss(voter);
+            }
+        }
+        assert_eq!((limit.by_voter.len(), limit.total), (100, 300));
+    }
 
     #[test]
     fn the_budget_refills_at_its_rate_and_survives_a_clock_that_steps_back() {

@@ -6,12 +6,20 @@
 //! ─► 200 { "voter": null }                                 not on any roll
 //! ─► 200 { "voter": { "tag", "home_station", "registry", "at_ms", "nonce", "signature" } }
 //! ─► 401 sign again with the registry's time;  403 refused;  429 too many requests;  503 retry
+//!
+//! POST /v1/surname-checks                                  signed in the same way
+//! { "personal_number": "…", "station": 14, "unit": 1, "device": "KEY ID", "letters": "…" }
+//! ─► 200 { "result": "match" | "no-match" | "unknown" | "too-many-guesses" };  404 this registry has no names
+//!
+//! POST /v1/voter-list                                      the body is the device's card
+//! ─► 200 the signed offline voter list, encrypted for that device;  403 not registered;  404 no list
 //! ```
 //!
 //! Retrying is always safe: each answer has its own nonce, and the ledger accepts only one of them.
 
 mod admin;
 mod client;
+mod directory;
 mod failover;
 mod identity;
 mod limit;
@@ -26,13 +34,15 @@ pub use failover::RegistryFailover;
 pub use identity::{IdentityError, TlsIdentity};
 pub use server::{DEFAULT_REQUESTS_PER_MINUTE, RegistryServer, ServerError};
 
-use super::AttestationResponse;
+use super::{AttestationResponse, SurnameCheck};
 use serde::{Deserialize, Serialize};
 use tamga_author::registry::RollEntry;
 use tamga_ledger::ids::{KeyId, Nonce, Signature, Tag};
 use tamga_ledger::kinds::Attestation;
 
 const PATH: &str = "/v1/attestations";
+const SURNAME_PATH: &str = "/v1/surname-checks";
+const VOTER_LIST_PATH: &str = "/v1/voter-list";
 /// The maximum size of a request or response body.
 const MESSAGE_BYTES_MAX: usize = 4_096;
 /// The body of the 403 response to a revoked device.
@@ -52,6 +62,27 @@ impl Drop for RequestBody {
     fn drop(&mut self) {
         zeroize::Zeroize::zeroize(&mut self.personal_number);
     }
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SurnameRequest {
+    personal_number: String,
+    station: u32,
+    unit: u32,
+    device: KeyId,
+    letters: String,
+}
+
+impl Drop for SurnameRequest {
+    fn drop(&mut self) {
+        zeroize::Zeroize::zeroize(&mut self.personal_number);
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct SurnameResponse {
+    result: SurnameCheck,
 }
 
 #[derive(Serialize)]

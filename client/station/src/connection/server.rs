@@ -2,8 +2,8 @@
 
 use super::admin::{self, ServerMetrics};
 use super::service::AttestationService;
-use super::{MESSAGE_BYTES_MAX, PATH, TlsIdentity};
-use crate::{LocalRegistry, RevokedKeys, StationCard};
+use super::{MESSAGE_BYTES_MAX, PATH, SURNAME_PATH, TlsIdentity, VOTER_LIST_PATH};
+use crate::{LocalRegistry, RevokedKeys, StationCard, VoterDirectory};
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::HeaderMap;
@@ -148,6 +148,8 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             requires_signatures: false,
             requests_per_minute: DEFAULT_REQUESTS_PER_MINUTE,
             budgets: Mutex::default(),
+            directory: None,
+            guesses: Mutex::default(),
         };
         Ok(Self { service, cards, tls: TlsAcceptor::from(Arc::new(config)), metrics: ServerMetrics::new()? })
     }
@@ -171,6 +173,13 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
     #[must_use]
     pub const fn with_requests_per_minute(mut self, limit: NonZeroU32) -> Self {
         self.service.requests_per_minute = limit;
+        self
+    }
+
+    /// Lets registered devices download their station's offline voter list, and check surnames.
+    #[must_use]
+    pub fn with_directory(mut self, directory: VoterDirectory) -> Self {
+        self.service.directory = Some(Arc::new(directory));
         self
     }
 
@@ -217,6 +226,8 @@ impl<A> RunningServer<A> {
 async fn accept_connections<A: RegistryAdapter + 'static>(listener: TcpListener, server: &Arc<RunningServer<A>>) {
     let router = Router::new()
         .route(PATH, post(attest::<A>))
+        .route(SURNAME_PATH, post(check_surname::<A>))
+        .route(VOTER_LIST_PATH, post(send_voter_list::<A>))
         .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
         .with_state(Arc::clone(server));
     loop {
@@ -268,4 +279,25 @@ async fn attest<A: RegistryAdapter + 'static>(
     };
     server.metrics.record_request(outcome, started.elapsed());
     answer.into_response()
+}
+
+async fn check_surname<A: RegistryAdapter + 'static>(
+    State(server): State<Arc<RunningServer<A>>>,
+    Extension(card): Extension<Option<Arc<StationCard>>>,
+    headers: HeaderMap,
+    body: Bytes,
+) -> Response {
+    let answer = server.service.check_surname(card.as_deref(), &headers, &body);
+    server
+        .metrics
+        .record_surname_check(answer.as_ref().map_or_else(|error| error.label(), |reply| reply.result.name()));
+    answer.into_response()
+}
+
+async fn send_voter_list<A: RegistryAdapter + 'static>(
+    State(server): State<Arc<RunningServer<A>>>,
+    Extension(card): Extension<Option<Arc<StationCard>>>,
+    body: Bytes,
+) -> Response {
+    server.service.seal_voter_list(card.as_deref(), &body).await.into_response()
 }

@@ -1,9 +1,9 @@
 //! Decides whether a device's request is answered, and signs the attestation. Nothing about a request is logged.
 
-use super::limit::RequestBudget;
+use super::limit::{GuessLimit, RequestBudget};
 use super::signature::{SignatureStatus, TIME_HEADER, check_request};
 use super::{REVOKED, RequestBody, ResponseBody, Voter};
-use crate::{AttestationResponse, RevokedKeys, StationCard};
+use crate::{AttestationResponse, RevokedKeys, StationCard, VoterDirectory};
 use axum::Json;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -28,10 +28,22 @@ pub(super) struct AttestationService<A> {
     pub(super) is_strict: bool,
     pub(super) requires_signatures: bool,
     pub(super) requests_per_minute: NonZeroU32,
-    /// The request budgets, keyed by device and by whether the request was signed. Unsigned requests have a separate
+    /// The request budgets, keyed by device and by kind of request. Unsigned requests have a separate
     /// budget. An attacker who has stolen only a station's TLS key therefore cannot exhaust the budget for its signed
     /// requests.
-    pub(super) budgets: Mutex<HashMap<(KeyId, bool), RequestBudget>>,
+    pub(super) budgets: Mutex<HashMap<(KeyId, RequestKind), RequestBudget>>,
+    /// The stations' voter lists, if the registry offers them and checks surnames.
+    pub(super) directory: Option<Arc<VoterDirectory>>,
+    /// Each device's wrong guesses of surnames.
+    pub(super) guesses: Mutex<HashMap<KeyId, GuessLimit>>,
+}
+
+/// The kinds of request, each of which has its own budget.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum RequestKind {
+    Attestation { is_signed: bool },
+    SurnameCheck,
+    VoterList,
 }
 
 /// The reason the registry refuses an attestation request.
@@ -43,9 +55,15 @@ pub(super) enum Rejection {
     Revoked,
     SignatureRequired,
     SignatureInvalid,
-    SignatureStale { now_ms: u64 },
-    RateLimited { wait_s: u64 },
+    SignatureStale {
+        now_ms: u64,
+    },
+    RateLimited {
+        wait_s: u64,
+    },
     Unavailable,
+    /// The registry has no names, or no list for this station.
+    NotOffered,
 }
 
 impl Rejection {
@@ -57,7 +75,7 @@ impl Rejection {
             Self::Revoked => "revoked",
             Self::SignatureStale { .. } => "stale",
             Self::RateLimited { .. } => "rate_limited",
-            Self::Unavailable => "unavailable",
+            Self::Unavailable | Self::NotOffered => "unavailable",
         }
     }
 }
@@ -83,6 +101,7 @@ impl IntoResponse for Rejection {
                 (StatusCode::TOO_MANY_REQUESTS, headers, "rate-limited\n").into_response()
             }
             Self::Unavailable => (StatusCode::SERVICE_UNAVAILABLE, "ask again\n").into_response(),
+            Self::NotOffered => (StatusCode::NOT_FOUND, "not-offered\n").into_response(),
         }
     }
 }
@@ -101,7 +120,7 @@ impl<A: RegistryAdapter> AttestationService<A> {
         let (key, unit) = self.identify_device(card, &payload.device, now_ms)?;
         let device = key.id();
         let is_signed = self.check_signature(&key, headers, body, now_ms)?;
-        self.take_budget(device, is_signed, now_ms)?;
+        self.take_budget(device, RequestKind::Attestation { is_signed }, now_ms)?;
         if (payload.station, payload.unit, payload.device) != (unit.station, unit.unit, device) {
             return Err(Rejection::OtherDevice);
         }
@@ -130,7 +149,7 @@ impl<A: RegistryAdapter> AttestationService<A> {
 
     /// Returns the requesting device's key and unit. If the connection matches a device card, the card's key is used
     /// instead of `claimed`. This makes revocation and rate limiting work for unsigned requests too.
-    fn identify_device(
+    pub(super) fn identify_device(
         &self,
         card: Option<&StationCard>,
         claimed: &KeyId,
@@ -152,7 +171,7 @@ impl<A: RegistryAdapter> AttestationService<A> {
 
     /// Verifies the request's signature, and returns whether it has one. Fails if the signature is invalid or stale, or
     /// is required but missing.
-    fn check_signature(
+    pub(super) fn check_signature(
         &self,
         key: &PublicKey,
         headers: &HeaderMap,
@@ -168,9 +187,9 @@ impl<A: RegistryAdapter> AttestationService<A> {
         }
     }
 
-    fn take_budget(&self, device: KeyId, is_signed: bool, now_ms: u64) -> Result<(), Rejection> {
+    pub(super) fn take_budget(&self, device: KeyId, kind: RequestKind, now_ms: u64) -> Result<(), Rejection> {
         let mut budgets = self.budgets.lock().unwrap_or_else(PoisonError::into_inner);
-        let budget = budgets.entry((device, is_signed)).or_default();
+        let budget = budgets.entry((device, kind)).or_default();
         budget.take(self.requests_per_minute, now_ms).map_err(|wait_s| Rejection::RateLimited { wait_s })
     }
 }

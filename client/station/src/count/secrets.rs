@@ -21,6 +21,7 @@ const ENCRYPTED_SEED: &str = "unit.seed.encrypted";
 const SEED_CONTEXT: &[u8] = b"tamga-unit-seed/v1";
 const SEED_BYTES_MAX: u64 = 256;
 const HOLDERS_BYTES_MAX: u64 = 64 * 1024;
+const PART_FILE_BYTES_MAX: u64 = 16 << 20;
 
 /// The names of the files that open a protocol's commitments: one for the current protocol and one for a pending
 /// correction. Encrypted and unencrypted files have different names.
@@ -85,6 +86,16 @@ impl Desk {
         let sealed = sealed.map_err(|error| invalid(ConfirmedHolders::FILE, error))?;
         self.disk().replace(&self.folder().join(name(SEALED)), &serde_json::to_vec(&sealed)?)?;
         self.remove_if_present(name(CLEAR))
+    }
+
+    /// Returns the name and content of the file that opens the current protocol's commitments, if there is one.
+    pub(crate) fn read_part(&self) -> io::Result<Option<(&'static str, Zeroizing<Vec<u8>>)>> {
+        for name in [SEALED.current, CLEAR.current] {
+            if let Some(bytes) = self.read_if_present(name, PART_FILE_BYTES_MAX)? {
+                return Ok(Some((name, bytes)));
+            }
+        }
+        Ok(None)
     }
 
     /// Deletes the pending correction's secret file of counts and blinding factors. Called when the members abandon the

@@ -7,7 +7,7 @@ use std::io;
 use std::sync::PoisonError;
 use tamga_author::author::{Share, check_protocol};
 use tamga_author::counting::{Opening, Part, commit_cells, hide_cells, protocol_number};
-use tamga_ledger::ids::{PublicKey, RecordId};
+use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::kinds::{Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
@@ -24,6 +24,17 @@ impl Desk {
     /// # Errors
     /// [`DeskError::Author`] if a hard relation is violated.
     pub fn draft_protocol(&self, signers: &[PublicKey], seals: Vec<String>) -> Result<(), DeskError> {
+        self.draft_protocol_with_dissent(signers, seals, &[])
+    }
+
+    /// Like [`draft_protocol`](Self::draft_protocol), and names the members who have a dissenting opinion. They may or
+    /// may not be among the signers.
+    pub(crate) fn draft_protocol_with_dissent(
+        &self,
+        signers: &[PublicKey],
+        seals: Vec<String>,
+        dissenting: &[KeyId],
+    ) -> Result<(), DeskError> {
         let day = self.day();
         let sheet = self.sheet(None, &[]);
         let (Some(count), Some(sheet)) = (&day.count, sheet) else { return Ok(()) };
@@ -38,6 +49,9 @@ impl Desk {
         let (mut protocol, openings) = self.build_protocol(&sheet, count)?;
         protocol.seals.clone_from(&seals);
         protocol.explanation = count.explanation;
+        protocol.dissenting = dissenting.to_vec();
+        // Otherwise a member who refuses to sign would be shown as absent.
+        protocol.present = dissenting.iter().copied().filter(|id| signers.iter().all(|key| key.id() != *id)).collect();
         check_protocol(sheet.form, &protocol)?;
         if !self.has_rules_4() {
             let part = Part::of_protocol(*self.builder().election(), unit, openings.clone());
@@ -64,7 +78,7 @@ impl Desk {
     /// Builds the protocol's body from the agreed figures, and returns it with the openings of its hidden cells.
     pub(super) fn build_protocol(&self, sheet: &Sheet<'_>, count: &Count) -> io::Result<(Protocol, Vec<Opening>)> {
         let figures = count.figures();
-        let votes = sheet.divide_votes(&figures, self.device().client().trust().election().cell_papers_min);
+        let votes = sheet.divide_votes(&figures, self.election().cell_papers_min);
         let shown = votes.shown.as_ref().map(|(constituency, _)| *constituency);
         let committed = if self.has_rules_4() {
             let seed = self.unit_seed(true)?;
@@ -105,11 +119,13 @@ impl Desk {
         let Some(draft) = count.decode_draft().filter(|draft| draft.id() == *shown) else { return Ok(None) };
         let Share { key, signature } = draft.share_with(signer)?;
         let attached = count.sign_attachments(signer)?;
+        let now_ms = self.node_time_ms();
         self.journal().update(|day| {
             let count = day.count.as_mut().filter(|count| count.record() == Some(draft.id()));
             if let Some(count) = count.filter(|count| count.shares.iter().all(|share| share.key != key)) {
                 count.shares.push(MemberSignature { key, signature });
                 count.add_attachment_signatures(attached);
+                count.signed_ms = Some(now_ms);
             }
         })?;
         self.send_count().await

@@ -25,7 +25,7 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tokio::time::timeout;
 
 /// The timeout for a request to the registry, during which a voter is waiting.
-const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
+pub(super) const REGISTRY_WITHIN: Duration = Duration::from_secs(8);
 
 impl Desk {
     /// Identifies a voter and says which ballot, if any, they are due. The previous voter is assumed to have received
@@ -91,7 +91,7 @@ impl Desk {
         let answer = match self.answer_known_voter(&voter).await? {
             Some(answer) => answer,
             None => {
-                let listed = self.voter_list.as_ref().and_then(|voter_list| voter_list.lookup_hash_of(number));
+                let listed = self.voter_list().and_then(|voter_list| voter_list.lookup_hash_of(number));
                 self.admit(attested.clone(), (&voter, listed), method).await?
             }
         };
@@ -154,7 +154,7 @@ impl Desk {
         method: u8,
         day: &Day,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
-        let Some(voter_list) = &self.voter_list else { return Ok((DeskAnswer::NoPack, None)) };
+        let Some(voter_list) = self.voter_list() else { return Ok((DeskAnswer::NoPack, None)) };
         let Some(tag) = voter_list.find(number) else { return Ok((DeskAnswer::OnlyOwn, None)) };
         let voter = tag.roll_leaf();
         if let Some(answer) = day.visits.get(&voter).and_then(answer_from_visit) {

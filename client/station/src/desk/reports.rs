@@ -77,6 +77,7 @@ impl Desk {
             }
         };
         let shares = members.iter().map(|member| draft.share_with(*member)).collect::<Result<Vec<_>, _>>()?;
+        self.journal().update(|day| day.note_sequence(draft.record()))?;
         let submission = draft.merge(&shares)?;
         let record = submission.signed.id();
         let at_ms = self.clock.now_ms();
@@ -173,6 +174,7 @@ impl Desk {
             // identification.
             let _ = self.hand_out_after_timeout(*last_announced);
         }
+        self.send_tracked_records().await?;
         self.send_count().await?;
         self.promote_corrected_part()?;
         // Do this before the device discards refused records.
@@ -181,7 +183,8 @@ impl Desk {
         let on_delivered = |delivered: &tamga_device::DeliveredRecord| {
             self.observe_node_time(&delivered.receipt.receipt);
             let record = delivered.receipt.receipt.record_id();
-            if let Err(error) = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged)) {
+            let applied = self.journal().update(|day| day.apply_final_verdict(&record, &delivered.judged));
+            if let Err(error) = applied.and_then(|()| self.apply_tracked_verdict(&record, &delivered.judged)) {
                 failed.get_or_insert(error);
             }
         };
@@ -204,10 +207,10 @@ impl Desk {
     }
 
     /// Returns the number of records that no node has accepted yet. The count includes a signed protocol that is held
-    /// back by the embargo or was rejected, and any cell proofs that have yet to be sent.
+    /// back by the embargo or was rejected, and the cell proofs and scanner counts that have yet to be sent.
     #[must_use]
     pub fn not_sent(&self) -> usize {
         let protocol = usize::from(self.has_unsent_protocol() || self.protocol_refusal().is_some());
-        self.device.not_sent() + protocol + self.proofs_not_sent()
+        self.device.not_sent() + protocol + self.proofs_not_sent() + self.tracked_not_sent()
     }
 }

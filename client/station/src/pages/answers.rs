@@ -9,6 +9,7 @@ use crate::{DeskAnswer, DeskError};
 use std::collections::VecDeque;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_author::registry::PersonalNumber;
+use tamga_ledger::ids::RollLeaf;
 use tamga_platform::entropy::random_bytes;
 
 /// How many of the desk's answers are remembered. A browser page that shows an older answer can no longer change
@@ -46,12 +47,23 @@ pub(super) struct LoggedAnswer {
     pub(super) at_ms: u64,
     /// The last digits of the personal number; empty if the input was not a personal number.
     pub(super) last_digits: String,
+    /// The voter's name, if the station's own list has it.
+    pub(super) name: Option<String>,
     pub(super) answer: DeskAnswer,
     pub(super) state: BallotState,
     subject: Option<AnswerSubject>,
 }
 
 impl LoggedAnswer {
+    /// Returns the voter if the answer is that they have voted already, which they may dispute.
+    pub(super) fn disputable_voter(&self) -> Option<RollLeaf> {
+        let has_voted = matches!(
+            self.answer,
+            DeskAnswer::HadBallot { .. } | DeskAnswer::Elsewhere | DeskAnswer::SeePaperList { .. }
+        );
+        self.subject.filter(|_| has_voted).map(|subject| subject.voter)
+    }
+
     /// Whether this answer can still be used to say that the ballot was or was not handed out.
     pub(super) fn controls_ballot(&self) -> bool {
         matches!(self.state, BallotState::Unconfirmed | BallotState::HandedOut)
@@ -115,7 +127,8 @@ impl PageState {
                 let (answer, subject) = self.desk().identify_subject(&number, method).await;
                 let digits = zeroize::Zeroizing::new(number.to_text());
                 let last_digits = digits.chars().skip(digits.len().saturating_sub(LABEL_DIGITS)).collect();
-                LoggedAnswer { last_digits, subject, ..self.new_answer(serial, answer) }
+                let name = self.desk().listed_name(&number);
+                LoggedAnswer { last_digits, name, subject, ..self.new_answer(serial, answer) }
             }
         };
         let mut log = self.answers();
@@ -126,11 +139,11 @@ impl PageState {
         logged
     }
 
-    /// Adds a disk error to the log of the desk's answers, so that the page displays it prominently. Returns the new
-    /// answer's id.
-    pub(super) fn log_disk_error(&self, error: &DeskError) -> String {
+    /// Adds a failure, such as a disk error, to the log of the desk's answers, so that the page displays it
+    /// prominently. Returns the new answer's id.
+    pub(super) fn log_failure(&self, failure: DeskAnswer) -> String {
         let serial = self.answers().next_serial();
-        let logged = self.new_answer(serial, DeskAnswer::Disk(error.to_string()));
+        let logged = self.new_answer(serial, failure);
         self.answers().push(logged.clone());
         logged.id
     }
@@ -141,6 +154,7 @@ impl PageState {
             serial,
             at_ms: self.desk().now_ms(),
             last_digits: String::new(),
+            name: None,
             answer,
             state: BallotState::Unconfirmed,
             subject: None,

@@ -1,18 +1,16 @@
 //! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
 use super::PageState;
-use super::layout::{language_code, parse_language, render_page};
+use super::kit::{FormData, PageLanguage, error_notice, notice, redirect, url};
+use super::layout::render_page;
 use super::reports::{
-    Fields, describe_outcome, parse_figure, phase_name, render_admitted_correction, render_report_forms, sign_report,
-    visitors_label,
+    describe_outcome, phase_name, render_admitted_correction, render_report_forms, setup, sign_report, visitors_label,
 };
-use super::setup;
 use crate::{Conflict, Day, MemberReport, ReportOutcome, format_time_of_day};
-use axum::extract::{Path, State};
-use axum::http::StatusCode;
-use axum::response::{IntoResponse as _, Redirect, Response};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
 use axum::routing::{get, post};
-use axum::{Form, Router};
 use maud::{Markup, html};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,13 +29,16 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/{language}/day/setup", post(post_setup))
 }
 
-async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
     let signed = site.notices().signed.clone();
     let signed = signed.and_then(|(kind, outcome)| Some((kind, current_outcome(&site.desk().day(), kind, outcome)?)));
-    let notice =
-        signed.map(|(kind, (good, outcome))| (good, describe_outcome(phase_name(kind, language), &outcome, language)));
-    render_page(&site, language, "/day", &render_day(&site, language, &Fields::new(), notice))
+    let status = html! {
+        @if let Some((kind, (is_good, outcome))) = signed {
+            @let text = describe_outcome(phase_name(kind, language), &outcome, language);
+            @if is_good { (notice(&text)) } @else { (error_notice(&text)) }
+        }
+    };
+    render_day(&site, language, &FormData::default(), &status)
 }
 
 /// Returns the current outcome of the last signed report, and whether to show it as a success.
@@ -46,7 +47,7 @@ async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> R
 /// `None`, because the report then appears in the page's list of reports.
 fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bool, ReportOutcome)> {
     if outcome != ReportOutcome::Kept {
-        return Some((true, outcome));
+        return Some((outcome == ReportOutcome::Recorded(Vec::new()), outcome));
     }
     let kept = |report: &&MemberReport| report.phase == kind as u8 && report.elsewhere != Some(true);
     let kept = day.reports.iter().rev().find(kept)?;
@@ -57,21 +58,44 @@ fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bo
     }
 }
 
-fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Option<(bool, String)>) -> Markup {
+/// Renders the page. `form` is a submission that was rejected, or empty.
+fn render_day(site: &PageState, language: Language, form: &FormData, status: &Markup) -> Response {
     let day = site.desk().day();
     let station = site.desk().station();
-    html! {
+    let main = html! {
         h1 { (language.say("Election day")) }
-        @if let Some((good, text)) = notice { p.notice.bad[!good] role="status" { (text) } }
-        p {
-            (station.title) ". "
-            (say!(
-                language,
-                "Voting hours: {from} to {until}.",
-                from = time_in_words(station.opens_ms),
-                until = time_in_words(site.desk().closes_ms())
-            ))
+        (status)
+        div.columns {
+            div {
+                p {
+                    (station.title) ". "
+                    (say!(
+                        language,
+                        "Voting hours: {from} to {until}.",
+                        from = time_in_words(station.opens_ms),
+                        until = time_in_words(site.desk().closes_ms())
+                    ))
+                }
+                (render_warnings(site, &day, language))
+                (render_balance(site, &day, language))
+                @if day.before.is_some() && !day.is_closed() { (render_admitted_correction(site, &day, language, form)) }
+                @if !day.reports.is_empty() { (render_reports(&day, language)) }
+            }
+            div {
+                @if day.is_closed() {
+                    p { (language.say("The polls are closed. Count the ballots, and then fill in the protocol.")) }
+                    p { a.button href=(url(language, "/protocol")) { (language.say("Protocol")) } }
+                    (setup::render_form_after_closing(site, language, form))
+                }
+                @if !day.is_closed() || site.desk().can_reopen() { (render_report_forms(site, &day, language, form)) }
+            }
         }
+    };
+    render_page(site, language, "/day", &main)
+}
+
+fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
+    html! {
         @if let Some(right_ms) = site.desk().right_time_ms() {
             p.waits {
                 (say!(
@@ -83,15 +107,13 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
                 ))
             }
         }
-        @if let Some(text) = elsewhere_notice(&day, language) { p.notice { (text) } }
+        @if let Some(text) = elsewhere_notice(day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {
                 (language.say("There is no connection yet, so it is not known whether the polls were opened from the command \
                      line or on another computer."))
             }
         }
-        (render_balance(site, &day, language))
-        @if day.before.is_some() && !day.is_closed() { (render_admitted_correction(site, &day, language)) }
         @for conflict in &day.conflicts { p.conflict { (describe_conflict(conflict, language)) } }
         @for reason in refusals(site.desk().waiting()).into_iter().chain(site.desk().protocol_refusal()) {
             p.conflict {
@@ -102,9 +124,6 @@ fn render_day(site: &PageState, language: Language, typed: &Fields, notice: Opti
                 ))
             }
         }
-        @if !day.reports.is_empty() { (render_reports(&day, language)) }
-        @if !day.is_closed() || site.desk().can_reopen() { (render_report_forms(site, &day, language, typed)) }
-        @if day.is_closed() { (setup::form_after_closing(site, language)) }
     }
 }
 
@@ -143,7 +162,7 @@ fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
     let left = day.without_ballot().iter().sum::<u32>();
     let handed_out = (own + other).saturating_sub(left).saturating_sub(u32::try_from(due.len()).unwrap_or(u32::MAX));
     html! {
-        table {
+        table id="balance" {
             tr { td { (language.say("Voters admitted from this station")) } td.n { (own) } }
             tr { td { (visitors_label(site, language)) } td.n { (other) } }
             tr { td { (language.say("Ballots handed out")) } td.n { (handed_out) } }
@@ -152,9 +171,12 @@ fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
         }
         @for visit in due {
             @let time = format_time_of_day(visit.at_ms);
-            p.waits { (say!(language, "Admitted at {time}. Was the ballot handed out?", time)) }
+            p.waits {
+                @if let Some(name) = site.desk().name_of(visit) { (name) ". " }
+                (say!(language, "Admitted at {time}. Was the ballot handed out?", time))
+            }
             @if let Some(identification) = visit.records.last() {
-                form method="post" action=(format!("/{}/day/ballot", language_code(language))) {
+                form method="post" action=(url(language, "/day/ballot")) {
                     input type="hidden" name="identification" value=(identification);
                     button.quiet { (language.say("Yes, the voter has it")) }
                 }
@@ -222,59 +244,56 @@ fn render_reports(day: &Day, language: Language) -> Markup {
 
 async fn post_ballot_given(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Form(fields): Form<Fields>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
 ) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let identification = fields.get("identification").and_then(|id| id.parse::<RecordId>().ok());
-    let result = identification.map_or(Ok(()), |id| site.desk().mark_ballot_given(&id));
-    respond_to_form(&site, language, result.map_err(|error| language.translate_error(&error)))
+    let identification = form.text("identification").parse::<RecordId>().ok();
+    if let Some(Err(error)) = identification.map(|id| site.desk().mark_ballot_given(&id)) {
+        form.reject("", language.translate_error(&error));
+    }
+    respond(&site, language, &form)
 }
 
 async fn post_admitted(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Form(fields): Form<Fields>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
 ) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let typed = |name| parse_figure(&site, &fields, name, language);
-    let counted = typed("own").and_then(|own| Ok([own, typed("other")?]));
-    let corrected = |counted| site.desk().correct_admitted(counted).map_err(|error| language.translate_error(&error));
-    respond_to_form(&site, language, counted.and_then(corrected))
+    if let [Some(own), Some(other)] = ["own", "other"].map(|name| form.number(name, language))
+        && let Err(error) = site.desk().correct_admitted([own, other])
+    {
+        form.reject("", language.translate_error(&error));
+    }
+    respond(&site, language, &form)
 }
 
 async fn post_setup(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Form(fields): Form<Fields>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
 ) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    respond_to_form(&site, language, setup::sign_form(&site, &fields, language).await)
-}
-
-/// Redirects after a successful form submission, or shows the page with the error. It is not used for phase reports.
-fn respond_to_form(site: &PageState, language: Language, result: Result<(), String>) -> Response {
-    match result {
-        Ok(()) => Redirect::to(&format!("/{}/day", language_code(language))).into_response(),
-        Err(text) => {
-            render_page(site, language, "/day", &render_day(site, language, &Fields::new(), Some((false, text))))
-        }
+    if let Err(error) = setup::sign_form(&site, &mut form, language).await {
+        form.reject("", error);
     }
+    respond(&site, language, &form)
 }
 
 async fn post_report(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Form(fields): Form<Fields>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
 ) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    match sign_report(&site, &fields, language).await {
-        Ok(signed) => {
-            site.notices().signed = Some(signed);
-            Redirect::to(&format!("/{}/day", language_code(language))).into_response()
-        }
-        // Render the form directly with the typed values, so that they can be corrected.
-        Err(text) => render_page(&site, language, "/day", &render_day(&site, language, &fields, Some((false, text)))),
+    if let Some(signed) = sign_report(&site, &mut form, language).await {
+        site.notices().signed = Some(signed);
+    }
+    respond(&site, language, &form)
+}
+
+/// Redirects after a successful submission. Otherwise shows the form again, with its values and its errors.
+fn respond(site: &PageState, language: Language, form: &FormData) -> Response {
+    match form.has_errors() {
+        true => render_day(site, language, form, &form.render_errors(language)),
+        false => redirect(language, "/day"),
     }
 }
 

@@ -1,10 +1,11 @@
-//! The local API for a country's existing identification devices: JSON over HTTP on this machine
+//! The local API for a country's existing identification devices and ballot scanners: JSON over HTTP on this machine
 //! (docs/guides/station.md). The device recognises the person and supplies their personal number, and the desk replies
-//! with what to do.
+//! with what to do. A scanner supplies its final counts.
 
 use super::PageState;
 use super::answers::{LoggedAnswer, RequestOrigin};
 use crate::DeskAnswer;
+use crate::scanner::ScannerError;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
@@ -12,6 +13,7 @@ use axum::routing::{get, post};
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
+use tamga_author::counting::CountsByConstituency;
 use tamga_words::Language;
 use zeroize::Zeroize as _;
 
@@ -19,6 +21,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/device/v1/identify", post(identify))
         .route("/device/v1/ballot", post(ballot))
+        .route("/device/v1/scanner", post(scanner))
         .route("/device/v1/state", get(state))
 }
 
@@ -99,6 +102,29 @@ async fn ballot(State(site): State<Arc<PageState>>, Json(ballot): Json<Ballot>) 
             (StatusCode::INSUFFICIENT_STORAGE, answer.headline(Language::En)).into_response()
         }
     }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ScannerReport {
+    counts: CountsByConstituency,
+}
+
+/// Stores a scanner's final counts for the members to sign. They are refused before closing time: the pages show them,
+/// so running totals would reveal each voter's choice.
+async fn scanner(State(site): State<Arc<PageState>>, Json(report): Json<ScannerReport>) -> Response {
+    let desk = site.desk();
+    let result = match desk.is_before_closing_time().await {
+        true => Err(ScannerError::NotExpected),
+        false => desk.enter_scanner_counts(report.counts),
+    };
+    let Err(error) = result else { return StatusCode::NO_CONTENT.into_response() };
+    let status = match error {
+        ScannerError::NotExpected => StatusCode::CONFLICT,
+        ScannerError::Counts(_) => StatusCode::UNPROCESSABLE_ENTITY,
+        ScannerError::Desk(_) => StatusCode::INSUFFICIENT_STORAGE,
+    };
+    (status, format!("{error}\n")).into_response()
 }
 
 #[derive(Serialize)]

@@ -19,4 +19,15 @@
     update(false);
     window.addEventListener("pageshow", (event) => { if (event.persisted) update(false); });
   }
+
+  const confirmation = document.getElementById("confirmation");
+  if (confirmation && waiting) {
+    /** @param {boolean} submitted */
+    const show = (submitted) => {
+      confirmation.hidden = submitted;
+      waiting.hidden = !submitted;
+    };
+    confirmation.addEventListener("submit", () => show(true));
+    window.addEventListener("pageshow", () => show(false));
+  }
 }

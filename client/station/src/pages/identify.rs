@@ -1,84 +1,53 @@
-//! The page on which voters are identified: one field for the keyboard or a scanner, and one answer.
+//! The page on which voters are identified: one field for the keyboard or a document reader, and one answer.
 //!
 //! After each form the browser is redirected to `?answer=ID`, so a tab keeps showing its own voter, and its buttons
 //! apply to that voter.
 
-use super::PageState;
 use super::answers::{BallotState, LoggedAnswer, RequestOrigin};
-use super::layout::{language_code, parse_language, render_page};
-use crate::format_time_of_day;
-use axum::extract::{Path, Query, State};
-use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse as _, Redirect, Response};
+use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
+use super::layout::render_page;
+use super::{PageState, confirm};
+use crate::{Day, DeskAnswer, format_time_of_day};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
 use axum::routing::{get, post};
-use axum::{Form, Router};
 use maud::{Markup, html};
-use serde::Deserialize;
 use std::sync::Arc;
+use tamga_ledger::kinds::Phase;
 use tamga_words::{Language, say};
-use zeroize::Zeroize as _;
 
 /// The identification method for a voter whose document the operator has checked.
-const DOCUMENT_SHOWN: u8 = 4;
+pub(super) const DOCUMENT_SHOWN: u8 = 4;
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
-        .route("/", get(redirect_to_default_language))
-        .route("/station.css", get(stylesheet))
-        .route("/identify.js", get(script))
+        .route("/identify.js", get(|| async { script(include_str!("identify.js")) }))
         .route("/{language}", get(show).post(identify))
         .route("/{language}/kept", post(not_handed_out))
 }
 
-async fn redirect_to_default_language(State(site): State<Arc<PageState>>) -> Redirect {
-    Redirect::to(&format!("/{}", language_code(site.plan.language)))
+/// Returns the id of the desk's answer that the page shows, or an empty string if it shows none. If the form does not
+/// say, the newest answer is assumed.
+fn answer_id(site: &PageState, form: &FormData) -> String {
+    let current = || site.answers().current().map(|logged| logged.id.clone());
+    let id = form.get("answer").map(str::to_owned).or_else(current).unwrap_or_default();
+    // Sanitise the id, because it is echoed in URLs.
+    id.chars().filter(char::is_ascii_hexdigit).collect()
 }
 
-async fn stylesheet() -> Response {
-    ([(header::CONTENT_TYPE, "text/css; charset=utf-8")], include_str!("station.css")).into_response()
-}
-
-async fn script() -> Response {
-    ([(header::CONTENT_TYPE, "text/javascript; charset=utf-8")], include_str!("identify.js")).into_response()
-}
-
-/// The fields of this page's forms and query string.
-#[derive(Deserialize)]
-struct Fields {
-    #[serde(default)]
-    number: String,
-    /// The id of the desk's answer shown on the page, or an empty string if none is shown. If the field is absent, the
-    /// newest answer is assumed.
-    answer: Option<String>,
-}
-
-impl Fields {
-    fn answer_id(&self, site: &PageState) -> String {
-        let current = || site.answers().current().map(|logged| logged.id.clone());
-        let id = self.answer.clone().or_else(current).unwrap_or_default();
-        // Sanitise the id, because it is echoed in URLs.
-        id.chars().filter(char::is_ascii_hexdigit).collect()
-    }
-}
-
-async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Query(fields): Query<Fields>) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let id = fields.answer_id(&site);
+async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage, query: FormData) -> Response {
+    let id = answer_id(&site, &query);
     let logged = site.answers().get(&id).cloned();
     let is_current = site.answers().current().is_some_and(|current| current.id == id);
     let main = html! {
-        form method="post" action=(format!("/{code}")) autocomplete="off" {
+        form method="post" action=(url(language, "")) autocomplete="off" {
             label for="number" { (language.say("Personal number")) }
-            input id="number" name="number" inputmode="numeric" autocomplete="off" autofocus;
+            input.large id="number" name="number" inputmode="numeric" autocomplete="off" autofocus;
             input type="hidden" name="answer" value=(logged.as_ref().map_or("", |logged| &logged.id));
             button { (language.say("Identify")) }
         }
-        div role="status" {
-            section.answer.neutral id="waiting" hidden {
-                h1 { (language.say("Checking: please wait")) }
-                p { (language.say("Do not hand out a ballot yet.")) }
-            }
-        }
+        (render_waiting_notice(language))
         div id="previous" {
             @match &logged {
                 Some(logged) => (render_answer(&site, logged, is_current, language)),
@@ -86,9 +55,45 @@ async fn show(State(site): State<Arc<PageState>>, Path(code): Path<String>, Quer
                 None => (render_out_of_date(language)),
             }
         }
-        script src="/identify.js" {}
+        (render_reminders(&site, logged.is_none(), language))
     };
-    render_page(&site, language, &query(&id), &main)
+    render_page(&site, language, &query_for(&id), &main)
+}
+
+/// Renders the notice that the page's script shows until the desk has answered.
+pub(super) fn render_waiting_notice(language: Language) -> Markup {
+    html! {
+        div role="status" {
+            section.answer.neutral id="waiting" hidden {
+                h1 { (language.say("Checking: please wait")) }
+                p { (language.say("Do not hand out a ballot yet.")) }
+            }
+        }
+        script src="/identify.js" defer {}
+    }
+}
+
+/// Points to what members should do on the page for the unit's day.
+fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Markup {
+    let day = site.desk().day();
+    let due = if is_idle && !day.is_closed() { day.due().len() } else { 0 };
+    let remind = |text: &str| {
+        html! { p.notice.bad { (text) " " a href=(url(language, "/day")) { (language.say("Election day")) } } }
+    };
+    html! {
+        @if is_idle && !day.has_begun() { (remind(language.say("The polls are not open yet."))) }
+        @if due > 0 { (remind(&format!("{}.", say!(language, "Voters admitted who have no ballot yet: {count}", count = due)))) }
+        @if is_connection_back(site, &day) {
+            (remind(language.say("The connection seems to be back. To serve voters from other stations again, members must \
+                 sign “Connection restored”.")))
+        }
+    }
+}
+
+/// Returns whether the station works offline although its records are reaching the ledger.
+fn is_connection_back(site: &PageState, day: &Day) -> bool {
+    let went_offline = day.reports.iter().rfind(|report| report.phase == Phase::OfflineStart as u8);
+    day.is_offline() && went_offline.is_some_and(|report| report.leaf.is_some()) && site.desk().not_sent() == 0
 }
 
 fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
@@ -122,9 +127,14 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
             }
         }
         @if logged.controls_ballot() {
-            form method="post" action=(format!("/{}/kept", language_code(language))) {
+            form method="post" action=(url(language, "/kept")) {
                 input type="hidden" name="answer" value=(logged.id);
                 button.quiet { (language.say("The ballot was not handed out")) }
+            }
+        }
+        @if logged.disputable_voter().is_some() {
+            a.button.quiet id="dispute" href=(url(language, &format!("/dispute?answer={}", logged.id))) {
+                (language.say("The voter says that they have not voted"))
             }
         }
     }
@@ -139,58 +149,54 @@ fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
             @if !logged.last_digits.is_empty() {
                 " · " (say!(language, "number ending in {digits}", digits = logged.last_digits))
             }
+            @if let Some(name) = &logged.name { " · " (name) }
         }
     }
 }
 
 fn render_out_of_date(language: Language) -> Markup {
-    html! {
-        p.notice.bad role="status" {
-            (language.say("This page is out of date, and nothing was changed. Type the voter's number again."))
-        }
-    }
+    error_notice(language.say("This page is out of date, and nothing was changed. Type the voter's number again."))
 }
 
 async fn identify(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Form(mut fields): Form<Fields>,
+    PageLanguage(language): PageLanguage,
+    form: FormData,
 ) -> Response {
-    if fields.number.trim().is_empty() {
+    let number = form.text("number");
+    if number.is_empty() {
         // Enter alone confirms that the voter has the ballot, and clears any other answer.
-        let id = fields.answer_id(&site);
+        let id = answer_id(&site, &form);
         let is_ballot = site.answers().get(&id).is_some_and(|logged| logged.answer.is_ballot());
-        return if is_ballot { record_ballot(&site, &code, &id, true).await } else { redirect(&code, "") };
+        return if is_ballot { record_ballot(&site, language, &id, true).await } else { show_answer(language, "") };
     }
-    let logged = site.identify(&fields.number, DOCUMENT_SHOWN, RequestOrigin::Browser).await;
-    fields.number.zeroize();
-    redirect(&code, &logged.id)
+    match confirm::begin(&site, number, language) {
+        Some(confirmation) => confirmation,
+        None => show_answer(language, &site.identify(number, DOCUMENT_SHOWN, RequestOrigin::Browser).await.id),
+    }
 }
 
 async fn not_handed_out(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Form(fields): Form<Fields>,
+    PageLanguage(language): PageLanguage,
+    form: FormData,
 ) -> Response {
-    record_ballot(&site, &code, &fields.answer_id(&site), false).await
+    record_ballot(&site, language, &answer_id(&site, &form), false).await
 }
 
-async fn record_ballot(site: &PageState, code: &str, id: &str, handed_out: bool) -> Response {
+async fn record_ballot(site: &PageState, language: Language, id: &str, handed_out: bool) -> Response {
     match site.record_ballot(id, handed_out).await {
         // The page shows whether it was recorded.
-        Ok(_) => redirect(code, id),
-        Err(error) => redirect(code, &site.log_disk_error(&error)),
+        Ok(_) => show_answer(language, id),
+        Err(error) => show_answer(language, &site.log_failure(DeskAnswer::Disk(error.to_string()))),
     }
 }
 
-fn query(id: &str) -> String {
+fn query_for(id: &str) -> String {
     format!("?answer={id}")
 }
 
-/// Redirects to the page that shows the desk's answer `id`, so that reloading the page does not resubmit the form.
-fn redirect(code: &str, id: &str) -> Response {
-    match parse_language(code) {
-        Some(language) => Redirect::to(&format!("/{}{}", language_code(language), query(id))).into_response(),
-        None => StatusCode::NOT_FOUND.into_response(),
-    }
+/// Redirects to the page that shows the desk's answer `id`. An unknown id is shown as out of date.
+pub(super) fn show_answer(language: Language, id: &str) -> Response {
+    redirect(language, &query_for(id))
 }

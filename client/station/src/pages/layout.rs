@@ -1,41 +1,45 @@
-//! The layout that all station pages share.
+//! The header, the navigation and the footer of the station's pages, and the files that those pages load.
 
-use super::PageState;
-use axum::http::{HeaderName, header};
-use axum::response::{IntoResponse as _, Response};
-use maud::{DOCTYPE, Markup, html};
+use super::kit::{Layout, script, stylesheet};
+use super::{PageState, lock};
+use axum::Router;
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
 use tamga_words::{Language, say};
 
+pub(super) fn routes() -> Router<Arc<PageState>> {
+    Router::new()
+        .route("/station.css", get(|| async { stylesheet(include_str!("station.css")) }))
+        .route("/station.js", get(|| async { script(include_str!("station.js")) }))
+}
+
 /// Returns the path and title of each page in the navigation.
-const fn navigation(language: Language) -> [(&'static str, &'static str); 4] {
-    [
-        ("", language.say("Identify")),
-        ("/day", language.say("Election day")),
+fn navigation(site: &PageState, language: Language) -> Vec<(&'static str, &'static str)> {
+    let mut pages = vec![("", language.say("Identify")), ("/day", language.say("Election day"))];
+    if site.desk().has_rules_4() && site.desk().has_scanner() {
+        pages.push(("/scanner", language.say_as("station page", "Scanner")));
+    }
+    pages.extend([
         ("/protocol", language.say("Protocol")),
+        ("/finish", language.say("End of the day")),
+        ("/cases", language.say_as("station page", "Complaints")),
         ("/paper", language.say("Printouts")),
-    ]
-}
-
-/// Parses the language code in a URL.
-pub(super) fn parse_language(code: &str) -> Option<Language> {
-    Language::ALL.into_iter().find(|language| language_code(*language) == code)
-}
-
-pub(super) const fn language_code(language: Language) -> &'static str {
-    language.select("ky", "ru", "en")
+    ]);
+    pages.extend(lock(&site.links).iter().map(|(path, title)| (*path, title(language))));
+    pages
 }
 
 pub(super) fn render_page(site: &PageState, language: Language, path: &str, main: &Markup) -> Response {
     let desk = site.desk();
     // Take the last matching prefix, so that a printable page belongs to the page that links to it.
-    let pages = navigation(language);
-    let own = pages.iter().rfind(|(address, _)| path.starts_with(address)).copied();
-    let (here, title) = own.unwrap_or_default();
+    let pages = navigation(site, language);
+    let (_, title) = pages.iter().rfind(|(address, _)| path.starts_with(address)).copied().unwrap_or_default();
     let unit = desk.unit();
     let place = say!(language, "Station {station}, unit {unit}", station = unit.station, unit = unit.unit);
     let day = desk.day();
-    let not_sent = desk.not_sent();
     let state = match (day.is_closed(), day.is_open(), day.is_offline()) {
         (true, ..) => language.say_as("unit", "closed"),
         (_, false, _) if day.has_begun() => language.say_as("unit", "suspended"),
@@ -43,47 +47,19 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
         (.., true) => language.say_as("unit", "open, offline"),
         _ => language.say_as("unit", "open"),
     };
-    let whole = html! {
-        (DOCTYPE)
-        html lang=(language_code(language)) {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (title) " · " (place) }
-                link rel="stylesheet" href="/station.css";
-            }
-            body {
-                @if site.plan.rehearsal {
-                    p.rehearsal { (language.say("Rehearsal: these votes do not count.")) }
-                }
-                header {
-                    p.place { strong { (place) } " · " (state) }
-                    nav {
-                        @for (address, title) in pages {
-                            a href=(format!("/{}{address}", language_code(language)))
-                                aria-current=[(address == here).then_some("page")] { (title) }
-                        }
-                    }
-                    nav.languages {
-                        @for other in Language::ALL {
-                            a href=(format!("/{}{path}", language_code(other))) lang=(language_code(other))
-                                aria-current=[(other == language).then_some("true")] {
-                                (other.of("Кыргызча", "Русский", "English"))
-                            }
-                        }
-                    }
-                }
-                main { (main) }
-                footer { (render_delivery_status(not_sent, &desk.waiting(), language)) }
-            }
-        }
-    };
-    let headers: [(HeaderName, &str); 1] = [(header::CONTENT_TYPE, "text/html; charset=utf-8")];
-    (headers, whole.into_string()).into_response()
+    let layout = Layout::new(language, path, &format!("{title} · {place}"))
+        .place(html! { strong { (place) } " · " (state) })
+        .rehearsal(site.plan.rehearsal)
+        .stylesheet("/station.css")
+        .footer(html! {
+            (render_delivery_status(desk.not_sent(), &desk.waiting(), language))
+            script src="/station.js" defer {}
+        });
+    pages.into_iter().fold(layout, |layout, (path, title)| layout.link(path, title)).render(main)
 }
 
-/// Renders a notice that says whether it is safe to switch the machine off. It is not safe while a record has only one
-/// node's promise. If that node fails, this machine must resend the record.
+/// Says whether all signed records have reached the ledger. One node's promise is not enough: if that node fails, this
+/// machine must resend the record.
 fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: Language) -> Markup {
     html! {
         @if not_sent > 0 {
@@ -91,7 +67,7 @@ fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: 
         } @else if waiting.iter().any(|one| one.stage == DeliveryStage::Promised) {
             p.waits { (language.say("Some records are not in the ledger yet: leave the program running.")) }
         } @else {
-            p { (language.say("Everything is in the ledger.")) }
+            p { (language.say("Everything signed so far is in the ledger.")) }
         }
     }
 }
@@ -108,6 +84,6 @@ mod tests {
             |not_sent, waiting: &[PendingRecord]| render_delivery_status(not_sent, waiting, Language::En).into_string();
         assert!(render(2, &promised).contains("2 not sent yet"));
         assert!(render(0, &promised).contains("leave the program running"));
-        assert!(render(0, &[]).contains("Everything is in the ledger."));
+        assert!(render(0, &[]).contains("Everything signed so far is in the ledger."));
     }
 }

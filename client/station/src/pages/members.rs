@@ -1,13 +1,20 @@
 //! Signing by commission members. Each has their own key file and passphrase, and the passphrase is discarded
 //! immediately.
 
-use super::PageState;
+use super::kit::{FormData, FormField, PageLanguage, url};
+use super::{PageState, lock};
+use axum::Router;
+use axum::extract::State;
+use axum::routing::post;
 use maud::{Markup, html};
-use std::collections::HashMap;
 use std::path::PathBuf;
-use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
-use tamga_ledger::ids::{KeyId, PublicKey};
+use std::sync::Arc;
+use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose};
+use tamga_ledger::ids::PublicKey;
 use tamga_words::{Language, say};
+
+/// The name under which a form holds the error that too few members sign.
+const QUORUM: &str = "quorum";
 
 /// A member who can sign the unit's reports on this machine.
 #[derive(Debug, Clone)]
@@ -18,111 +25,168 @@ pub struct SigningMember {
     pub key: PathBuf,
 }
 
-/// Renders a checkbox and passphrase field for each member. `form` distinguishes the forms on a page, and `sent` holds
-/// the values of a failed submission.
-pub(super) fn render_signature_fields(
-    site: &PageState,
-    language: Language,
-    form: u8,
-    sent: Option<&HashMap<String, String>>,
-) -> Markup {
-    let quorum = site.plan.quorum;
-    html! {
-        fieldset {
-            legend { (say!(language, "At least {quorum} members must sign", quorum)) }
-            @for (place, member) in site.plan.members.iter().enumerate() {
-                @let passphrase = say!(language, "Passphrase for {name}", name = member.name);
-                label {
-                    input type="checkbox" name=(format!("signs{place}")) value="yes"
-                        checked[is_ticked(sent, place, place < quorum)];
-                    " " (member.name)
-                }
-                input type="password" id=(format!("passphrase{place}-{form}")) name=(format!("passphrase{place}"))
-                    autocomplete="off" placeholder=(passphrase) aria-label=(passphrase);
+/// A member's office in the precinct commission.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MemberRole {
+    /// The chair of the commission.
+    Chair,
+    /// The chair's deputy.
+    DeputyChair,
+    /// The secretary of the commission.
+    Secretary,
+    /// An ordinary member.
+    Member,
+}
+
+impl MemberRole {
+    pub(super) const fn title(self, language: Language) -> &'static str {
+        match self {
+            Self::Chair => language.say_as("protocol", "Chair"),
+            Self::DeputyChair => language.say_as("protocol", "Deputy chair"),
+            Self::Secretary => language.say_as("protocol", "Secretary"),
+            Self::Member => language.say_as("protocol", "Member"),
+        }
+    }
+}
+
+impl PageState {
+    /// Returns the role of the member at this index.
+    pub(super) fn role(&self, index: usize, member: &SigningMember) -> MemberRole {
+        let roles = lock(&self.roles);
+        match (roles.iter().find(|(key, _)| *key == member.key), index) {
+            (Some((_, role)), _) => *role,
+            (None, 0) if roles.is_empty() => MemberRole::Chair,
+            (None, 1) if roles.is_empty() => MemberRole::Secretary,
+            (None, _) => MemberRole::Member,
+        }
+    }
+
+    /// Reads a member's public key, which needs no passphrase.
+    pub(super) fn public_key(&self, member: &SigningMember) -> Result<PublicKey, KeyFileError> {
+        Ok(KeyFile::read_path(&*self.plan.disk, &member.key, Purpose::Record)?.public_key())
+    }
+
+    /// Unlocks a member's key with the passphrase in the form's `field`, or rejects that field.
+    pub(super) fn unlock_one(
+        &self,
+        member: &SigningMember,
+        form: &mut FormData,
+        field: &str,
+        language: Language,
+    ) -> Option<Key> {
+        let passphrase = form.get(field).unwrap_or_default();
+        let file = KeyFile::read_path(&*self.plan.disk, &member.key, Purpose::Record);
+        let error = match file.and_then(|file| file.unlock(&Passphrases::fixed(passphrase))) {
+            Ok(key) => return Some(key),
+            Err(KeyFileError::Encryption { .. } | KeyFileError::Passphrase { .. }) if passphrase.is_empty() => {
+                language.say("Type your passphrase.").to_owned()
+            }
+            Err(KeyFileError::Encryption { source: EncryptError::Passphrase, .. }) => {
+                language.say("Wrong passphrase. Check the keyboard's language and Caps Lock.").to_owned()
+            }
+            Err(error) => language.translate_error(&error),
+        };
+        form.reject(field, error);
+        None
+    }
+
+    /// Returns the options of a drop-down list of members. Each value is the member's index.
+    pub(super) fn member_options(&self) -> Vec<(String, String)> {
+        self.members().into_iter().enumerate().map(|(index, member)| (index.to_string(), member.name)).collect()
+    }
+
+    /// Returns the member who is chosen in a drop-down list of [`member_options`](Self::member_options).
+    pub(super) fn chosen_member(&self, form: &FormData, field: &str) -> Option<SigningMember> {
+        self.members().into_iter().nth(form.text(field).parse().ok()?)
+    }
+}
+
+pub(super) fn routes() -> Router<Arc<PageState>> {
+    Router::new().route("/{language}/check-passphrase", post(check_passphrase))
+}
+
+/// Returns the error in one member's passphrase, or an empty text if it is right. The page asks as soon as a member has
+/// typed it, because a rejected form loses everybody's passphrases.
+async fn check_passphrase(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
+) -> String {
+    let check = move || {
+        site.unlock_one(&site.chosen_member(&form, "member")?, &mut form, "passphrase", language);
+        form.error("passphrase").map(str::to_owned)
+    };
+    tokio::task::spawn_blocking(check).await.ok().flatten().unwrap_or_default()
+}
+
+/// Renders a checkbox and a passphrase field for each member. `form_id` distinguishes the forms on a page.
+pub(super) fn render_signature_fields(site: &PageState, language: Language, form_id: &str, sent: &FormData) -> Markup {
+    let rows = html! {
+        p.hint { (language.say("Each member who signs types their own passphrase beside their name.")) }
+        @for (index, member) in site.members().iter().enumerate() {
+            @let name = format!("passphrase{index}");
+            @let label = say!(language, "Passphrase for {name}", name = member.name);
+            div.signer data-member=(index) data-check=(url(language, "/check-passphrase")) {
+                (checkbox(index, member, index < site.plan.quorum, sent).id(&format!("signs{index}-{form_id}")))
+                (FormField::password(&name, &label).id(&format!("{name}-{form_id}")).state(sent))
             }
         }
-    }
+    };
+    render_group(site, &rows, sent, language)
 }
 
-/// Returns whether a member's checkbox is ticked: as previously submitted, or else the default.
-fn is_ticked(sent: Option<&HashMap<String, String>>, place: usize, default: bool) -> bool {
-    sent.map_or(default, |sent| sent.contains_key(&format!("signs{place}")))
+/// Renders a checkbox for each member, to choose who will sign.
+pub(super) fn render_signer_choice(site: &PageState, language: Language, sent: &FormData) -> Markup {
+    let rows =
+        html! { @for (index, member) in site.members().iter().enumerate() { (checkbox(index, member, true, sent)) } };
+    render_group(site, &rows, sent, language)
 }
 
-/// Renders a checkbox for each member, to select who will sign. `sent` holds the values of a failed form submission.
-pub(super) fn render_signer_choice(
-    site: &PageState,
-    language: Language,
-    sent: Option<&HashMap<String, String>>,
-) -> Markup {
-    let quorum = site.plan.quorum;
+fn checkbox<'a>(index: usize, member: &SigningMember, is_ticked: bool, sent: &'a FormData) -> FormField<'a> {
+    FormField::checkbox(&format!("signs{index}"), &member.name).value(if is_ticked { "yes" } else { "" }).state(sent)
+}
+
+fn render_group(site: &PageState, rows: &Markup, sent: &FormData, language: Language) -> Markup {
     html! {
         fieldset {
-            legend { (say!(language, "At least {quorum} members must sign", quorum)) }
-            @for (place, member) in site.plan.members.iter().enumerate() {
-                label {
-                    input type="checkbox" name=(format!("signs{place}")) value="yes"
-                        checked[is_ticked(sent, place, true)];
-                    " " (member.name)
-                }
-            }
+            legend { (say!(language, "At least {quorum} members must sign", quorum = site.plan.quorum)) }
+            @if let Some(error) = sent.error(QUORUM) { p.error tabindex="-1" autofocus { (error) } }
+            (rows)
         }
     }
 }
 
-/// Returns the index and key id of each member whose key file is readable.
-pub(super) fn key_ids(site: &PageState) -> Vec<(usize, KeyId)> {
-    let key = |member: &SigningMember| KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record).ok();
-    let keys = site.plan.members.iter().enumerate();
-    keys.filter_map(|(place, member)| Some((place, key(member)?.public_key().id()))).collect()
-}
-
-/// Returns the public keys of the chosen signers, or an error message.
-pub(super) fn chosen_keys(
-    site: &PageState,
-    form: &HashMap<String, String>,
-    language: Language,
-) -> Result<Vec<PublicKey>, String> {
-    let mut keys = Vec::new();
-    for (place, member) in site.plan.members.iter().enumerate() {
-        if form.contains_key(&format!("signs{place}")) {
-            let file = KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record);
-            keys.push(file.map_err(|error| signing_error(member, &error, language))?.public_key());
-        }
-    }
-    require_quorum(site, keys, language)
-}
-
-fn require_quorum<T>(site: &PageState, keys: Vec<T>, language: Language) -> Result<Vec<T>, String> {
+/// Returns the members who sign, with their indexes. Rejects the form if they are too few.
+fn chosen_signers(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<(usize, SigningMember)>> {
+    // A member who has typed a passphrase means to sign, even without a tick.
+    let signs =
+        |index: usize| form.has(&format!("signs{index}")) || !form.text(&format!("passphrase{index}")).is_empty();
+    let signers: Vec<_> = site.members().into_iter().enumerate().filter(|(index, _)| signs(*index)).collect();
     let quorum = site.plan.quorum;
-    if keys.len() < quorum { Err(say!(language, "At least {quorum} members must sign.", quorum)) } else { Ok(keys) }
-}
-
-fn signing_error(member: &SigningMember, error: &impl tamga_words::ToMessage, language: Language) -> String {
-    let error = language.translate_error(error);
-    say!(language, "{name} has not signed: {error}", name = member.name, error)
-}
-
-/// Unlocks one member's key.
-pub(super) fn unlock_one(site: &PageState, place: usize, passphrase: &str, language: Language) -> Result<Key, String> {
-    let member = &site.plan.members[place];
-    let file = KeyFile::read_path(&*site.plan.disk, &member.key, Purpose::Record);
-    let key = file.and_then(|file| file.unlock(&Passphrases::fixed(passphrase)));
-    key.map_err(|error| signing_error(member, &error, language))
-}
-
-/// Unlocks the chosen signers' keys, in member order, or returns an error message.
-pub(super) fn unlock(
-    site: &PageState,
-    form: &HashMap<String, String>,
-    language: Language,
-) -> Result<Vec<(usize, Key)>, String> {
-    let mut keys = Vec::new();
-    for place in 0..site.plan.members.len() {
-        if form.contains_key(&format!("signs{place}")) {
-            let passphrase = form.get(&format!("passphrase{place}")).map_or("", String::as_str);
-            keys.push((place, unlock_one(site, place, passphrase, language)?));
-        }
+    if signers.len() < quorum {
+        form.reject(QUORUM, say!(language, "At least {quorum} members must sign.", quorum));
+        return None;
     }
-    require_quorum(site, keys, language)
+    Some(signers)
+}
+
+/// Returns the public keys of the chosen signers. If that fails, adds errors to the form and returns `None`.
+pub(super) fn chosen_keys(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<PublicKey>> {
+    let signers = chosen_signers(site, form, language)?;
+    let read = |(index, member): (usize, SigningMember)| {
+        let key = site.public_key(&member);
+        key.map_err(|error| form.reject(&format!("signs{index}"), language.translate_error(&error))).ok()
+    };
+    signers.into_iter().map(read).collect()
+}
+
+/// Unlocks the chosen signers' keys, in member order. If that fails, adds errors to the form and returns `None`.
+pub(super) fn unlock(site: &PageState, form: &mut FormData, language: Language) -> Option<Vec<(MemberRole, Key)>> {
+    let signers = chosen_signers(site, form, language)?;
+    let unlock = |(index, member): (usize, SigningMember)| {
+        Some((site.role(index, &member), site.unlock_one(&member, form, &format!("passphrase{index}"), language)?))
+    };
+    // Try every key, so that all wrong passphrases are reported at once.
+    let keys: Vec<_> = signers.into_iter().map(unlock).collect();
+    keys.into_iter().collect()
 }

@@ -2,51 +2,60 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `guard` | access control: requires this machine, this run's token, and these pages as the origin |
-//! | `layout` | the layout that all pages share |
+//! | [`kit`] | the server, its access control, the layout and the forms, which other programs reuse |
+//! | `layout` | the station's header, navigation and footer |
 //! | `identify` | one input field, and the answer in large letters |
+//! | `confirm` | the check that a typed number belongs to the person at the desk |
 //! | `answers` | the most recent answers, by which pages and devices refer to a voter |
 //! | `day` | the current state of the unit's day |
 //! | `reports` | the reports that members can sign next, from opening to closing |
+//! | `scanner` | the ballot scanner's counts, typed in or read from a file |
 //! | `protocol` | the hand count: entered twice, signed and printed |
-//! | `proofs` | the proofs of the protocol's hidden counts |
-//! | `setup` | a failed scanner and unused mobile boxes |
+//! | `figures` | the labels and tables of a protocol's figures |
+//! | `cases` | complaints and disputed admissions, with their printed slips |
+//! | `finish` | the checklist that ends the day |
 //! | `paper` | printable lists and forms, in case the machines fail |
 //! | `members` | signing with the members' own key files and passphrases |
-//! | `device` | the local API for identification devices |
+//! | `device` | the local API for identification devices and ballot scanners |
 //!
-//! To add a page, create a file with a `routes` function, and add a line to `router` and to `layout::navigation`.
+//! To add a page, create a file with a `routes` function, and add a line to [`StationPages::mount`] and to
+//! `layout::navigation`.
 
 mod answers;
+mod cases;
+mod confirm;
 mod day;
 mod device;
-mod guard;
+mod figures;
+mod finish;
 mod identify;
+pub mod kit;
 mod layout;
 mod members;
 mod paper;
-mod proofs;
 mod protocol;
 mod reports;
-mod setup;
+mod scanner;
 
 #[doc(hidden)]
 pub use crate::compat::pages::*;
-pub use members::SigningMember;
+pub use members::{MemberRole, SigningMember};
 
 use super::{Desk, ReportOutcome};
 use answers::AnswerLog;
 use axum::Router;
+use axum::response::Response;
+use confirm::PendingVoter;
+use kit::{FormData, LocalServer, ServerHandle};
+use maud::Markup;
+use std::collections::VecDeque;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tamga_keys::Key;
 use tamga_ledger::kinds::Phase;
 use tamga_platform::disk::Disk;
 use tamga_words::Language;
-use tokio::net::TcpListener;
-
-/// The maximum size of a request. It fits a protocol with 512 constituencies of 64 ballot positions each.
-const REQUEST_BYTES_MAX: usize = 1 << 20;
 
 /// The settings and dependencies of the station's pages.
 pub struct SitePlan {
@@ -70,13 +79,21 @@ pub struct SitePlan {
     pub rehearsal: bool,
 }
 
+/// A link in the navigation: its path, and a function that returns its title.
+type ExtraLink = (&'static str, fn(Language) -> &'static str);
+
 /// The state that the page handlers share.
 struct PageState {
+    /// The settings. Their list of members has been moved to `members`.
     plan: SitePlan,
-    /// The address that the pages listen on, as `127.0.0.1:PORT`.
-    host: String,
+    members: Mutex<Vec<SigningMember>>,
+    /// The members' roles, by the path of their key.
+    roles: Mutex<Vec<(PathBuf, MemberRole)>>,
+    links: Mutex<Vec<ExtraLink>>,
     notices: Mutex<Notices>,
     answers: Mutex<AnswerLog>,
+    /// The typed numbers that wait for confirmation, oldest first.
+    pending: Mutex<VecDeque<PendingVoter>>,
 }
 
 /// The outcomes of recent form submissions, kept so that they can be shown after the redirect.
@@ -95,14 +112,113 @@ impl PageState {
     }
 
     fn notices(&self) -> MutexGuard<'_, Notices> {
-        self.notices.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.notices)
+    }
+
+    fn members(&self) -> Vec<SigningMember> {
+        lock(&self.members).clone()
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// A desk's pages, for a program that runs the [`LocalServer`] itself and adds pages of its own. Clones share their
+/// state.
+#[derive(Clone)]
+pub struct StationPages(Arc<PageState>);
+
+impl StationPages {
+    /// Creates the pages. The plan's browser token is not used, because the server has its own.
+    #[must_use]
+    pub fn new(mut plan: SitePlan) -> Self {
+        Self(Arc::new(PageState {
+            members: Mutex::new(std::mem::take(&mut plan.members)),
+            plan,
+            roles: Mutex::default(),
+            links: Mutex::default(),
+            notices: Mutex::default(),
+            answers: Mutex::default(),
+            pending: Mutex::default(),
+        }))
+    }
+
+    /// Returns the desk that the pages operate.
+    #[must_use]
+    pub fn desk(&self) -> &Arc<Desk> {
+        &self.0.plan.desk
+    }
+
+    /// Returns the number of members who must sign a report.
+    #[must_use]
+    pub fn quorum(&self) -> usize {
+        self.0.plan.quorum
+    }
+
+    /// Returns the members who can sign here.
+    #[must_use]
+    pub fn members(&self) -> Vec<SigningMember> {
+        self.0.members()
+    }
+
+    /// Replaces the members who can sign here.
+    pub fn set_members(&self, members: Vec<SigningMember>) {
+        *lock(&self.0.members) = members;
+    }
+
+    /// Sets the members' roles, by the path of their key. Without roles, the first member is the chair and the second
+    /// is the secretary.
+    pub fn set_roles(&self, roles: Vec<(PathBuf, MemberRole)>) {
+        *lock(&self.0.roles) = roles;
+    }
+
+    /// Adds a link to the navigation. `path` has no language code.
+    pub fn add_link(&self, path: &'static str, title: fn(Language) -> &'static str) {
+        lock(&self.0.links).push((path, title));
+    }
+
+    /// Returns a page with the station's header and footer.
+    #[must_use]
+    pub fn render(&self, language: Language, path: &str, main: &Markup) -> Response {
+        layout::render_page(&self.0, language, path, main)
+    }
+
+    /// Renders a checkbox and a passphrase field for each member. `form_id` distinguishes the forms on one page.
+    #[must_use]
+    pub fn render_signatures(&self, language: Language, form_id: &str, form: &FormData) -> Markup {
+        members::render_signature_fields(&self.0, language, form_id, form)
+    }
+
+    /// Unlocks the keys of the members who sign in the fields of [`render_signatures`](Self::render_signatures). If a
+    /// passphrase is wrong or too few members sign, adds errors to `form` and returns `None`.
+    pub fn unlock_signers(&self, form: &mut FormData, language: Language) -> Option<Vec<Key>> {
+        Some(members::unlock(&self.0, form, language)?.into_iter().map(|(_, key)| key).collect())
+    }
+
+    /// Makes `server` serve these pages, the pages in `extra` and the device API. The caller must also run
+    /// [`Desk::keep_delivering`].
+    pub fn mount(&self, server: &ServerHandle, extra: Router) {
+        let pages = layout::routes()
+            .merge(identify::routes())
+            .merge(confirm::routes())
+            .merge(day::routes())
+            .merge(scanner::routes())
+            .merge(protocol::routes())
+            .merge(cases::routes())
+            .merge(finish::routes())
+            .merge(paper::routes())
+            .merge(members::routes())
+            .with_state(Arc::clone(&self.0));
+        let api = device::routes().with_state(Arc::clone(&self.0));
+        server.mount_with_api(pages.merge(extra), kit::guard::require_device(api, &self.0.plan.device_token));
     }
 }
 
 /// The station's local web server.
 pub struct Pages {
-    listener: TcpListener,
-    site: Arc<PageState>,
+    server: LocalServer,
+    desk: Arc<Desk>,
 }
 
 impl Pages {
@@ -111,24 +227,22 @@ impl Pages {
     /// # Errors
     /// Fails if the socket cannot be bound.
     pub async fn listen(plan: SitePlan, port: u16) -> io::Result<Self> {
-        let listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await?;
-        let host = listener.local_addr()?.to_string();
-        Ok(Self {
-            listener,
-            site: Arc::new(PageState { plan, host, notices: Mutex::default(), answers: Mutex::default() }),
-        })
+        let server = LocalServer::bind(port, plan.browser_token.clone(), plan.language).await?;
+        let desk = Arc::clone(&plan.desk);
+        StationPages::new(plan).mount(&server.handle(), Router::new());
+        Ok(Self { server, desk })
     }
 
     /// Returns the URL to open in a browser on this machine. Keep it secret: anyone who has it can identify voters.
     #[must_use]
     pub fn address(&self) -> String {
-        format!("http://{}/?start={}", self.site.host, self.site.plan.browser_token)
+        self.server.handle().address()
     }
 
     /// Returns the base URL for an identification device on this machine.
     #[must_use]
     pub fn device_address(&self) -> String {
-        format!("http://{}/device/v1", self.site.host)
+        self.server.handle().device_address()
     }
 
     /// Serves the pages, and delivers the desk's stored records in the background.
@@ -136,18 +250,10 @@ impl Pages {
     /// # Errors
     /// Any I/O error from the server.
     pub async fn serve(self) -> io::Result<()> {
-        let desk = Arc::clone(&self.site.plan.desk);
+        let Self { server, desk } = self;
         let delivering = tokio::spawn(async move { desk.keep_delivering().await });
-        let served = axum::serve(self.listener, router(&self.site)).await;
+        let served = server.serve().await;
         delivering.abort();
         served
     }
-}
-
-fn router(site: &Arc<PageState>) -> Router {
-    let pages = identify::routes().merge(day::routes()).merge(protocol::routes()).merge(paper::routes());
-    let pages = guard::require_browser(pages, site);
-    let device = guard::require_device(device::routes(), site);
-    let all = pages.merge(device).layer(axum::extract::DefaultBodyLimit::max(REQUEST_BYTES_MAX));
-    guard::require_local_host(all, site).with_state(Arc::clone(site))
 }

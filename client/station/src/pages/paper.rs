@@ -1,16 +1,16 @@
 //! Printable fallbacks for when machines fail: the voter list, showing who was admitted, and a blank protocol.
 
-use super::PageState;
-use super::layout::{language_code, parse_language, render_page};
-use super::protocol::{field_groups, sheet};
+use super::figures::sheet;
+use super::kit::{FormData, FormField, PageLanguage, language_code, url};
+use super::layout::render_page;
+use super::{PageState, protocol};
 use crate::format_time_of_day;
 use axum::Router;
-use axum::extract::{Path, Query, State};
+use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Markup, html};
-use std::collections::HashMap;
 use std::sync::Arc;
 use tamga_author::author::time_in_words;
 use tamga_words::{Language, say};
@@ -19,27 +19,43 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/{language}/paper", get(index))
         .route("/{language}/paper/voters", get(voters))
-        .route("/{language}/paper/protocol", get(protocol))
+        .route("/{language}/paper/protocol", get(blank_protocol))
 }
 
-async fn index(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let link = |path: &str, text: &str| {
-        let address = format!("/{}/paper/{path}", language_code(language));
-        html! { li { a href=(address) { (text) } } }
-    };
+/// Returns the languages of an official printout. A page in English adds English to Kyrgyz and Russian.
+pub(super) const fn paper_languages(language: Language) -> &'static [Language] {
+    match language {
+        Language::En => &Language::ALL,
+        Language::Ky | Language::Ru => &[Language::Ky, Language::Ru],
+    }
+}
+
+/// Renders a text in each language of an official printout. Identical translations appear once.
+pub(super) fn in_paper_languages<T: AsRef<str>>(language: Language, text: impl Fn(Language) -> T) -> Markup {
+    let mut texts: Vec<_> = paper_languages(language).iter().map(|language| (*language, text(*language))).collect();
+    texts.dedup_by(|(_, one), (_, other)| one.as_ref() == other.as_ref());
+    html! { @for (language, text) in texts { span.version lang=(language_code(language)) { (text.as_ref()) } } }
+}
+
+/// Renders the button that opens the browser's print dialogue.
+pub(super) fn render_print_button(language: Language) -> Markup {
+    html! { button.screen type="button" data-print autofocus { (language.say_as("button", "Print")) } }
+}
+
+async fn index(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
     let main = html! {
         h1 { (language.say("Paper backup")) }
         p { (language.say("Print these pages while the computer is working. If it fails, the station can continue on paper.")) }
         ul {
-            (link("voters", language.say("Voter list with admitted voters marked")))
-            (link("protocol", language.say("Blank protocol")))
+            li { p { a href=(url(language, "/paper/voters")) { (language.say("Voter list with admitted voters marked")) } } }
+            li { p { a href=(url(language, "/paper/protocol")) { (language.say("Blank protocol")) } } }
         }
-        form method="get" action=(format!("/{}/paper/protocol", language_code(language))) autocomplete="off" {
-            p { (language.say("If the boxes may contain ballots for other constituencies, print a protocol that includes them:")) }
-            label for="also" { (language.say("Constituency numbers, separated by spaces")) }
-            input id="also" name="also" inputmode="numeric";
-            button.quiet { (language.say("Blank protocol")) }
+        @if site.desk().definition().constituencies().len() > 1 {
+            form method="get" action=(url(language, "/paper/protocol")) autocomplete="off" {
+                p { (language.say("If the boxes may contain ballots for other constituencies, print a protocol that includes them:")) }
+                (FormField::number("also", language.say("Constituency numbers, separated by spaces")))
+                button.quiet { (language.say("Blank protocol")) }
+            }
         }
     };
     render_page(&site, language, "/paper", &main)
@@ -58,13 +74,13 @@ fn heading(site: &PageState, language: Language, title: &str) -> Markup {
     }
 }
 
-async fn voters(State(site): State<Arc<PageState>>, Path(code): Path<String>) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
+async fn voters(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
     let listed = site.desk().list();
     let day = site.desk().day();
     let [own, other] = day.admitted();
     let nameless = if listed.is_empty() { 0 } else { site.desk().listed().unwrap_or(0).saturating_sub(listed.len()) };
     let main = html! {
+        (render_print_button(language))
         article.paper {
             (heading(&site, language, language.say("Voter list with admitted voters marked")))
             table {
@@ -106,28 +122,11 @@ async fn voters(State(site): State<Arc<PageState>>, Path(code): Path<String>) ->
     render_page(&site, language, "/paper/voters", &main)
 }
 
-async fn protocol(
+async fn blank_protocol(
     State(site): State<Arc<PageState>>,
-    Path(code): Path<String>,
-    Query(params): Query<HashMap<String, String>>,
+    PageLanguage(language): PageLanguage,
+    query: FormData,
 ) -> Response {
-    let Some(language) = parse_language(&code) else { return StatusCode::NOT_FOUND.into_response() };
-    let Some(sheet) = sheet(&site, &params) else { return StatusCode::NOT_FOUND.into_response() };
-    let main = html! {
-        article.paper {
-            (heading(&site, language, language.say("Hand count protocol")))
-            @for group in field_groups(&sheet, language) {
-                table.list {
-                    caption { (group.title) }
-                    @for (_, title) in &group.fields { tr { td { (title) } td.figure {} } }
-                }
-            }
-            table.list {
-                caption { (language.say("Members")) }
-                @for member in &site.plan.members { tr { td { (member.name) } td.line {} } }
-                tr { td { "\u{a0}" } td.line {} }
-            }
-        }
-    };
-    render_page(&site, language, "/paper/protocol", &main)
+    let Some(sheet) = sheet(&site, &query) else { return StatusCode::NOT_FOUND.into_response() };
+    render_page(&site, language, "/paper/protocol", &protocol::render_blank(&site, &sheet, language))
 }

@@ -262,6 +262,10 @@ pub(crate) struct RegistryServeArgs {
     /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
+    /// A table of all voters, with a `pin` column and optionally their names. With it, stations can download their
+    /// offline voter lists and check the surnames of voters from other stations.
+    #[arg(long, value_name = "TABLE")]
+    pub(crate) voters: Option<PathBuf>,
     /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,

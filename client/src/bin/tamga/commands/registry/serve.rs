@@ -4,17 +4,23 @@ use super::args::RegistryServeArgs;
 use super::roll::read_roll_for_ledger;
 use super::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
 use super::{NAME, read_station_card};
-use crate::support::error::{CliResult, Failure, describe_verify_error, invalid_file, library_error, usage_error};
+use crate::support::error::{
+    CliResult, Failure, describe_verify_error, invalid_file, library_error, read_error, usage_error,
+};
 use crate::support::output::{Output, advance};
 use crate::support::source::{open_each_source, open_source};
 use serde::Serialize;
+use std::io::BufReader;
 use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 use tamga_client::registry::{AttestationSigner, LedgerRegistry};
 use tamga_client::source::Source;
+use tamga_client::station::VoterDirectory;
 use tamga_client::station::connection::{RegistryServer, TlsIdentity};
+use tamga_client::streams::FileReader;
 use tamga_client::verify::VerifiedSource;
 use tamga_keys::{KeyFile, Purpose, check_mode};
 use tamga_ledger::ids::{Digest, ElectionId};
@@ -70,10 +76,13 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
             path = arguments.key.display()
         ));
     }
-    let server = RegistryServer::from_ledger(&opened.trust, registry.clone(), signer, cards, &identity)
+    let mut server = RegistryServer::from_ledger(&opened.trust, registry.clone(), signer, cards, &identity)
         .map_err(library_error)?
         .with_signatures_required(arguments.require_signatures)
         .with_requests_per_minute(arguments.requests_per_minute);
+    if let Some(table) = &arguments.voters {
+        server = server.with_directory(load_directory(table, &registry, &**disk, output)?);
+    }
     sources.extend(others.iter().cloned());
     for source in sources {
         let registry = registry.clone();
@@ -161,6 +170,40 @@ fn load_registry(
             surplus = difference.surplus
         )),
     }
+}
+
+/// Reads the table of voters, and warns if the stations' lists would be incomplete.
+fn load_directory(
+    table: &Path,
+    registry: &LedgerRegistry,
+    disk: &dyn Disk,
+    output: &Output,
+) -> Result<VoterDirectory, Failure> {
+    let file = FileReader::open(disk, table).map_err(|error| read_error(table, error))?;
+    let on_roll = registry.summary().voters;
+    let bar = output.progress("reading voters");
+    let progress = |done| advance(&bar, done, on_roll);
+    let directory = VoterDirectory::read(BufReader::new(file), registry, registry.tag_keys(), progress);
+    bar.finish_and_clear();
+    let directory = directory.map_err(|error| invalid_file(table, error))?;
+    let path = table.display();
+    let missing = on_roll.saturating_sub(directory.voters());
+    if missing > 0 {
+        output.print_notice(&say!(
+            output.language(),
+            "Warning: {path} lacks voters who are on the roll, so offline voter lists will lack them too. Missing: {missing}.",
+            path,
+            missing
+        ));
+    }
+    if !directory.has_names() {
+        output.print_notice(&say!(
+            output.language(),
+            "Warning: {path} has no names, so clerks will have to type each personal number twice.",
+            path
+        ));
+    }
+    Ok(directory)
 }
 
 async fn bind(address: SocketAddr) -> Result<(TcpListener, String), Failure> {

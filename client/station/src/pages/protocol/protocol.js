@@ -1,6 +1,5 @@
 // @ts-check
-// While a protocol is typed: asks the station which relations do not hold, and puts its sentences beside the fields. Enter goes
-// on to the next empty field.
+// While a protocol is typed, asks the station what is wrong with the figures and shows its messages beside the fields.
 "use strict";
 {
   /** A pause in typing after which the station is asked. */
@@ -28,15 +27,6 @@
     form.addEventListener("input", () => {
       clearTimeout(timer);
       timer = setTimeout(() => void check().catch(() => undefined), PAUSE_MS);
-    });
-    form.addEventListener("keydown", (event) => {
-      const field = event.target;
-      if (event.key !== "Enter" || !(field instanceof HTMLInputElement)) return;
-      const fields = [...form.querySelectorAll("input")].filter((one) => one.type !== "hidden");
-      const next = fields.slice(fields.indexOf(field) + 1).find((one) => one.value === "");
-      if (!next) return;
-      event.preventDefault();
-      next.focus();
     });
   };
 

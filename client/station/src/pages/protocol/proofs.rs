@@ -1,18 +1,14 @@
 //! The part of the protocol page that shows the proofs of hidden counts, and signs new ones (rules version 4).
 
-use super::PageState;
-use super::members;
-use super::reports::Fields;
-use crate::{Count, ProofStatus};
+use crate::pages::kit::{FormData, url};
+use crate::pages::{PageState, members};
+use crate::{Count, DeskError, ProofStatus};
 use maud::{Markup, html};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 
-/// Distinguishes this form's fields from any others on the page.
-const FORM: u8 = 0;
-
 /// Renders the status of a signed protocol's proofs, with the form for a new proof.
-pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Markup {
+pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language: Language) -> Markup {
     let status = if site.desk().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
     let text = match &status {
         ProofStatus::NotNeeded => return html! {},
@@ -39,9 +35,9 @@ pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Ma
     html! {
         p.notice.bad[is_needed] { (text) }
         @if status != ProofStatus::Pending {
-            details open[is_needed] {
+            details open[is_needed || form.text("step") == "prove"] {
                 summary { (title) }
-                form method="post" autocomplete="off" {
+                form method="post" action=(url(language, "/protocol")) autocomplete="off" {
                     input type="hidden" name="step" value="prove";
                     input type="hidden" name="proofs" value=(count.attachment_count());
                     p {
@@ -51,7 +47,7 @@ pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Ma
                             (language.say("Only do this if a holder or the commission asks for it."))
                         }
                     }
-                    (members::render_signature_fields(site, language, FORM, None))
+                    (members::render_signature_fields(site, language, "proof", form))
                     button { (title) }
                 }
             }
@@ -61,12 +57,12 @@ pub(super) fn section(site: &PageState, language: Language, count: &Count) -> Ma
 
 /// Handles the form for signing a new cell proof. Duplicate submissions are ignored, because the ledger accepts only a
 /// few proofs per cell.
-pub(super) async fn sign_form(site: &PageState, fields: &Fields, language: Language) -> Result<(), String> {
-    let keys = members::unlock(site, fields, language)?;
+pub(super) async fn sign(site: &PageState, form: &mut FormData, language: Language) -> Result<(), DeskError> {
+    let Some(keys) = members::unlock(site, form, language) else { return Ok(()) };
     let current = site.desk().day().count.map(|count| count.attachment_count().to_string());
-    if current.as_ref() != fields.get("proofs") {
+    if current.as_deref() != form.get("proofs") {
         return Ok(());
     }
     let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
-    site.desk().prove_again(&signers).await.map_err(|error| language.translate_error(&error))
+    site.desk().prove_again(&signers).await
 }

@@ -1,0 +1,173 @@
+//! The evening of a unit: the scanner's counts, the checks on remote ballots, dissent and the closing checklist.
+
+use crate::answers::device;
+use crate::common::pages::{field_value, signatures};
+use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, unit};
+use crate::town::{Town, report};
+use crate::version_4::{COUNTERS, SIGNED, irregular, set_time, state, town, vote};
+use crate::{Browser, FIGURES, PROTOCOL, closed, pages};
+use std::time::Duration;
+use tamga_client::author::phase;
+use tamga_ledger::definition::LegalChoices;
+use tamga_ledger::kinds::{Basis, Phase};
+use tempfile::TempDir;
+
+const SCANNER: &str = "/en/scanner";
+const SWITCH_OFF: &str = "You may switch off";
+/// The scanner's counts for the ballots of [`FIGURES`].
+const TYPED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-2=1";
+
+async fn station_with_scanner() -> (Town, Browser, TempDir) {
+    let town = town(true, LegalChoices::default()).await;
+    let desk = town.desk();
+    desk.catch_up().await.unwrap();
+    vote(&town, &desk).await;
+    let (host, folder) = pages(desk).await;
+    (town, Browser::open(&host).await, folder)
+}
+
+/// Submits the closing form as it appears on `page`.
+async fn close(browser: &Browser, page: &str) -> String {
+    let version = field_value(page, "scanner_counts");
+    browser.post("/en/day", &format!("{COUNTERS}&scanned=4&scanner_counts={version}&box2=unused{SIGNED}")).await
+}
+
+async fn wait_for(browser: &Browser, text: &str) {
+    let mut page = String::new();
+    for _ in 0..600 {
+        page = browser.get("/en/finish").await;
+        if page.contains(text) {
+            return;
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    panic!("the checklist never says {text:?}: {page}");
+}
+
+#[tokio::test]
+async fn a_station_that_types_its_scanners_counts_gets_no_flag_and_may_switch_off_only_at_the_end() {
+    let (town, browser, _folder) = station_with_scanner().await;
+    let page = browser.post(SCANNER, &format!("{TYPED}&total=5")).await;
+    assert!(page.contains(r#"id="total-error">The figures above add up to 4."#), "{page}");
+    browser.post(SCANNER, &format!("{TYPED}&total=4")).await;
+    let page = close(&browser, &browser.get("/en/day").await).await;
+    assert!(page.contains("Closing: recorded.") && !page.contains("Resume voting"), "{page}");
+    assert!(browser.post(SCANNER, &format!("{TYPED}&total=4")).await.contains("cannot be entered now"));
+    assert!(!browser.get("/en/finish").await.contains(SWITCH_OFF));
+
+    browser.protocol(FIGURES).await;
+    assert!(!browser.get("/en/finish").await.contains(SWITCH_OFF));
+    let recorded = state(&town).unit(unit(1)).unwrap().clone();
+    assert!(recorded.batches_complete && recorded.own_opening.is_none(), "the embargo has not ended");
+
+    set_time(&town, EMBARGO_MS + 60_000);
+    wait_for(&browser, SWITCH_OFF).await;
+    let state = state(&town);
+    let recorded = state.unit(unit(1)).unwrap();
+    assert_eq!(recorded.own_opening.as_deref(), Some(&[1, 1, 0, 0, 1][..]));
+    assert!(recorded.protocol(Basis::Hand).is_some() && state.unproven_cells(unit(1)).is_empty());
+    assert_eq!(irregular(&town), []);
+    browser.post(PROTOCOL, "step=correct&reason=2").await;
+    assert!(!browser.get("/en/finish").await.contains(SWITCH_OFF), "a correction has been started");
+}
+
+#[tokio::test]
+async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_the_scanner() {
+    let (town, browser, _folder) = station_with_scanner().await;
+    let upload = async |table: &str| {
+        let part = |disposition: &str| format!("--b\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
+        let body =
+            format!("{}file\r\n{}{table}\r\n--b--", part(r#"name="step""#), part(r#"name="file"; filename="a.csv""#));
+        browser.send(SCANNER, "multipart/form-data; boundary=b", &body).await
+    };
+    assert!(upload("1,9,1,0,0,0,0\n").await.contains(r#"id="file-error""#));
+    let page = upload("1,1,1,0,0,0,0\n2,1,2,0,0,0,0\n2,2,0,0,1,0,0\n").await;
+    assert!(page.contains("1. К1</td><td class=\"n\">3<"), "{page}");
+    let earlier_form = browser.get("/en/day").await;
+
+    let counts = r#"{"counts":{"1":[1,1,0,0,1],"2":[0,0,1,0,0]}}"#;
+    set_time(&town, CLOSES_MS - 1);
+    assert_eq!(device(&browser, "scanner", counts).await.0, "409", "running totals would reveal votes");
+    set_time(&town, CLOSES_MS);
+    for wrong in [r#"{"counts":{"1":[1]}}"#, r#"{"counts":{"1":[18446744073709551615,1,0,0,0]}}"#] {
+        assert_eq!(device(&browser, "scanner", wrong).await.0, "422", "{wrong}");
+    }
+    assert_eq!(device(&browser, "scanner", counts).await.0, "204");
+    let page = close(&browser, &earlier_form).await;
+    assert!(page.contains("counts have changed") && state(&town).unit(unit(1)).unwrap().papers() == 0, "{page}");
+    assert!(close(&browser, &page).await.contains("Closing: recorded."));
+    assert_eq!((state(&town).unit(unit(1)).unwrap().papers(), irregular(&town)), (4, vec![]));
+}
+
+#[tokio::test]
+async fn counts_and_a_complaint_that_were_signed_offline_arrive_in_order() {
+    let town = town(true, LegalChoices::default()).await;
+    let desk = town.desk();
+    vote(&town, &desk).await;
+    set_time(&town, OPENS_MS);
+    report(&desk, &phase(Phase::OfflineStart)).await;
+    town.cut(true);
+    set_time(&town, CLOSES_MS);
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    let complaint = format!("kind=complaint&person=Observer&text=Queue&member=0&passphrase=&salt={}", "01".repeat(16));
+    assert!(browser.post("/en/cases", &complaint).await.contains("not sent yet"));
+    let page = browser.post("/en/day", &format!("{COUNTERS}&scanned=4&box2=unused{SIGNED}")).await;
+    assert!(page.contains(r#"id="scanner_sends-7-error""#), "{page}");
+    browser.post(SCANNER, &format!("{TYPED}&total=4")).await;
+    assert!(close(&browser, &browser.get("/en/day").await).await.contains("Closing: signed and saved"));
+
+    town.cut(false);
+    set_time(&town, EMBARGO_MS + 60_000);
+    wait_for(&browser, "Everything signed so far is in the ledger").await;
+    let state = state(&town);
+    assert!(state.unit(unit(1)).unwrap().own_opening.is_some() && state.cases().len() == 1);
+    assert_eq!(irregular(&town), []);
+}
+
+#[tokio::test]
+async fn more_remote_ballots_than_were_handed_out_must_be_confirmed() {
+    let town = Town::new().await;
+    let (host, _folder) = pages(closed(&town).await).await;
+    let browser = Browser::open(&host).await;
+    assert!(browser.get(PROTOCOL).await.contains("handed out here: 1"));
+    let typo = FIGURES.replace("f2-2=1", "f2-2=100");
+    let remarks = browser.post("/en/protocol/check", &typo).await;
+    assert_eq!(remarks, r#"{"f2-2":"Ballots counted: 100; handed out here: 1."}"#);
+    for member in ["chair", "secretary"] {
+        browser.post(PROTOCOL, &format!("step=type&by={member}{typo}")).await;
+    }
+    let page = browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await;
+    assert!(page.contains(r#"id="recounted-error""#) && signatures(&page).is_empty(), "{page}");
+    browser.post(PROTOCOL, "step=settle&f2-2=1").await;
+    assert_eq!(signatures(&browser.post(PROTOCOL, "step=draft&seals=&signs0=yes&signs1=yes").await).len(), 2);
+}
+
+#[tokio::test]
+async fn dissent_is_recorded_and_older_rules_still_need_the_file_handed_over() {
+    let town = Town::new().await;
+    let desk = closed(&town).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    let (host, _folder) = pages(desk).await;
+    let browser = Browser::open(&host).await;
+    for member in ["chair", "secretary"] {
+        browser.post(PROTOCOL, &format!("step=type&by={member}{FIGURES}")).await;
+    }
+    for member in signatures(&browser.post(PROTOCOL, "step=draft&seals=S7&signs0=yes&signs1=yes&dissents1=yes").await) {
+        browser.post(PROTOCOL, &member).await;
+    }
+    let protocol = state(&town).unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().clone();
+    assert_eq!(protocol.dissenting.len(), 1);
+    let print = browser.get("/ru/protocol/print").await;
+    for text in ["Катчы", "Секретарь", "с особым мнением", "S7", "Мөөрдүн орду"]
+    {
+        assert!(print.contains(text), "{text}: {print}");
+    }
+
+    wait_for(&browser, "Everything signed so far is in the ledger").await;
+    let page = browser.get("/en/finish").await;
+    assert!(page.contains("Save the file") && !browser.get("/en/finish/part").await.is_empty(), "{page}");
+    let page = browser.post("/en/finish/part", &format!("protocol={}", protocol.id)).await;
+    assert!(page.contains(r#"class="done"><strong>Give the commission"#), "{page}");
+    assert!(!page.contains(SWITCH_OFF), "the scanner has not sent its last batch: {page}");
+}

@@ -1,0 +1,54 @@
+//! Decides how a typed number is confirmed. An admission cannot be undone, so one wrong digit would otherwise cost a
+//! stranger their vote.
+
+use super::Desk;
+use super::identify::REGISTRY_WITHIN;
+use crate::surname::SurnameStart;
+use crate::{AttestationRequest, SurnameCheck};
+use tamga_author::registry::PersonalNumber;
+use tokio::time::timeout;
+
+/// How the clerk confirms that a number belongs to the person at the desk.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Confirmation {
+    /// Compare this name, from the station's own list, with the document.
+    Name(String),
+    /// Type the first letters of the surname, which the registry checks.
+    Surname,
+    /// Type the number a second time, because no name is available.
+    Retype,
+}
+
+impl Desk {
+    /// Returns how to confirm the number, or `None` if it cannot admit anyone now.
+    pub(crate) fn confirmation_for(&self, number: &PersonalNumber) -> Option<Confirmation> {
+        let day = self.day();
+        if !day.is_open() {
+            return None;
+        }
+        if let Some(name) = self.listed_name(number) {
+            return Some(Confirmation::Name(name));
+        }
+        if day.is_offline() {
+            return self.voter_list()?.find(number).map(|_| Confirmation::Retype);
+        }
+        Some(if self.attestor.as_ref()?.can_check_surnames() { Confirmation::Surname } else { Confirmation::Retype })
+    }
+
+    /// Returns the voter's name, if the station's own list has it.
+    pub(crate) fn listed_name(&self, number: &PersonalNumber) -> Option<String> {
+        self.voter_list()?.name_of(number).map(str::to_owned)
+    }
+
+    /// Asks the registry whether the voter's surname begins with these letters. Returns `None` if it cannot be reached.
+    pub(crate) async fn check_surname(
+        &self,
+        number: &PersonalNumber,
+        start: &SurnameStart,
+        method: u8,
+    ) -> Option<SurnameCheck> {
+        let request = AttestationRequest { unit: self.unit, device: self.device_id(), method };
+        let check = self.attestor.as_ref()?.check_surname(number, start.as_str(), request);
+        timeout(REGISTRY_WITHIN, check).await.ok()?.ok()
+    }
+}

@@ -1,0 +1,209 @@
+//! The page on which the clerk confirms that a typed number belongs to the person at the desk.
+//!
+//! Nothing is sent to the ledger until then. The number waits in memory under a random id, so it appears in no URL and
+//! on no page.
+
+use super::answers::RequestOrigin;
+use super::identify::{DOCUMENT_SHOWN, render_waiting_notice, show_answer};
+use super::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url};
+use super::layout::render_page;
+use super::{PageState, lock};
+use crate::desk::Confirmation;
+use crate::surname::SurnameStart;
+use crate::{DeskAnswer, SurnameCheck};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use std::collections::VecDeque;
+use std::sync::{Arc, MutexGuard};
+use tamga_author::registry::PersonalNumber;
+use tamga_platform::entropy::random_bytes;
+use tamga_words::Language;
+use zeroize::Zeroizing;
+
+/// How many numbers can wait for confirmation at once, in different tabs.
+const PENDING_MAX: usize = 8;
+/// How long a number waits for confirmation.
+const CONFIRM_WITHIN_MS: u64 = 5 * 60_000;
+
+/// A typed number that has not been confirmed yet.
+#[derive(Clone)]
+pub(super) struct PendingVoter {
+    id: String,
+    number: PersonalNumber,
+    typed_ms: u64,
+    step: Confirmation,
+    /// Whether the registry has stopped comparing surnames for this number, because too many guesses were wrong.
+    is_out_of_guesses: bool,
+}
+
+impl PendingVoter {
+    fn path(&self) -> String {
+        format!("/confirm?voter={}", self.id)
+    }
+}
+
+pub(super) fn routes() -> Router<Arc<PageState>> {
+    Router::new().route("/{language}/confirm", get(show).post(confirm))
+}
+
+/// Returns the numbers that wait for confirmation, after dropping the expired ones.
+fn pending(site: &PageState) -> MutexGuard<'_, VecDeque<PendingVoter>> {
+    let now_ms = site.desk().now_ms();
+    let mut pending = lock(&site.pending);
+    pending.retain(|voter| now_ms.abs_diff(voter.typed_ms) < CONFIRM_WITHIN_MS);
+    pending
+}
+
+fn find(site: &PageState, form: &FormData) -> Option<PendingVoter> {
+    pending(site).iter().find(|voter| voter.id == form.text("voter")).cloned()
+}
+
+/// Redirects to the confirmation of a typed number. Returns `None` if the text cannot admit anyone.
+pub(super) fn begin(site: &PageState, typed: &str, language: Language) -> Option<Response> {
+    let desk = site.desk();
+    let number = PersonalNumber::parse_grouped(typed).ok()?;
+    let step = desk.confirmation_for(&number)?;
+    let id = hex::encode(random_bytes::<8>(desk.entropy()));
+    let voter = PendingVoter { id, number, typed_ms: desk.now_ms(), step, is_out_of_guesses: false };
+    let response = redirect(language, &voter.path());
+    let mut pending = pending(site);
+    if pending.len() == PENDING_MAX {
+        pending.pop_front();
+    }
+    pending.push_back(voter);
+    Some(response)
+}
+
+/// Redirects to the first page, which says that the page was out of date.
+fn show_expired(language: Language) -> Response {
+    show_answer(language, "0")
+}
+
+async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage, query: FormData) -> Response {
+    find(&site, &query).map_or_else(|| show_expired(language), |voter| render(&site, &voter, &query, language))
+}
+
+fn render(site: &PageState, voter: &PendingVoter, form: &FormData, language: Language) -> Response {
+    let (step, cancel) = match voter.step {
+        Confirmation::Name(_) => ("name", language.say("No, this is another person")),
+        Confirmation::Surname => ("surname", language.say("Type another number")),
+        Confirmation::Retype => ("retype", language.say("Type another number")),
+    };
+    let main = html! {
+        form id="confirmation" data-step=(step) method="post" action=(url(language, "/confirm")) autocomplete="off" {
+            input type="hidden" name="voter" value=(voter.id);
+            (render_question(voter, form, language))
+            button.quiet id="cancel" name="cancel" value="yes" { (cancel) }
+        }
+        (render_waiting_notice(language))
+    };
+    render_page(site, language, &voter.path(), &main)
+}
+
+fn render_question(voter: &PendingVoter, form: &FormData, language: Language) -> Markup {
+    html! {
+        @match &voter.step {
+            // The focus is not on the button, so that a second press of Enter or the next scan confirms nothing.
+            Confirmation::Name(name) => {
+                section.answer.neutral tabindex="-1" autofocus {
+                    p.label { (language.say("Is this the name in the voter's document?")) }
+                    h1 id="name" { (name) }
+                    p { (language.say("If it is, press Tab and then Enter.")) }
+                }
+                button id="admit" { (language.say("Yes, admit this voter")) }
+            }
+            Confirmation::Surname => {
+                h1 { (language.say("Check the surname")) }
+                div.large {
+                    (FormField::text("letters", language.say("First three letters of the surname"))
+                        .hint(language.say("Type them in Cyrillic, from the voter's document."))
+                        .state(form)
+                        .autofocus())
+                }
+                button id="admit" { (language.say("Check and admit")) }
+            }
+            Confirmation::Retype => {
+                h1 { (language.say("Type the number a second time")) }
+                @if voter.is_out_of_guesses {
+                    (error_notice(language.say("The surname has failed to match too often, so it is no longer checked. Ask \
+                         another member to type the number from the document.")))
+                }
+                div.large {
+                    (FormField::number("again", language.say("Personal number"))
+                        .hint(language.say("The name cannot be checked. Read the number from the document, not from memory."))
+                        .state(form)
+                        .autofocus())
+                }
+                button id="admit" { (language.say("Check and admit")) }
+            }
+        }
+    }
+}
+
+async fn confirm(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
+) -> Response {
+    let Some(voter) = find(&site, &form) else { return show_expired(language) };
+    if form.has("cancel") {
+        return finish(&site, &voter, "", language);
+    }
+    match voter.step {
+        Confirmation::Name(_) => admit(&site, &voter, language).await,
+        Confirmation::Surname => confirm_surname(&site, &voter, form, language).await,
+        Confirmation::Retype if PersonalNumber::parse_grouped(form.text("again")).as_ref() == Ok(&voter.number) => {
+            admit(&site, &voter, language).await
+        }
+        Confirmation::Retype => {
+            form.set("again", "");
+            form.reject(
+                "again",
+                language.say("The two numbers differ. Try again, or start over with the first number."),
+            );
+            render(&site, &voter, &form, language)
+        }
+    }
+}
+
+async fn confirm_surname(site: &PageState, voter: &PendingVoter, mut form: FormData, language: Language) -> Response {
+    let Some(start) = SurnameStart::new(form.text("letters")) else {
+        form.reject("letters", language.say("Type the first letters of the surname."));
+        return render(site, voter, &form, language);
+    };
+    let check = site.desk().check_surname(&voter.number, &start, DOCUMENT_SHOWN).await;
+    match check {
+        None => finish(site, voter, &site.log_failure(DeskAnswer::NoLine), language),
+        Some(SurnameCheck::Match) => admit(site, voter, language).await,
+        Some(SurnameCheck::NoMatch) => {
+            let text = language.say(
+                "The surname does not match this number, and nobody was admitted. The number is probably mistyped.",
+            );
+            form.reject("letters", text);
+            render(site, voter, &form, language)
+        }
+        // A voter must not lose their vote because the register lacks or misspells their surname.
+        Some(check @ (SurnameCheck::Unknown | SurnameCheck::TooManyGuesses)) => {
+            if let Some(waiting) = pending(site).iter_mut().find(|waiting| waiting.id == voter.id) {
+                waiting.step = Confirmation::Retype;
+                waiting.is_out_of_guesses = check == SurnameCheck::TooManyGuesses;
+            }
+            redirect(language, &voter.path())
+        }
+    }
+}
+
+async fn admit(site: &PageState, voter: &PendingVoter, language: Language) -> Response {
+    let number = Zeroizing::new(voter.number.to_text());
+    let logged = site.identify(&number, DOCUMENT_SHOWN, RequestOrigin::Browser).await;
+    finish(site, voter, &logged.id, language)
+}
+
+/// Forgets the number, and shows the desk's answer with this id.
+fn finish(site: &PageState, voter: &PendingVoter, answer: &str, language: Language) -> Response {
+    pending(site).retain(|waiting| waiting.id != voter.id);
+    show_answer(language, answer)
+}

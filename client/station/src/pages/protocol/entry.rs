@@ -1,0 +1,190 @@
+//! The form in which one member types the protocol. The other member's figures are hidden.
+
+use super::render_restart;
+use crate::count::BallotRemark;
+use crate::pages::PageState;
+use crate::pages::figures::{
+    FieldGroup, FigureRow, field_groups, field_name, other_constituency_numbers, parse_figures, sheet,
+};
+use crate::pages::kit::{FormData, FormField, PageLanguage, url};
+use crate::{Count, DeskError, Field, Figures, MemberFigures, Sheet};
+use axum::Json;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use maud::{Markup, html};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use tamga_words::{Language, say};
+
+/// Messages about the figures, keyed by the name of the field beside which they appear.
+pub(super) type Messages = BTreeMap<String, String>;
+
+/// Returns the messages about the figures typed so far.
+pub(super) fn messages(site: &PageState, sheet: &Sheet<'_>, figures: &Figures, language: Language) -> Messages {
+    let mut messages = Messages::new();
+    let mut add = |field: Field, text: &str| {
+        let message = messages.entry(field_name(field)).or_default();
+        *message = format!("{message} {text}").trim_start().to_owned();
+    };
+    for remark in sheet.remarks(figures) {
+        add(remark.field, &remark.text(language));
+    }
+    let is_complete = sheet.fields().iter().all(|field| figures.contains_key(field));
+    for remark in site.desk().ballot_remarks(sheet, figures) {
+        match remark {
+            BallotRemark::LineDiffers { field, .. } if is_complete => add(field, &remark.text(language)),
+            BallotRemark::AboveHandedOut { .. } => {
+                // The largest figure is the likeliest typo.
+                let largest = remark.fields(sheet).into_iter().max_by_key(|field| figures.get(field));
+                largest.into_iter().for_each(|field| add(field, &remark.text(language)));
+            }
+            _ => {}
+        }
+    }
+    messages
+}
+
+/// Returns the figures in the form that are valid numbers.
+fn typed_so_far(groups: &[FieldGroup], form: &FormData, language: Language) -> Figures {
+    parse_figures(groups, &mut form.clone(), language)
+}
+
+/// Checks the figures typed so far for the page's script.
+pub(super) async fn check(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    form: FormData,
+) -> Response {
+    let Some(sheet) = sheet(&site, &form) else { return StatusCode::NOT_FOUND.into_response() };
+    let figures = typed_so_far(&field_groups(&site, &sheet, language), &form, language);
+    Json(messages(&site, &sheet, &figures, language)).into_response()
+}
+
+pub(super) fn render(
+    site: &PageState,
+    sheet: &Sheet<'_>,
+    count: &Count,
+    form: &FormData,
+    language: Language,
+) -> Markup {
+    let names = site.members().into_iter().map(|member| member.name);
+    let typists = names.filter(|name| count.typed.iter().all(|typed| typed.by != *name));
+    let typists: Vec<_> = typists.map(|name| (name.clone(), name)).collect();
+    html! {
+        p {
+            @match count.typed.first() {
+                None => (language.say("Two members each type in the paper protocol, one after the other.")),
+                Some(first) => {
+                    (say!(
+                        language,
+                        "{name} has typed in the protocol. Another member must now type it in from the paper.",
+                        name = first.by
+                    ))
+                }
+            }
+        }
+        @if !sheet.has_known_lines() {
+            p.waits { (language.say("This program does not recognise the lines of this form. Type in every figure from the paper.")) }
+        }
+        form method="post" action=(url(language, "/protocol")) autocomplete="off" data-figures
+            data-check=(url(language, "/protocol/check")) {
+            input type="hidden" name="step" value="type";
+            input type="hidden" name="form" value=(sheet.form.code);
+            input type="hidden" name="also" value=(other_constituency_numbers(sheet));
+            @if form.has("closed") { input type="hidden" name="closed" value="yes"; }
+            div.inline { (FormField::select("by", language.say("Who is typing?"), typists).state(form)) }
+            (render_groups(site, sheet, count, form, language))
+            button { (language.say("Finish typing")) }
+        }
+        @if count.typed.is_empty() { (render_sheet_choices(site, sheet, form, language)) } @else { (render_restart(language)) }
+        script src="/protocol.js" defer {}
+    }
+}
+
+/// Renders the form's lines beside the votes, so that a message about a line is visible while the votes are typed.
+fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
+    let mut known = site.desk().known_figures(sheet);
+    // The first member edits the protocol that is being corrected. The second still types all of it from the paper.
+    if let Some(corrected) = site.desk().day().corrected.filter(|_| count.corrects.is_some() && !count.has_begun()) {
+        known.extend(corrected.figures());
+    }
+    let groups = field_groups(site, sheet, language);
+    let messages = match form.has("step") {
+        true => messages(site, sheet, &typed_so_far(&groups, form, language), language),
+        false => Messages::new(),
+    };
+    let is_empty =
+        |field: &Field| form.get(&field_name(*field)).map_or_else(|| !known.contains_key(field), str::is_empty);
+    let first = sheet.fields().into_iter().find(is_empty).unwrap_or(Field { constituency: 0, place: 0 });
+    let issued = site.desk().handed_out();
+    let render_group = |group: &FieldGroup| {
+        let handed_out = issued.as_ref().filter(|_| group.constituency > 0);
+        let handed_out = handed_out.and_then(|issued| issued.exactly(group.constituency));
+        html! {
+            fieldset data-handed-out=[handed_out.filter(|_| group.is_remote)] {
+                legend {
+                    (group.title)
+                    @if let Some(count) = handed_out { span.hint { " · " (say!(language, "handed out here: {count}", count)) } }
+                }
+                @for (field, title) in &group.fields {
+                    @let row = FigureRow {
+                        field: *field,
+                        label: html! { (title) },
+                        known: known.get(field).copied(),
+                        is_optional: group.is_remote,
+                        is_first: first == *field,
+                        remark: messages.get(&field_name(*field)),
+                    };
+                    (row.render(form))
+                }
+            }
+        }
+    };
+    html! {
+        div.columns.entry {
+            div { @for group in groups.iter().take(1) { (render_group(group)) } }
+            div { @for group in groups.iter().skip(1) { (render_group(group)) } }
+        }
+    }
+}
+
+/// Renders the controls for switching to another protocol form and for adding constituencies. Members add a
+/// constituency if they find ballots that this desk did not issue. That can happen during data entry, so the page's
+/// script preserves the figures typed so far.
+fn render_sheet_choices(site: &PageState, sheet: &Sheet<'_>, form: &FormData, language: Language) -> Markup {
+    let forms: Vec<_> = site.desk().forms().into_iter().map(|form| (form.code.clone(), form.code.clone())).collect();
+    let has_constituencies = site.desk().definition().constituencies().len() > 1;
+    html! {
+        @if has_constituencies || forms.len() > 1 {
+            details {
+                summary { (language.say("The boxes contained ballots for another constituency")) }
+                form method="post" action=(url(language, "/protocol")) autocomplete="off" {
+                    input type="hidden" name="step" value="show";
+                    @if form.has("closed") { input type="hidden" name="closed" value="yes"; }
+                    @if forms.len() > 1 { (FormField::select("form", language.say("Form"), forms).value(&sheet.form.code)) }
+                    (FormField::number("also", language.say("Constituency numbers, separated by spaces"))
+                        .value(other_constituency_numbers(sheet)))
+                    button.quiet { (language.say("Add these constituencies")) }
+                }
+            }
+        }
+    }
+}
+
+/// Saves one member's figures, or adds errors to the form.
+pub(super) fn save(site: &PageState, form: &mut FormData, language: Language) -> Result<(), DeskError> {
+    let Some(sheet) = sheet(site, form) else { return Ok(()) };
+    let figures = parse_figures(&field_groups(site, &sheet, language), form, language);
+    let by = form.get("by").unwrap_or_default().to_owned();
+    // Ignore a double submit. An error page would show these figures to the next member, who must type independently.
+    let is_same = |typed: &MemberFigures| typed.by == by && typed.figures == figures;
+    if form.has_errors() || site.desk().day().count.is_some_and(|count| count.typed.iter().any(is_same)) {
+        return Ok(());
+    }
+    let is_member = site.members().iter().any(|member| member.name == by);
+    if !is_member || !site.desk().type_in(&sheet, &by, figures)? {
+        form.reject("", language.say("A different member must type the protocol the second time."));
+    }
+    Ok(())
+}

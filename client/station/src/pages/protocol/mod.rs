@@ -1,0 +1,147 @@
+//! The pages for the hand-count protocol. Two members type it independently and resolve any differences. The members
+//! then sign it in turn, and it is printed.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `entry` | typing the figures, with checks as they are typed |
+//! | `review` | resolving differences, and choosing who signs |
+//! | `signing` | signing in turn, and correcting a recorded protocol |
+//! | `proofs` | the proofs of the hidden counts |
+//! | `print` | the official printout |
+
+mod entry;
+mod print;
+mod proofs;
+mod review;
+mod signing;
+
+pub(super) use print::{render_blank, render_letterhead};
+
+use super::PageState;
+use super::figures::{field_groups, render_table, sheet};
+use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
+use super::layout::render_page;
+use crate::{DeskError, Figures, Sheet};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::{get, post};
+use maud::{Markup, html};
+use std::sync::Arc;
+use tamga_words::{Language, say};
+
+pub(super) fn routes() -> Router<Arc<PageState>> {
+    Router::new()
+        .route("/protocol.js", get(|| async { script(include_str!("protocol.js")) }))
+        .route("/{language}/protocol", get(show).post(post_step))
+        .route("/{language}/protocol/check", post(entry::check))
+        .route("/{language}/protocol/print", get(print::show))
+}
+
+async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage, query: FormData) -> Response {
+    let refused = site.desk().protocol_refusal().map(|reason| {
+        say!(language, "No node accepts the protocol: {reason}", reason = language.translate_error(&reason))
+    });
+    let remark = site.notices().remark.take().or(refused);
+    render(&site, &query, &html! { @if let Some(remark) = remark { (error_notice(&remark)) } }, language)
+}
+
+/// Renders the next step of entering and signing the protocol.
+fn render(site: &PageState, form: &FormData, status: &Markup, language: Language) -> Response {
+    let day = site.desk().day();
+    let is_closed = day.is_closed() || form.has("closed");
+    let count = day.count.unwrap_or_default();
+    let main = html! {
+        h1 { (language.say("Hand count protocol")) }
+        (status)
+        @match &sheet(site, form) {
+            None => p { (language.say("This election has no protocol form.")) },
+            Some(_) if !is_closed && count.typed.is_empty() => {
+                p { (language.say("Fill in the protocol after the polls have closed and the ballots have been counted.")) }
+                p { a href="?closed=yes" { (language.say("The polls were closed elsewhere: fill in the protocol here")) } }
+            }
+            Some(sheet) if count.typed.len() < 2 => (entry::render(site, sheet, &count, form, language)),
+            Some(sheet) if count.record().is_some() => (signing::render(site, sheet, &count, form, language)),
+            Some(sheet) => (review::render(site, sheet, &count, form, language)),
+        }
+        @if day.corrected.is_some() && count.can_be_given_up() {
+            (render_step_button("keep", language.say("Keep the protocol that is in the ledger"), language))
+        }
+    };
+    render_page(site, language, "/protocol", &main)
+}
+
+/// Renders a form that only consists of a button.
+fn render_step_button(step: &str, title: &str, language: Language) -> Markup {
+    html! {
+        form method="post" action=(url(language, "/protocol")) {
+            input type="hidden" name="step" value=(step);
+            button.quiet { (title) }
+        }
+    }
+}
+
+/// Renders the button that discards the typed figures. It is folded, so that it cannot be pressed by accident.
+fn render_restart(language: Language) -> Markup {
+    html! {
+        details {
+            summary { (language.say("Clear everything and start again")) }
+            p { (language.say("Both members will have to type all figures again.")) }
+            (render_step_button("again", language.say("Yes, clear the figures"), language))
+        }
+    }
+}
+
+/// Renders the figures with `panel` beside them, so that members see what they sign without scrolling.
+fn render_figures_beside(
+    site: &PageState,
+    sheet: &Sheet<'_>,
+    figures: &Figures,
+    panel: &Markup,
+    language: Language,
+) -> Markup {
+    let groups = field_groups(site, sheet, language);
+    html! {
+        div.review {
+            div { @for group in groups.iter().take(1) { (render_table(group, figures, language)) } }
+            div { @for group in groups.iter().skip(1) { (render_table(group, figures, language)) } }
+            div.panel { (panel) }
+        }
+    }
+}
+
+async fn post_step(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
+) -> Response {
+    let desk = site.desk();
+    let step = form.text("step").to_owned();
+    let result: Result<(), DeskError> = match step.as_str() {
+        "show" => return render(&site, &form, &html! {}, language),
+        "type" => entry::save(&site, &mut form, language),
+        "settle" => review::resolve(&site, &mut form, language),
+        "draft" => review::draft(&site, &mut form, language),
+        "sign" => signing::add_signature(&site, &mut form, language).await,
+        "prove" => proofs::sign(&site, &mut form, language).await,
+        "signers" => desk.choose_signers(),
+        "keep" => desk.keep_protocol(),
+        "again" => desk.type_again(),
+        "correct" => desk.correct(signing::correction_reason(&form)),
+        _ => {
+            form.reject("", language.say("This form did not come from these pages."));
+            Ok(())
+        }
+    };
+    if let Err(error) = result {
+        form.reject(
+            "",
+            say!(language, "Nothing was saved or signed: {error}", error = language.translate_error(&error)),
+        );
+    }
+    match form.has_errors() {
+        // Render directly instead of redirecting, so that the typed values are not lost.
+        true => render(&site, &form, &form.render_errors(language), language),
+        false => redirect(language, "/protocol"),
+    }
+}

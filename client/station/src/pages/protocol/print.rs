@@ -1,0 +1,207 @@
+//! The official printout of a protocol, in Kyrgyz and Russian, and the blank form that has the same layout.
+
+use crate::pages::PageState;
+use crate::pages::figures::{line_title, positions, votes_title};
+use crate::pages::kit::PageLanguage;
+use crate::pages::layout::render_page;
+use crate::pages::paper::{in_paper_languages, render_print_button};
+use crate::{Count, Sheet};
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use maud::{Markup, PreEscaped, html};
+use std::sync::Arc;
+use tamga_author::author::time_in_words;
+use tamga_ledger::kinds::{Constituency, Protocol};
+use tamga_ledger::summary::paper_code;
+use tamga_platform::calendar::BishkekTime;
+use tamga_site::qr_svg;
+use tamga_words::{Language, say};
+
+pub(super) async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage) -> Response {
+    let count = site.desk().day().count.filter(|count| count.is_signed() && count.refusal == 0);
+    let protocol = count.as_ref().and_then(Count::protocol);
+    let (Some(count), Some(protocol), Some(sheet)) = (count, protocol, site.desk().sheet(None, &[])) else {
+        return StatusCode::NOT_FOUND.into_response();
+    };
+    let main = html! {
+        (render_print_button(language))
+        article.paper.official id="protocol" {
+            (render_title(&site, language))
+            @if let Some(earlier) = count.corrects {
+                p { (in_paper_languages(language, |language| {
+                    say!(language, "This protocol replaces the one with code {code}.", code = paper_code(&earlier))
+                })) }
+            }
+            (render_lines(&sheet, Some(&protocol), language))
+            @if let Some(own) = sheet.own.filter(|_| !protocol.counts.is_empty()) {
+                (render_votes(&site, own, &protocol.counts, language))
+            }
+            (render_hidden_cells(&protocol, language))
+            (render_seals(&protocol.seals, language))
+            (render_signatures(&site, Some(&protocol), language))
+            (render_verification(&site, &count, language))
+        }
+    };
+    render_page(&site, language, "/protocol/print", &main)
+}
+
+/// Renders a protocol without figures, to be filled in by hand.
+pub(in crate::pages) fn render_blank(site: &PageState, sheet: &Sheet<'_>, language: Language) -> Markup {
+    html! {
+        (render_print_button(language))
+        article.paper.official.blank {
+            (render_title(site, language))
+            (render_lines(sheet, None, language))
+            @for ballot in sheet.own.iter().chain(&sheet.others) { (render_votes(site, ballot, &[], language)) }
+            (render_seals(&[], language))
+            (render_signatures(site, None, language))
+            div.verification { (render_stamp_place(language)) }
+        }
+    }
+}
+
+fn render_title(site: &PageState, language: Language) -> Markup {
+    let title =
+        in_paper_languages(language, |language| language.say("Precinct commission's protocol of the hand count"));
+    render_letterhead(site, &title, language)
+}
+
+/// Renders the top of an official printout: its title, the election, its date and the station.
+pub(in crate::pages) fn render_letterhead(site: &PageState, title: &Markup, language: Language) -> Markup {
+    let desk = site.desk();
+    let election = &desk.election().title;
+    let unit = desk.unit();
+    let place =
+        |language: Language| say!(language, "Station {station}, unit {unit}", station = unit.station, unit = unit.unit);
+    html! {
+        div.letterhead {
+            p {
+                (in_paper_languages(language, |language| language.select(&election.ky, &election.ru, &election.en)))
+                " · " (BishkekTime::new(desk.station().opens_ms).dotted_date())
+            }
+            h1 { (title) }
+            p { (in_paper_languages(language, place)) " · " (desk.station().title) }
+        }
+    }
+}
+
+/// Renders the form's lines. As in the ledger, lines that would reveal hidden counts have no figure.
+fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Language) -> Markup {
+    let is_hidden = protocol.is_some_and(|protocol| protocol.counts.is_empty());
+    html! {
+        table.list {
+            @for (index, line) in sheet.form.lines.iter().enumerate() {
+                @let value = protocol.and_then(|protocol| protocol.lines.get(index));
+                tr {
+                    td.number { (line.code) }
+                    td { (in_paper_languages(language, |language| line_title(line, language))) }
+                    td.n.figure {
+                        @if is_hidden && line.discloses == 1 { "—" } @else if let Some(value) = value { (value.value) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], language: Language) -> Markup {
+    // A candidate's position is printed once, in a column of its own.
+    let name = |index: usize, language: Language| match ballot.candidates.get(index) {
+        Some(candidate) => language.select(&candidate.name_ky, &candidate.name_ru, &candidate.name_ru).to_owned(),
+        None => positions(ballot, language).into_iter().nth(index).unwrap_or_default(),
+    };
+    html! {
+        table.list {
+            caption { (in_paper_languages(language, |language| votes_title(site, ballot.number, language))) }
+            @for index in 0..ballot.positions() {
+                tr {
+                    td.number { @if let Some(candidate) = ballot.candidates.get(index) { (candidate.position) } }
+                    td { (in_paper_languages(language, |language| name(index, language))) }
+                    td.n.figure { @if let Some(votes) = counts.get(index) { (votes) } }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the number of ballots in each hidden cell. Their votes are not printed, because the printout is public.
+fn render_hidden_cells(protocol: &Protocol, language: Language) -> Markup {
+    let cells = protocol.cells.iter().filter(|cell| cell.papers > 0);
+    let cells: Vec<String> = cells.map(|cell| format!("№\u{a0}{}:\u{a0}{}", cell.constituency, cell.papers)).collect();
+    html! {
+        @if !cells.is_empty() {
+            p {
+                (in_paper_languages(language, |language| {
+                    language.say("Ballots whose votes only appear in the national total, by constituency")
+                }))
+                ": " strong { (cells.join("; ")) }
+            }
+        }
+    }
+}
+
+fn render_seals(seals: &[String], language: Language) -> Markup {
+    html! {
+        p {
+            (in_paper_languages(language, |language| language.say("Seal numbers on the packed ballots")))
+            ": " @if seals.is_empty() { span.blank-line {} } @else { strong { (seals.join(", ")) } }
+        }
+    }
+}
+
+/// Renders a line for the handwritten signature of every member, with their role.
+fn render_signatures(site: &PageState, protocol: Option<&Protocol>, language: Language) -> Markup {
+    let dissenting = protocol.map_or(&[][..], |protocol| &protocol.dissenting);
+    html! {
+        ul.signatories {
+            @for (index, member) in site.members().iter().enumerate() {
+                @let role = site.role(index, member);
+                li {
+                    span {
+                        small { (in_paper_languages(language, |language| role.title(language))) }
+                        (member.name)
+                        @if site.public_key(member).is_ok_and(|key| dissenting.contains(&key.id())) {
+                            small { (in_paper_languages(language, |language| language.say("with a dissenting opinion"))) }
+                        }
+                    }
+                    span.blank-line {}
+                }
+            }
+        }
+    }
+}
+
+fn render_stamp_place(language: Language) -> Markup {
+    html! { div.stamp { (in_paper_languages(language, |language| language.say("Place for the stamp"))) } }
+}
+
+/// Renders the place for the commission's stamp, and the codes with which anyone can find the protocol in the ledger.
+fn render_verification(site: &PageState, count: &Count, language: Language) -> Markup {
+    let code = count.record().map(|record| paper_code(&record)).unwrap_or_default();
+    let address = site.plan.site.as_ref().map(|site| format!("{}/p/{code}", site.trim_end_matches('/')));
+    let status = |language: Language| match count.leaf {
+        Some(leaf) => say!(language, "The protocol is in the ledger: entry {leaf}.", leaf),
+        None => say!(
+            language,
+            "Printed before the protocol was in the ledger. It will not appear there before {time}.",
+            time = time_in_words(site.desk().protocol_due_ms())
+        ),
+    };
+    html! {
+        div.verification {
+            (render_stamp_place(language))
+            div {
+                @if let Some(signed_ms) = count.signed_ms {
+                    p { (in_paper_languages(language, |language| language.say_as("protocol", "Signed"))) ": " (time_in_words(signed_ms)) }
+                }
+                p { (in_paper_languages(language, |language| language.say("Code on the paper protocol"))) ": " strong.code { (code) } }
+                p { (in_paper_languages(language, status)) }
+                @if let Some(address) = &address { p { (address) } }
+            }
+            @if let Some(svg) = address.as_deref().and_then(qr_svg) {
+                div.qr role="img" aria-label=[address.as_ref()] { (PreEscaped(svg)) }
+            }
+        }
+    }
+}

@@ -1,0 +1,197 @@
+//! The closing form. Its signatures also cover the records that must reach the ledger before the closing report: the
+//! scanner's counts or its failure, unused mobile boxes, and voters who left without a ballot.
+
+use super::counters::{self, SCANNED};
+use super::forms::ReportForm;
+use super::setup::{self, SCANNER_FAILED};
+use super::{EARLY, warn};
+use crate::pages::kit::{FormData, FormField, url};
+use crate::pages::{PageState, scanner};
+use crate::scanner::ScannerCount;
+use crate::{Day, format_time_of_day};
+use maud::{Markup, html};
+use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{Counters, VoidedBallot};
+use tamga_ledger::sign::Signer;
+use tamga_words::{Language, say};
+
+/// The field that names the scanner's counts which the form showed. It also holds errors about those counts.
+const SCANNER_COUNTS: &str = "scanner_counts";
+/// The checkbox with which members of an offline station state that the scanner reports to the ledger itself.
+const SCANNER_SENDS: &str = "scanner_sends";
+
+pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+    let ReportForm { site, language, sent, .. } = *sheet;
+    let count = site.desk().scanner_count();
+    let is_next = count.counts.is_some() || site.desk().node_time_ms() >= site.desk().closes_ms();
+    sheet.render(
+        language.say("Close the polls"),
+        is_next,
+        &html! {
+            p { (language.say("After closing time, the polls cannot be reopened. First serve everyone who is waiting and may still \
+                 vote.")) }
+            (render_scanner_counts(sheet, &count))
+            @if day.is_box_out() { p.waits { (language.say("The mobile box has not been returned yet.")) } }
+            (render_uncollected_ballots(sheet, day))
+            (counters::render(sheet, count.ballots()))
+            (setup::render_questions(site, language, sent))
+            (sheet.render_early(language.say("Close the polls ahead of time")))
+        },
+    )
+}
+
+/// Shows the scanner's counts that the members are about to sign, or asks for them.
+fn render_scanner_counts(sheet: &ReportForm<'_>, count: &ScannerCount) -> Markup {
+    let ReportForm { site, language, sent, .. } = *sheet;
+    let link = |text: &str| html! { p { a href=(url(language, "/scanner")) { (text) } } };
+    let sends = language.say("The scanner sends its counts to the ledger itself.");
+    html! {
+        @if let Some(error) = sent.error(SCANNER_COUNTS) { p.error tabindex="-1" autofocus { (error) } }
+        @if site.desk().expects_scanner_counts() {
+            @if count.counts.is_some() {
+                input type="hidden" name=(SCANNER_COUNTS) value=(count.version());
+                p { (language.say("By signing, you also confirm that these are the scanner's counts:")) }
+                (scanner::render_counts(site, count, language))
+                (link(language.say("Correct the scanner's counts")))
+            } @else {
+                (link(language.say("First enter the scanner's counts")))
+                @if sent.has(SCANNER_SENDS) || sent.error(SCANNER_SENDS).is_some() {
+                    (sheet.field(FormField::checkbox, SCANNER_SENDS, sends))
+                }
+            }
+        }
+    }
+}
+
+/// Renders the list of admitted voters who have not received a ballot. Members wait until closing to report that these
+/// voters left, because they may still return and the report cannot be undone.
+fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+    let language = sheet.language;
+    let due: Vec<_> = day.due().into_iter().filter_map(|visit| Some((visit, visit.records.last()?))).collect();
+    let identifications: Vec<String> = due.iter().map(|(_, identification)| identification.to_string()).collect();
+    let printed = language.say("The ballot was printed. It counts as spoiled.");
+    html! {
+        @if !due.is_empty() {
+            p.waits { (say!(language, "Voters admitted who have no ballot yet: {count}", count = due.len())) }
+            p { (language.say("If one of them did receive a ballot, say so first, under the table of voters. By signing \
+                 the closing report, you confirm that the others left without one.")) }
+            input type="hidden" name="left" value=(identifications.join(" "));
+            @for (visit, identification) in &due {
+                @let name = sheet.site.desk().name_of(visit).map(|name| format!(", {name}")).unwrap_or_default();
+                @let label = format!("{}{name}. {printed}", format_time_of_day(visit.at_ms));
+                (sheet.field(FormField::checkbox, &format!("printed-{identification}"), &label))
+            }
+        }
+    }
+}
+
+/// What must be signed before the closing report.
+pub(super) struct Closing {
+    /// The voters who left without a ballot.
+    left: Vec<(RecordId, VoidedBallot)>,
+    scanner: Option<ScannerCount>,
+}
+
+impl Closing {
+    /// Checks the closing form, and adds an error for everything that the ledger would flag.
+    pub(super) async fn check(
+        site: &PageState,
+        counters: &Counters,
+        day: &Day,
+        form: &mut FormData,
+        language: Language,
+    ) -> Self {
+        let desk = site.desk();
+        if !desk.unit().is_mobile() && desk.is_before_closing_time().await && !form.has(EARLY) {
+            let time = format_time_of_day(desk.closes_ms());
+            form.reject(
+                EARLY,
+                say!(language, "The polls close at {time}. An earlier closing is flagged in public.", time),
+            );
+        }
+        if day.is_box_out() {
+            warn(form, "", language.say("The mobile box has not been returned yet.").to_owned());
+        }
+        let left = voters_who_left(form, day);
+        counters::check(counters, day, left.len(), form, language);
+        setup::require_answers(site, form, language);
+        Self { left, scanner: check_scanner(site, counters, form, language).await }
+    }
+
+    /// Signs and sends the records that precede the closing report. Stops if the closing would then be flagged.
+    pub(super) async fn sign_preceding_records(
+        self,
+        site: &PageState,
+        form: &FormData,
+        signers: &[&dyn Signer],
+        language: Language,
+    ) -> Result<(), String> {
+        if let Some(shown) = &self.scanner {
+            scanner::sign(site, signers, shown, language).await?;
+        }
+        setup::sign_answers(site, form, signers, language).await?;
+        for (identification, ballot) in self.left {
+            // If the ledger refuses this record, the list of reports shows it.
+            let signed = site.desk().left_without_ballot(signers, &identification, ballot).await;
+            signed.map_err(|error| language.translate_error(&error))?;
+        }
+        Ok(())
+    }
+}
+
+/// Checks that the scanner's counts will be in the ledger before the closing report, since the Voting seal waits for
+/// them. Returns the counts if the members have to sign them now.
+async fn check_scanner(
+    site: &PageState,
+    counters: &Counters,
+    form: &mut FormData,
+    language: Language,
+) -> Option<ScannerCount> {
+    let desk = site.desk();
+    let count = desk.scanner_count();
+    let compare = |form: &mut FormData, ballots: Option<u64>| {
+        if let Some(ballots) = ballots.filter(|ballots| *ballots != u64::from(counters.scanned)) {
+            warn(form, SCANNED, say!(language, "Ballots according to the scanner's counts: {ballots}.", ballots));
+        }
+    };
+    if count.is_signed() {
+        compare(form, count.ballots());
+    }
+    if !desk.can_report_scanner_failure() || form.has(SCANNER_FAILED) {
+        return None;
+    }
+    match desk.fetch_batches().await {
+        Some(batches) if batches.is_complete => compare(form, Some(batches.ballots)),
+        Some(batches) if batches.ballots > 0 => form.reject(
+            SCANNER_COUNTS,
+            language.say(
+                "The scanner's last batch is not in the ledger yet. Send it, or report that the scanner has failed.",
+            ),
+        ),
+        _ if count.counts.is_some() => {
+            if form.text(SCANNER_COUNTS) != count.version() {
+                form.reject(SCANNER_COUNTS, language.say("The scanner's counts have changed. Check them again."));
+            }
+            compare(form, count.ballots());
+            return Some(count);
+        }
+        None if form.has(SCANNER_SENDS) => {}
+        batches => form.reject(
+            if batches.is_some() { SCANNER_COUNTS } else { SCANNER_SENDS },
+            language.say("The scanner's counts are missing. Enter them, or report that the scanner has failed."),
+        ),
+    }
+    None
+}
+
+/// Returns the voters to report as having left without a ballot. These are the voters listed on the submitted form who
+/// still have not received one.
+fn voters_who_left(form: &FormData, day: &Day) -> Vec<(RecordId, VoidedBallot)> {
+    let due = day.due().into_iter().filter_map(|visit| visit.records.last().copied());
+    let left = due.filter(|identification| form.text("left").contains(&identification.to_string()));
+    let ballot = |identification: RecordId| match form.has(&format!("printed-{identification}")) {
+        true => (identification, VoidedBallot::Spoiled),
+        false => (identification, VoidedBallot::NotPrinted),
+    };
+    left.map(ballot).collect()
+}

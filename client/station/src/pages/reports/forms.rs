@@ -1,0 +1,229 @@
+//! The forms for the reports that a unit's members can make next.
+
+use super::{EARLY, SIGN_ANYWAY, WARNED, can_follow, closing, counters, visitors_label};
+use crate::pages::kit::{FormData, FormField, url};
+use crate::pages::{PageState, members};
+use crate::{Day, format_time_of_day};
+use maud::{Markup, html};
+use tamga_ledger::kinds::Phase;
+use tamga_words::{Language, say};
+
+/// The form for one phase's report.
+pub(super) struct ReportForm<'a> {
+    pub(super) site: &'a PageState,
+    pub(super) language: Language,
+    phase: Phase,
+    /// The values and errors of this form if it was submitted and rejected. Otherwise it is empty.
+    pub(super) sent: &'a FormData,
+}
+
+impl<'a> ReportForm<'a> {
+    /// Creates a field with this form's state, and with an id that no other form on the page uses.
+    pub(super) fn field(&self, create: fn(&str, &str) -> FormField<'a>, name: &str, label: &str) -> FormField<'a> {
+        create(name, label).id(&format!("{name}-{}", self.phase as u8)).state(self.sent)
+    }
+
+    pub(super) fn number(&self, name: &str, label: &str, known: Option<impl ToString>) -> FormField<'a> {
+        self.field(FormField::number, name, label).value(known.map(|known| known.to_string()).unwrap_or_default())
+    }
+
+    fn seals(&self) -> FormField<'a> {
+        self.field(FormField::text, "seals", self.language.say("Seal numbers, separated by spaces"))
+    }
+
+    /// Renders the form around `content`. It is folded unless it `is_next` or has been rejected.
+    pub(super) fn render(&self, title: &str, is_next: bool, content: &Markup) -> Markup {
+        let anyway = self.language.say("We have checked again and this is correct. Sign anyway.");
+        html! {
+            details open[is_next || !self.sent.is_empty()] {
+                summary { strong { (title) } }
+                form method="post" action=(url(self.language, "/day")) autocomplete="off" {
+                    input type="hidden" name="phase" value=(self.phase as u8);
+                    (content)
+                    @if self.sent.has(WARNED) || self.sent.has(SIGN_ANYWAY) {
+                        (self.field(FormField::checkbox, SIGN_ANYWAY, anyway))
+                    }
+                    (members::render_signature_fields(self.site, self.language, &(self.phase as u8).to_string(), self.sent))
+                    button { (title) }
+                }
+            }
+        }
+    }
+
+    /// Renders the checkbox for signing ahead of time, once the members have been told that it is too early.
+    pub(super) fn render_early(&self, label: &str) -> Markup {
+        html! {
+            @if self.sent.has(EARLY) || self.sent.error(EARLY).is_some() { (self.field(FormField::checkbox, EARLY, label)) }
+        }
+    }
+}
+
+/// Renders the forms for the phase reports that the unit can make next. After closing, the only option is to resume
+/// voting. `sent` is a submission that was rejected, or empty.
+pub(in crate::pages) fn render_report_forms(
+    site: &PageState,
+    day: &Day,
+    language: Language,
+    sent: &FormData,
+) -> Markup {
+    let blank = FormData::default();
+    let sheet = |phase: Phase| {
+        let is_sent = sent.text("phase") == (phase as u8).to_string();
+        ReportForm { site, language, phase, sent: if is_sent { sent } else { &blank } }
+    };
+    let plain = |phase: Phase, title: &str, text: &str| sheet(phase).render(title, false, &html! { p { (text) } });
+    let with_seals = |phase: Phase, title: &str, text: &str| {
+        let sheet = sheet(phase);
+        sheet.render(title, false, &html! { p { (text) } (sheet.seals()) })
+    };
+    if day.is_closed() {
+        return with_seals(
+            Phase::Resume,
+            language.say_as("report", "Resume voting"),
+            language.say(
+                "If the polls were closed by mistake, or voting was extended, you can resume voting until closing \
+                 time.",
+            ),
+        );
+    }
+    html! {
+        @if !day.has_begun() {
+            (render_opening(&sheet(Phase::Open)))
+            (render_replacement(&sheet(Phase::Replace), day, true))
+        } @else {
+            (render_balance(&sheet(Phase::Balance)))
+            @if can_follow(Phase::OfflineEnd, day) {
+                (plain(Phase::OfflineEnd, language.say("Connection restored"), language.say("Saved records are sent first.")))
+            }
+            @if day.is_open() && !day.is_offline() {
+                (plain(
+                    Phase::OfflineStart,
+                    language.say("Work offline"),
+                    language.say("Until the connection is restored, only voters on this station's roll can be identified.")
+                ))
+            }
+            @if day.is_box_out() {
+                (with_seals(
+                    Phase::BoxIn,
+                    language.say("Mobile box returned"),
+                    language.say("The seals must be the same as when the box was taken out.")
+                ))
+            } @else if day.is_open() {
+                (with_seals(
+                    Phase::BoxOut,
+                    language.say("Mobile box taken out"),
+                    language.say("For voters who cannot come to the station. Each voter must be identified before receiving a \
+                         ballot.")
+                ))
+            }
+            @if day.is_open() {
+                (with_seals(
+                    Phase::Suspend,
+                    language.say("Suspend voting"),
+                    language.say("No voters can be identified until voting resumes. The boxes are sealed.")
+                ))
+            } @else {
+                (with_seals(
+                    Phase::Resume,
+                    language.say_as("report", "Resume voting"),
+                    language.say("The seals must be the same as when voting was suspended.")
+                ))
+            }
+            (render_replacement(&sheet(Phase::Replace), day, day.is_new_here()))
+            (closing::render(&sheet(Phase::Close), day))
+        }
+    }
+}
+
+fn render_opening(sheet: &ReportForm<'_>) -> Markup {
+    let language = sheet.language;
+    let desk = sheet.site.desk();
+    // Stations abroad and stations for remote voting usually have no roll.
+    let listed = desk.listed().or((desk.station().constituency == 0).then_some(0));
+    sheet.render(
+        language.say("Open the polls"),
+        true,
+        &html! {
+            p { (language.say("Zero report: every counter is zero, and the boxes are empty and sealed.")) }
+            (sheet.number("list_total", language.say("Voters on the paper list"), listed))
+            (sheet.seals())
+            (sheet.field(FormField::text, "equipment", language.say("Equipment serial numbers, separated by spaces")))
+            (sheet.render_early(language.say("Open the polls ahead of time")))
+        },
+    )
+}
+
+/// Renders the form for replacing a piece of equipment, or for this machine to take over during the day.
+fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
+    let language = sheet.language;
+    let listed = day.list_total.map(|total| total as usize).or_else(|| sheet.site.desk().listed());
+    let title = match this_machine {
+        true => language.say("Take over from another computer"),
+        false => language.say("Replace a device"),
+    };
+    sheet.render(
+        title,
+        false,
+        &html! {
+            @if this_machine {
+                p { (language.say("The polls are open, and the computer used until now has failed. Count the signatures on the \
+                     paper list.")) }
+                (sheet.number("list_total", language.say("Voters on the paper list"), listed))
+                (render_admitted_fields(sheet, day, None))
+            }
+            (sheet.field(FormField::text, "old", language.say("Serial number of the old device")))
+            (sheet.field(FormField::text, "new", language.say("Serial number of the new device")))
+        },
+    )
+}
+
+/// Renders the fields in which members confirm the number of admitted voters. `entered` holds the values that they
+/// entered previously.
+fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u32; 2]>) -> Markup {
+    let language = sheet.language;
+    // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
+    let read = day.elsewhere.filter(|_| day.has_begun());
+    let known = read.and(day.in_ledger()).or(entered);
+    let [own, other] = [0, 1].map(|index| known.map(|known| known[index]));
+    html! {
+        @if let Some(elsewhere) = read {
+            p {
+                (say!(
+                    language,
+                    "The voter counts are from the ledger as of {time}. If the paper list has more signatures, enter \
+                     that number.",
+                    time = format_time_of_day(elsewhere.at_ms)
+                ))
+            }
+        }
+        (sheet.number("own", language.say("Voters admitted from this station"), own))
+        (sheet.number("other", visitors_label(sheet.site, language), other))
+    }
+}
+
+/// Renders the form for correcting the number of admitted voters. Members enter that number when this machine replaces
+/// another, and a typo would otherwise affect every later report.
+pub(in crate::pages) fn render_admitted_correction(
+    site: &PageState,
+    day: &Day,
+    language: Language,
+    sent: &FormData,
+) -> Markup {
+    let blank = FormData::default();
+    let is_sent = sent.has("own") && !sent.has("phase");
+    let sheet = ReportForm { site, language, phase: Phase::Replace, sent: if is_sent { sent } else { &blank } };
+    let title = language.say("Correct the number of voters admitted");
+    html! {
+        details open[is_sent] {
+            summary { strong { (title) } }
+            form method="post" action=(url(language, "/day/admitted")) autocomplete="off" {
+                (render_admitted_fields(&sheet, day, Some(day.admitted())))
+                button { (title) }
+            }
+        }
+    }
+}
+
+fn render_balance(sheet: &ReportForm<'_>) -> Markup {
+    sheet.render(sheet.language.say("Report the balance"), false, &counters::render(sheet, None))
+}

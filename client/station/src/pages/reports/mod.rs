@@ -1,0 +1,101 @@
+//! The reports that a unit's members sign during the day.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `forms` | the forms for the reports that can come next |
+//! | `counters` | the figures of a balance or closing report, and the checks on them |
+//! | `closing` | the closing form, with the scanner's counts and the voters who left without a ballot |
+//! | `setup` | the questions about a failed scanner and unused mobile boxes |
+//! | `submit` | checks a submitted form, then signs and sends its report |
+
+mod closing;
+mod counters;
+mod forms;
+pub(super) mod setup;
+mod submit;
+
+pub(super) use forms::{render_admitted_correction, render_report_forms};
+pub(super) use submit::{sign_report, split_numbers};
+
+use super::PageState;
+use super::kit::FormData;
+use crate::{Day, ReportOutcome};
+use tamga_ledger::kinds::Phase;
+use tamga_ledger::verdict::FlagCode;
+use tamga_words::{Language, say};
+
+/// The checkbox with which members sign despite a warning.
+const SIGN_ANYWAY: &str = "different";
+/// A marker in a rejected form, which makes the page offer [`SIGN_ANYWAY`].
+const WARNED: &str = "warned";
+/// The checkbox with which members open or close the polls ahead of time.
+const EARLY: &str = "early";
+
+/// Rejects a field that the ledger would flag, unless the members have confirmed that it is right.
+fn warn(form: &mut FormData, field: &str, text: String) {
+    if !form.has(SIGN_ANYWAY) {
+        form.set(WARNED, "yes");
+        form.reject(field, text);
+    }
+}
+
+/// Returns a phase's display name.
+pub(super) const fn phase_name(phase: Phase, language: Language) -> &'static str {
+    match phase {
+        Phase::Open => language.say("Opening"),
+        Phase::Suspend => language.say("Suspension"),
+        Phase::Resume => language.say("End of suspension"),
+        Phase::OfflineStart => language.say("Work offline"),
+        Phase::OfflineEnd => language.say("Connection restored"),
+        Phase::Balance => language.say("Balance"),
+        Phase::Close => language.say("Closing"),
+        Phase::BoxOut => language.say("Mobile box taken out"),
+        Phase::BoxIn => language.say("Mobile box returned"),
+        Phase::Replace => language.say("Replacement"),
+    }
+}
+
+/// Returns the label for the number of admitted voters who are on another station's roll.
+pub(super) fn visitors_label(site: &PageState, language: Language) -> &'static str {
+    match site.desk().serves_everybody() {
+        true => language.say("Voters admitted from other stations"),
+        false => language.say("Voters admitted from other constituencies"),
+    }
+}
+
+/// Whether a report of this phase may be the unit's next one. This matches both [`render_report_forms`] and the
+/// ledger's rules.
+fn can_follow(kind: Phase, day: &Day) -> bool {
+    match kind {
+        Phase::Open => !day.has_begun(),
+        Phase::Suspend => day.is_open(),
+        Phase::Resume => day.has_begun() && !day.is_open(),
+        Phase::OfflineStart => day.is_open() && !day.is_offline(),
+        // The ledger refuses it while voting is suspended.
+        Phase::OfflineEnd => day.is_open() && day.is_declared_offline(),
+        Phase::BoxOut => day.is_open() && !day.is_box_out(),
+        Phase::BoxIn => day.is_box_out(),
+        Phase::Close => day.has_begun() && !day.is_closed(),
+        Phase::Balance | Phase::Replace => true,
+    }
+}
+
+/// Describes the outcome of the report called `name`.
+pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: Language) -> String {
+    match reported {
+        ReportOutcome::Recorded(flags) if flags.is_empty() => say!(language, "{name}: recorded.", name),
+        ReportOutcome::Recorded(flags) => {
+            let flags =
+                flags.iter().filter_map(|flag| FlagCode::from_number(*flag)).map(|flag| language.localize(flag.text()));
+            let remarks = flags.collect::<Vec<_>>().join(" ");
+            say!(language, "{name}: recorded with a flag: {remarks}", name, remarks)
+        }
+        ReportOutcome::Kept => {
+            say!(language, "{name}: signed and saved. It will be sent when the connection is restored.", name)
+        }
+        ReportOutcome::Refused(refusal) => {
+            say!(language, "{name}: rejected. {reason}", name, reason = language.localize(refusal.text()))
+        }
+        ReportOutcome::NotTaken(reason) => say!(language, "{name}: rejected. {reason}", name, reason),
+    }
+}

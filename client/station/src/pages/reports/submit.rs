@@ -1,0 +1,178 @@
+//! Checks a submitted report form, and then signs and sends its report.
+//!
+//! Everything that the ledger would flag is pointed out first, beside its field, so that an honest typo is never
+//! signed.
+
+use super::closing::Closing;
+use super::{EARLY, can_follow, counters, describe_outcome, phase_name, warn};
+use crate::pages::PageState;
+use crate::pages::kit::FormData;
+use crate::pages::members::{self, MemberRole};
+use crate::{Day, ReportOutcome, format_time_of_day};
+use tamga_author::author::{balance_phase, box_phase, close_phase, open_phase, phase, replace_phase};
+use tamga_keys::Key;
+use tamga_ledger::kinds::{self, Counters, Phase, StationPhase};
+use tamga_ledger::sign::Signer;
+use tamga_words::{Language, say};
+
+/// Signs and submits the report in the form, and returns its outcome. If that fails, adds errors to the form and
+/// returns `None`.
+pub(in crate::pages) async fn sign_report(
+    site: &PageState,
+    form: &mut FormData,
+    language: Language,
+) -> Option<(Phase, ReportOutcome)> {
+    let Some(kind) = form.text("phase").parse().ok().and_then(Phase::from_number) else {
+        form.reject("", language.say("This form did not come from these pages."));
+        return None;
+    };
+    let day = site.desk().day();
+    require_next(kind, &day, form, language)?;
+    let mut body = build_report(site, kind, form, &day, language)?;
+    check_numbers(kind, &body, &day, form, language);
+    let mut closing = None;
+    match kind {
+        Phase::Open => check_opening(site, &body, form, language),
+        Phase::Balance => counters::check(&body.counters, &day, 0, form, language),
+        Phase::Close => closing = Some(Closing::check(site, &body.counters, &day, form, language).await),
+        _ => {}
+    }
+    if form.has_errors() {
+        return None;
+    }
+    let keys = members::unlock(site, form, language)?;
+    if kind == Phase::Open {
+        body.roles = roles(&keys);
+    }
+    // If the nodes are slow, people press the button again while the first report is still in flight.
+    require_next(kind, &site.desk().day(), form, language)?;
+    let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    let sent = send(site, (kind, &body), closing, form, &signers, language).await;
+    sent.map_err(|error| form.reject("", error)).ok().map(|outcome| (kind, outcome))
+}
+
+async fn send(
+    site: &PageState,
+    (kind, body): (Phase, &StationPhase),
+    closing: Option<Closing>,
+    form: &FormData,
+    signers: &[&dyn Signer],
+    language: Language,
+) -> Result<ReportOutcome, String> {
+    // Resuming needs a connection. The ledger judges by arrival time, so a stored report would arrive after closing
+    // time and be refused, along with the second closing.
+    if kind == Phase::Resume && site.desk().day().is_closed() && site.desk().catch_up().await.is_err() {
+        return Err(language.say("Not possible offline").to_owned());
+    }
+    if let Some(closing) = closing {
+        closing.sign_preceding_records(site, form, signers, language).await?;
+    }
+    match site.desk().report(signers, body).await.map_err(|error| language.translate_error(&error))? {
+        rejected @ (ReportOutcome::Refused(_) | ReportOutcome::NotTaken(_)) => {
+            Err(describe_outcome(phase_name(kind, language), &rejected, language))
+        }
+        outcome => Ok(outcome),
+    }
+}
+
+fn require_next(kind: Phase, day: &Day, form: &mut FormData, language: Language) -> Option<()> {
+    if !can_follow(kind, day) {
+        form.reject("", language.say("This has already been reported. Nothing was signed."));
+        return None;
+    }
+    Some(())
+}
+
+fn check_opening(site: &PageState, body: &StationPhase, form: &mut FormData, language: Language) {
+    let desk = site.desk();
+    let opens_ms = desk.station().opens_ms;
+    if !desk.unit().is_mobile() && desk.node_time_ms() < opens_ms && !form.has(EARLY) {
+        let time = format_time_of_day(opens_ms);
+        form.reject(EARLY, say!(language, "The polls open at {time}. An earlier opening is flagged in public.", time));
+    }
+    if let Some(listed) = desk.listed().filter(|listed| *listed != body.list_total as usize) {
+        warn(form, "list_total", say!(language, "Voters on this computer's list: {listed}.", listed));
+    }
+}
+
+/// Warns if seal or serial numbers differ from those reported earlier. The ledger treats a seal number with one typo as
+/// a different seal, and flags it.
+fn check_numbers(kind: Phase, body: &StationPhase, day: &Day, form: &mut FormData, language: Language) {
+    let Some(mut before) = day.named_before(kind) else { return };
+    let mut now: Vec<&String> = body.seals.iter().collect();
+    before.sort_unstable();
+    now.sort_unstable();
+    let is_same = match kind {
+        // If the opening report listed no equipment, there is nothing to match.
+        Phase::Replace => before.is_empty() || body.equipment.first().is_some_and(|old| before.contains(&old)),
+        _ => before == now,
+    };
+    if !is_same {
+        let before: Vec<&str> = before.into_iter().map(String::as_str).collect();
+        let numbers = if before.is_empty() { "–".to_owned() } else { before.join(", ") };
+        let field = if kind == Phase::Replace { "old" } else { "seals" };
+        warn(form, field, say!(language, "Previously reported: {numbers}.", numbers));
+    }
+}
+
+fn roles(keys: &[(MemberRole, Key)]) -> Vec<kinds::MemberRole> {
+    let role = |(role, key): &(MemberRole, Key)| kinds::MemberRole {
+        key: key.signer().public_key().id(),
+        role: match role {
+            MemberRole::Chair => 1,
+            MemberRole::Secretary => 2,
+            MemberRole::DeputyChair | MemberRole::Member => 3,
+        },
+    };
+    keys.iter().map(role).collect()
+}
+
+fn build_report(
+    site: &PageState,
+    kind: Phase,
+    form: &mut FormData,
+    day: &Day,
+    language: Language,
+) -> Option<StationPhase> {
+    let seals = split_numbers(form.text("seals"));
+    let roll_size = site.desk().listed().and_then(|listed| u32::try_from(listed).ok());
+    let list_total = day.list_total.or(roll_size).unwrap_or(0);
+    let mut admitted = day.admitted();
+    Some(match kind {
+        Phase::Open => {
+            let equipment = split_numbers(form.text("equipment"));
+            StationPhase { seals, equipment, ..open_phase(form.number("list_total", language)?) }
+        }
+        Phase::Balance => {
+            // Exclude voters who are still waiting for a ballot, or the ballot and voter counts would differ.
+            day.due().iter().for_each(|visit| admitted[usize::from(visit.remote)] -= 1);
+            balance_phase(list_total, counters::parse(site, form, admitted, language)?)
+        }
+        Phase::Close => close_phase(list_total, counters::parse(site, form, admitted, language)?, None),
+        Phase::BoxOut | Phase::BoxIn => box_phase(kind, seals),
+        Phase::Suspend | Phase::Resume => StationPhase { seals, ..phase(kind) },
+        Phase::Replace => build_replacement(form, language)?,
+        Phase::OfflineStart | Phase::OfflineEnd => phase(kind),
+    })
+}
+
+fn build_replacement(form: &mut FormData, language: Language) -> Option<StationPhase> {
+    let [old, new] = ["old", "new"].map(|name| form.required(name, language));
+    if old.is_some() && old == new {
+        form.reject("new", language.say("The two serial numbers must differ."));
+    }
+    if !form.has("own") {
+        return Some(replace_phase(&old?, &new?));
+    }
+    // This machine takes over from another one.
+    let [list_total, own, other] = ["list_total", "own", "other"].map(|name| form.number(name, language));
+    let counters = Counters { identified_local: own?, identified_remote: other?, ..Counters::default() };
+    Some(StationPhase { list_total: list_total?, counters, ..replace_phase(&old?, &new?) })
+}
+
+/// Splits a list of seal or serial numbers. Commas separate too, or a trailing one would make a seal number differ in
+/// the evening.
+pub(in crate::pages) fn split_numbers(typed: &str) -> Vec<String> {
+    let numbers = typed.split(|character: char| character.is_whitespace() || character == ',' || character == ';');
+    numbers.filter(|number| !number.is_empty()).map(str::to_owned).collect()
+}

@@ -1,0 +1,249 @@
+//! The page for the ballot scanner's final counts, which members type from its printout or read from its file.
+
+use super::figures::{FigureRow, other_constituency_numbers, parse_figures, render_table, sheet, vote_groups};
+use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
+use super::layout::render_page;
+use super::{PageState, members};
+use crate::scanner::ScannerCount;
+use crate::{Field, Figures};
+use axum::Router;
+use axum::extract::State;
+use axum::response::Response;
+use axum::routing::get;
+use maud::{Markup, html};
+use std::sync::Arc;
+use tamga_author::counting::{CountsByConstituency, read_counts};
+use tamga_ledger::sign::Signer;
+use tamga_words::{Language, say};
+
+pub(super) fn routes() -> Router<Arc<PageState>> {
+    Router::new().route("/{language}/scanner", get(show).post(post_step))
+}
+
+async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLanguage, query: FormData) -> Response {
+    render(&site, &query, language)
+}
+
+fn render(site: &PageState, form: &FormData, language: Language) -> Response {
+    let desk = site.desk();
+    let count = desk.scanner_count();
+    let is_expected = desk.expects_scanner_counts();
+    let main = html! {
+        h1 { (language.say("The scanner's counts")) }
+        (form.render_errors(language))
+        @if let Some(reason) = count.rejection() { (error_notice(&describe_rejection(reason, language))) }
+        @if count.counts.is_some() && (is_expected || count.is_signed()) {
+            div.columns {
+                div { (render_counts(site, &count, language)) }
+                div { (render_next_step(site, &count, form, language)) }
+            }
+        }
+        @if is_expected && count.counts.is_some() {
+            details open[!form.is_empty() && form.text("step") != "sign"] {
+                summary { (language.say("Correct the scanner's counts")) }
+                (render_entry(site, &count, form, language))
+            }
+        } @else if is_expected {
+            p { (language.say("When the last voter has voted, print the scanner's report and enter it here. Then close \
+                 the polls.")) }
+            (render_entry(site, &count, form, language))
+        } @else if !count.is_signed() {
+            p { (explain_no_entry(site, language)) }
+        }
+    };
+    render_page(site, language, "/scanner", &main)
+}
+
+fn explain_no_entry(site: &PageState, language: Language) -> &'static str {
+    let day = site.desk().day();
+    if !day.has_begun() {
+        language.say("The polls are not open yet.")
+    } else if day.has_scanner_failed(site.desk().unit()) {
+        language.say("The members have reported that the scanner failed. Only the hand count is needed.")
+    } else {
+        language.say("The scanner sends its counts to the ledger itself.")
+    }
+}
+
+pub(super) fn describe_rejection(reason: &str, language: Language) -> String {
+    say!(language, "The scanner's counts were rejected: {reason}", reason = language.translate_error(reason))
+}
+
+/// Renders the entered counts, with a warning wherever they exceed the ballots handed out.
+pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: Language) -> Markup {
+    let figures = to_figures(count);
+    let numbers: Vec<u32> = figures.keys().map(|field| field.constituency).collect();
+    let groups = site.desk().sheet(None, &numbers).map(|sheet| vote_groups(site, &sheet, language));
+    let issued = site.desk().handed_out();
+    html! {
+        @for group in groups.unwrap_or_default() {
+            (render_table(&group, &figures, language))
+            @let counted = group.fields.iter().filter_map(|(field, _)| figures.get(field)).map(|one| u64::from(*one)).sum::<u64>();
+            @let limit = issued.as_ref().map(|issued| issued.at_most(group.constituency));
+            @if let Some(handed_out) = limit.filter(|limit| counted > u64::from(*limit)) {
+                p.waits { (say!(language, "Ballots counted: {counted}; handed out here: {handed_out}.", counted, handed_out)) }
+            }
+        }
+    }
+}
+
+fn to_figures(count: &ScannerCount) -> Figures {
+    let mut figures = Figures::new();
+    for (&constituency, counts) in count.counts.iter().flatten() {
+        let figure = |(place, count): (u32, &u64)| Some((Field { constituency, place }, u32::try_from(*count).ok()?));
+        figures.extend((0..).zip(counts).filter_map(figure));
+    }
+    figures
+}
+
+fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
+    html! {
+        @if count.is_signed() && count.rejection().is_none() {
+            (notice(language.say("The members have signed these counts.")))
+        } @else if site.desk().day().is_closed() {
+            form method="post" action=(url(language, "/scanner")) autocomplete="off" {
+                input type="hidden" name="step" value="sign";
+                input type="hidden" name="version" value=(count.version());
+                (members::render_signature_fields(site, language, "scanner", form))
+                button { (language.say("Sign these figures")) }
+            }
+        } @else {
+            (notice(language.say("The counts are saved. Compare them with the scanner's report. The members sign them \
+                 when they close the polls.")))
+            a.button id="next" href=(url(language, "/day")) { (language.say("Close the polls")) }
+        }
+    }
+}
+
+fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
+    let action = url(language, "/scanner");
+    let known = to_figures(count);
+    let Some(sheet) = sheet(site, form) else { return html! {} };
+    html! {
+        div.columns {
+            form method="post" action=(action) autocomplete="off" data-figures {
+                input type="hidden" name="step" value="type";
+                input type="hidden" name="also" value=(other_constituency_numbers(&sheet));
+                @for (index, group) in vote_groups(site, &sheet, language).iter().enumerate() {
+                    fieldset {
+                        legend { (group.title) }
+                        @for (field, title) in &group.fields {
+                            @let row = FigureRow {
+                                field: *field,
+                                label: html! { (title) },
+                                known: known.get(field).copied(),
+                                is_optional: group.is_remote,
+                                is_first: index == 0 && field.place == 0,
+                                remark: None,
+                            };
+                            (row.render(form))
+                        }
+                    }
+                }
+                (FormField::number("total", language.say("Total ballots, as the scanner's report states")).state(form))
+                button { (language.say("Save the counts")) }
+            }
+            div {
+                form method="post" action=(action) enctype="multipart/form-data" {
+                    input type="hidden" name="step" value="file";
+                    (FormField::file("file", language.say("Or read the scanner's file"))
+                        .hint(language.say("A table with the columns: batch, constituency, each candidate, against all, invalid."))
+                        .state(form))
+                    button.quiet id="upload" { (language.say("Read the file")) }
+                }
+                @if site.desk().definition().constituencies().len() > 1 {
+                    form method="get" action=(action) autocomplete="off" {
+                        p { (language.say("If the scanner's report has other constituencies, add them before you type:")) }
+                        (FormField::number("also", language.say("Constituency numbers, separated by spaces"))
+                            .value(other_constituency_numbers(&sheet)))
+                        button.quiet { (language.say("Add these constituencies")) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+async fn post_step(
+    State(site): State<Arc<PageState>>,
+    PageLanguage(language): PageLanguage,
+    mut form: FormData,
+) -> Response {
+    let (field, counts) = match form.text("step") {
+        "sign" => {
+            sign_after_closing(&site, &mut form, language).await;
+            ("", None)
+        }
+        "file" => ("file", read_file(&site, &mut form, language)),
+        _ => ("", read_typed(&site, &mut form, language)),
+    };
+    if let Some(Err(error)) = counts.map(|counts| site.desk().enter_scanner_counts(counts)) {
+        form.reject(field, language.translate_error(&error));
+    }
+    if form.has_errors() { render(&site, &form, language) } else { redirect(language, "/scanner") }
+}
+
+/// Parses the typed counts. They are typed only once, so their sum must equal the total that the scanner printed.
+fn read_typed(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
+    let figures = parse_figures(&vote_groups(site, &sheet(site, form)?, language), form, language);
+    let total = form.number("total", language)?;
+    let sum: u64 = figures.values().map(|figure| u64::from(*figure)).sum();
+    if sum != u64::from(total) && !form.has_errors() {
+        form.reject("total", say!(language, "The figures above add up to {sum}. Compare each with the report.", sum));
+    }
+    let mut counts = CountsByConstituency::new();
+    for (field, figure) in figures {
+        counts.entry(field.constituency).or_default().push(u64::from(figure));
+    }
+    (!form.has_errors()).then_some(counts)
+}
+
+/// Parses the uploaded file, and adds up its batches.
+fn read_file(site: &PageState, form: &mut FormData, language: Language) -> Option<CountsByConstituency> {
+    let error = match form.file("file").map(|bytes| read_counts(bytes, site.desk().definition())) {
+        None => language.say("Choose a file.").to_owned(),
+        Some(Err(errors)) => {
+            let errors: Vec<String> = errors.iter().map(|error| language.translate_error(&error.to_string())).collect();
+            errors.join("; ")
+        }
+        Some(Ok(batches)) if batches.is_empty() => language.say("The file has no counts.").to_owned(),
+        Some(Ok(batches)) => {
+            let mut totals = CountsByConstituency::new();
+            for (constituency, counts) in batches.into_values().flatten() {
+                let total = totals.entry(constituency).or_insert_with(|| vec![0; counts.len()]);
+                total.iter_mut().zip(counts).for_each(|(total, count)| *total = total.saturating_add(count));
+            }
+            return Some(totals);
+        }
+    };
+    form.reject("file", error);
+    None
+}
+
+async fn sign_after_closing(site: &PageState, form: &mut FormData, language: Language) {
+    let shown = site.desk().scanner_count();
+    if form.text("version") != shown.version() {
+        return form.reject("", language.say("The scanner's counts have changed. Check them again."));
+    }
+    let Some(keys) = members::unlock(site, form, language) else { return };
+    let signers: Vec<&dyn Signer> = keys.iter().map(|(_, key)| key.signer()).collect();
+    if let Err(error) = sign(site, &signers, &shown, language).await {
+        form.reject("", error);
+    }
+}
+
+/// Signs and sends the counts that the members were shown. Fails if they have changed or the ledger rejects them.
+pub(super) async fn sign(
+    site: &PageState,
+    signers: &[&dyn Signer],
+    shown: &ScannerCount,
+    language: Language,
+) -> Result<(), String> {
+    site.desk().sign_scanner_counts(signers, shown).await.map_err(|error| language.translate_error(&error))?;
+    let count = site.desk().scanner_count();
+    match count.rejection() {
+        _ if count.is_signed() => Ok(()),
+        Some(reason) => Err(describe_rejection(reason, language)),
+        None => Err(language.say("The scanner's counts have changed. Check them again.").to_owned()),
+    }
+}

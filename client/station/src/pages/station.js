@@ -1,0 +1,73 @@
+// @ts-check
+// Conveniences on the station's pages. Every page also works without them.
+"use strict";
+{
+  const REFRESH_MS = 2000;
+
+  /**
+   * Returns the field that Enter moves to: the next empty one. The rest of a remote constituency is skipped once all
+   * the ballots handed out for it are accounted for.
+   * @param {HTMLFormElement} form @param {HTMLInputElement} field
+   */
+  const nextField = (form, field) => {
+    const group = field.closest("fieldset");
+    const counted = [...(group?.querySelectorAll("input") ?? [])].reduce((sum, one) => sum + Number(one.value), 0);
+    const isComplete = counted > 0 && String(counted) === group?.dataset.handedOut;
+    const fields = [...form.querySelectorAll("input")].filter((one) => one.type !== "hidden");
+    return fields.slice(fields.indexOf(field) + 1).find((one) => one.value === "" && !(isComplete && group?.contains(one)));
+  };
+
+  document.addEventListener("keydown", (event) => {
+    const field = event.target;
+    if (event.key !== "Enter" || !(field instanceof HTMLInputElement) || !field.form) return;
+    // Enter after a passphrase leads to the next signer, because submitting too early would clear all passphrases.
+    const signers = [...field.form.querySelectorAll(".signer:has(:checked) input[type=password]")];
+    const next = field.form.hasAttribute("data-figures")
+      ? nextField(field.form, field)
+      : signers.find((one) => one !== field && one instanceof HTMLInputElement && one.value === "" && field.value !== "");
+    if (!(next instanceof HTMLElement) || (field.type !== "password" && signers.length > 0)) return;
+    event.preventDefault();
+    next.focus();
+  });
+
+  /** Checks a passphrase while its owner is still at the keyboard. @param {HTMLElement} row @param {HTMLInputElement} field */
+  const checkPassphrase = async (row, field) => {
+    const passphrase = field.value;
+    const body = new URLSearchParams({ member: row.dataset.member ?? "", passphrase });
+    const response = await fetch(row.dataset.check ?? "", { method: "POST", body });
+    const text = await response.text();
+    if (!response.ok || field.value !== passphrase) return;
+    const id = `${field.id}-error`;
+    document.getElementById(id)?.remove();
+    field.ariaInvalid = text === "" ? null : "true";
+    if (text === "") return;
+    field.after(Object.assign(document.createElement("p"), { id, className: "error", role: "alert", textContent: text }));
+    field.setAttribute("aria-describedby", id);
+  };
+
+  document.addEventListener("focusout", ({ target: field, relatedTarget: next }) => {
+    if (!(field instanceof HTMLInputElement) || field.type !== "password" || field.value === "") return;
+    const row = field.closest(".signer");
+    // If the focus moves to the button, the form is about to be checked anyway.
+    if (row instanceof HTMLElement && next instanceof HTMLInputElement) checkPassphrase(row, field).catch(() => undefined);
+  });
+
+  /** Replaces the element's content whenever the station's version of it changes. @param {HTMLElement} element */
+  const keepFresh = (element) => {
+    let shown = element.innerHTML;
+    const refresh = async () => {
+      const response = await fetch(element.dataset.live ?? "");
+      const page = new DOMParser().parseFromString(await response.text(), "text/html");
+      const fresh = page.getElementById(element.id);
+      const footer = page.querySelector("footer p");
+      if (footer) document.querySelector("footer p")?.replaceWith(footer);
+      if (!fresh || fresh.innerHTML === shown) return;
+      shown = fresh.innerHTML;
+      element.replaceChildren(...fresh.childNodes);
+    };
+    setInterval(() => void refresh().catch(() => undefined), REFRESH_MS);
+  };
+
+  const live = document.querySelector("[data-live]");
+  if (live instanceof HTMLElement) keepFresh(live);
+}

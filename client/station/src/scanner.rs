@@ -1,0 +1,153 @@
+//! The counts of a ballot scanner that does not send them to the ledger itself (rules version 4).
+//!
+//! ```text
+//! entered (can be replaced) ─► signed with the closing report ─► batch ─► closing ─► embargo ends ─► opening
+//! ```
+//!
+//! The batch only commits to the counts. The opening reveals those of the unit's own constituency, unless there are so
+//! few ballots that it would reveal votes.
+
+use crate::annex::TrackedRecord;
+use crate::{Desk, DeskError};
+use minicbor::{Decode, Encode};
+use std::io;
+use tamga_author::counting::{BatchBuilder, CountingError, CountsByConstituency, UnitSeed};
+use tamga_ledger::kinds::{BallotBatch, CELL_BALLOTS_MAX, TotalOpening};
+use tamga_ledger::sign::Signer;
+use tamga_platform::entropy::random_bytes;
+
+/// The scanner's final counts, and the records that put them into the ledger.
+#[derive(Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct ScannerCount {
+    /// The counts, or `None` until they are entered.
+    #[n(0)]
+    pub(crate) counts: Option<CountsByConstituency>,
+    /// The secret from which the batch's blinding factors are derived. It is new for each set of counts, because two
+    /// commitments with the same blinding factor would reveal their difference.
+    #[n(1)]
+    seed: [u8; 32],
+    #[n(2)]
+    pub(crate) batch: Option<TrackedRecord>,
+    #[n(3)]
+    pub(crate) opening: Option<TrackedRecord>,
+}
+
+impl ScannerCount {
+    /// Whether the members have signed the counts and the ledger has not rejected them. They can then no longer change.
+    pub(crate) fn is_signed(&self) -> bool {
+        self.batch.as_ref().is_some_and(|batch| batch.rejection.is_none())
+    }
+
+    /// Whether the ledger has accepted the batch.
+    pub(crate) fn is_recorded(&self) -> bool {
+        self.batch.as_ref().is_some_and(|batch| batch.leaf.is_some())
+    }
+
+    /// Returns why the batch or its opening was rejected, in English.
+    pub(crate) fn rejection(&self) -> Option<&String> {
+        self.batch.iter().chain(&self.opening).find_map(|record| record.rejection.as_ref())
+    }
+
+    /// Returns the number of ballots in all constituencies.
+    pub(crate) fn ballots(&self) -> Option<u64> {
+        Some(self.counts.as_ref()?.values().flatten().sum())
+    }
+
+    /// Returns a value that changes with the counts. Forms carry it, so that members sign only what they have seen.
+    pub(crate) fn version(&self) -> String {
+        hex::encode(&blake3::hash(&self.seed).as_bytes()[..8])
+    }
+}
+
+/// The reason a scanner's counts were not saved.
+#[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
+#[error_code("scanner_counts")]
+pub(crate) enum ScannerError {
+    /// The unit has no working scanner, has not opened, or has its scanner's counts already.
+    #[error("the scanner's counts cannot be entered now")]
+    NotExpected,
+    /// The counts do not fit the election's ballots.
+    #[error(transparent)]
+    Counts(#[from] CountingError),
+    /// The counts could not be stored.
+    #[error(transparent)]
+    Desk(#[from] DeskError),
+}
+
+impl Desk {
+    pub(crate) fn scanner_count(&self) -> ScannerCount {
+        self.annex().content().scanner.clone()
+    }
+
+    /// Whether the scanner's counts can be entered on this machine now.
+    pub(crate) fn expects_scanner_counts(&self) -> bool {
+        let scanner_sends = self.last_known_batches().is_some_and(|batches| batches.is_complete || batches.ballots > 0);
+        self.can_report_scanner_failure() && !scanner_sends && self.day().has_begun()
+    }
+
+    /// Stores the scanner's final counts in place of any earlier ones. Constituencies without ballots may be omitted.
+    pub(crate) fn enter_scanner_counts(&self, mut counts: CountsByConstituency) -> Result<(), ScannerError> {
+        if !self.expects_scanner_counts() {
+            return Err(ScannerError::NotExpected);
+        }
+        let is_too_large = |counts: &Vec<u64>| counts.iter().any(|count| *count > u64::from(CELL_BALLOTS_MAX));
+        if let Some((constituency, _)) = counts.iter().find(|(_, counts)| is_too_large(counts)) {
+            return Err(CountingError::Papers(*constituency).into());
+        }
+        let seed = random_bytes(self.entropy());
+        self.commit_scanner_counts(&counts, seed)?;
+        counts.retain(|_, counts| counts.iter().any(|count| *count > 0));
+        let mut annex = self.annex();
+        if annex.content().scanner.is_signed() {
+            return Err(ScannerError::NotExpected);
+        }
+        let entered = ScannerCount { counts: Some(counts), seed, batch: None, opening: None };
+        Ok(annex.update(|annex| annex.scanner = entered).map_err(DeskError::from)?)
+    }
+
+    /// Builds the unit's only batch, and the opening of its own constituency if that may be shown.
+    fn commit_scanner_counts(
+        &self,
+        counts: &CountsByConstituency,
+        seed: [u8; 32],
+    ) -> Result<(BallotBatch, Option<TotalOpening>), CountingError> {
+        let mut builder = BatchBuilder::new(UnitSeed::new(seed), self.definition())?;
+        let batch = builder.batch(counts, true)?;
+        let own = builder.opening(self.definition().shown_constituency(self.unit().station));
+        let shown = own.filter(|own| own.papers() >= u64::from(self.election().cell_papers_min));
+        Ok((batch, shown.map(|opening| opening.body())))
+    }
+
+    /// Signs whichever of the batch and its opening is missing or was rejected, and sends the batch. `shown` is the
+    /// count that the members have checked; nothing is signed if it has changed since.
+    pub(crate) async fn sign_scanner_counts(
+        &self,
+        members: &[&dyn Signer],
+        shown: &ScannerCount,
+    ) -> Result<(), DeskError> {
+        let Some(counts) = &shown.counts else { return Ok(()) };
+        let (batch, opening) = self.commit_scanner_counts(counts, shown.seed).map_err(io::Error::other)?;
+        let mut signed = shown.clone();
+        if !shown.is_signed() {
+            signed.batch = Some(self.sign_tracked(members, &batch)?);
+        }
+        if !shown.is_signed() || shown.rejection().is_some() {
+            signed.opening = opening.map(|opening| self.sign_tracked(members, &opening)).transpose()?;
+        }
+        self.annex().update(|annex| {
+            if annex.scanner == *shown {
+                annex.scanner = signed;
+            }
+        })?;
+        match self.scanner_count().batch.filter(TrackedRecord::is_pending) {
+            Some(batch) => self.send_tracked(&batch).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Whether the opening may be sent. Like a protocol, it reveals counts and so waits for the end of the embargo.
+    pub(crate) fn may_open_scanner_count(&self) -> bool {
+        self.scanner_count().is_recorded() && self.day().is_closed() && self.node_time_ms() >= self.protocol_due_ms()
+    }
+}

@@ -1,0 +1,91 @@
+//! Compares the first letters of a surname, so that a mistyped personal number does not admit a stranger.
+
+use serde::{Deserialize, Serialize};
+use std::pin::Pin;
+use tamga_author::registry::RegistryError;
+
+/// How many letters are compared.
+const LETTERS: usize = 3;
+
+/// The registry's answer to a guess of a voter's surname.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum SurnameCheck {
+    /// The surname begins with these letters.
+    Match,
+    /// The surname begins with other letters.
+    NoMatch,
+    /// The registry has no name for this number.
+    Unknown,
+    /// The device has guessed wrongly too often, so the letters were not compared.
+    TooManyGuesses,
+}
+
+impl SurnameCheck {
+    /// Returns the label under which the registry's metrics count this answer.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Match => "match",
+            Self::NoMatch => "no_match",
+            Self::Unknown => "unknown",
+            Self::TooManyGuesses => "too_many_guesses",
+        }
+    }
+}
+
+/// The future returned by a surname check.
+pub type SurnameFuture<'a> = Pin<Box<dyn Future<Output = Result<SurnameCheck, RegistryError>> + Send + 'a>>;
+
+/// The first three letters of a surname, or all of a shorter one, in a form that ignores spelling variants.
+///
+/// Two values must be equal to match. If a shorter guess could match, a surname could be found letter by letter.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct SurnameStart(String);
+
+impl SurnameStart {
+    /// Takes the letters from the first word of `name`. Returns `None` if that word has no letters.
+    pub(crate) fn new(name: &str) -> Option<Self> {
+        let word = name.split_whitespace().next()?.to_lowercase();
+        let letters: String = word.chars().filter(|letter| letter.is_alphabetic()).map(fold).take(LETTERS).collect();
+        (!letters.is_empty()).then_some(Self(letters))
+    }
+
+    pub(crate) fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+/// Replaces a letter with the one that people type for it on a Russian keyboard, or that other documents use.
+const fn fold(letter: char) -> char {
+    match letter {
+        '\u{451}' => '\u{435}',             // ё → е
+        '\u{439}' => '\u{438}',             // й → и
+        '\u{4a3}' | '\u{4a5}' => '\u{43d}', // ң → н
+        '\u{4e9}' => '\u{43e}',             // ө → о
+        '\u{4af}' => '\u{443}',             // ү → у
+        other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn three_letters_match_in_any_spelling_but_fewer_do_not() {
+        for (name, typed, matches) in [
+            ("Өмүрова Айгүл", "ому", true),
+            ("Өмүрова Айгүл", " ӨМҮРОВА ", true),
+            ("Өмүрова Айгүл", "ом", false),
+            ("Өмүрова Айгүл", "айг", false),
+            ("Ли Анна", "ли", true),
+            ("Ли Анна", "лиа", false),
+            ("Д'Арк Жанна", "дар", true),
+            ("Ёлкин Пётр", "елк", true),
+        ] {
+            assert_eq!(SurnameStart::new(name) == SurnameStart::new(typed), matches, "{name}, {typed}");
+        }
+        assert_eq!(SurnameStart::new("123"), None);
+    }
+}
