@@ -166,6 +166,27 @@ fn rows(table: &Table, form: Form) -> Vec<BTreeMap<String, String>> {
     rows.deserialize().map(Result::unwrap).collect()
 }
 
+#[test]
+fn the_sheet_of_units_adds_up_to_the_result_and_programs_still_get_only_units() {
+    let world = World::finished();
+    let shown = results(&world.state);
+    let made = result_tables(&shown, world.state.definition(), &stamp(&world), Language::En);
+    let people = rows(&made[2].1, Form::Csv);
+    assert!(people.iter().any(|row| row["Station name"] == "Remote votes" && row["Votes counted by hand"] != "0"));
+    for result in &shown.tally.constituencies {
+        let mut sums = vec![0; result.hand.counts.len()];
+        for row in people.iter().filter(|row| row["Constituency"] == result.constituency.to_string()) {
+            if let (Ok(position), Ok(votes)) =
+                (row["Ballot position"].parse::<usize>(), row["Votes counted by hand"].parse::<u64>())
+            {
+                sums[position - 1] += votes;
+            }
+        }
+        assert_eq!(sums, result.hand.counts);
+    }
+    assert!(rows(&made[2].1, Form::Plain).iter().all(|row| row["station"].parse::<u32>().is_ok()));
+}
+
 /// A journalist opens the table on election night, when one of two units has reported.
 #[test]
 fn votes_of_some_units_are_not_shown_as_the_result() {

@@ -2,8 +2,10 @@
 //! The columns are documented in docs/reference/exports.md.
 
 mod certain;
+mod remote;
 
 use super::labels::{about_word, effect_word, issuer_word, outcome, withheld_word, withheld_word_v4};
+use super::outcome::is_single_office;
 use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
 use tamga_ledger::definition::Definition;
@@ -162,7 +164,6 @@ impl TableBuilder<'_> {
     /// moves those columns to the end.
     fn sheet(&self, title: &str, columns: Vec<Column>, rows: impl IntoIterator<Item = Vec<Cell>>) -> Sheet {
         let language = self.language;
-        let stamp = self.stamp;
         let stamped = [
             Column::new("election", language.say("Election")).proof(),
             Column::new("checkpoint_size", language.say("Entries in the checkpoint")).proof(),
@@ -171,11 +172,28 @@ impl TableBuilder<'_> {
         ];
         let mut sheet = Sheet::new(title, language, stamped.into_iter().chain(columns));
         for row in rows {
-            let own =
-                [Cell::from(&stamp.election), stamp.size.into(), Cell::from(&stamp.sha256), stamp.rehearsal.into()];
-            sheet.push(own.into_iter().chain(row));
+            sheet.push(self.stamp_cells().into_iter().chain(row));
         }
         sheet
+    }
+
+    fn stamp_cells(&self) -> [Cell; 4] {
+        let stamp = self.stamp;
+        [Cell::from(&stamp.election), stamp.size.into(), Cell::from(&stamp.sha256), stamp.rehearsal.into()]
+    }
+
+    /// Hides a column from people if the election is for a single office, which has no constituencies or seats to
+    /// speak of. Programs always get the same columns.
+    fn unless_single_office(&self, column: Column) -> Column {
+        if is_single_office(self.definition) { column.for_programs() } else { column }
+    }
+
+    fn constituency_column(&self) -> Column {
+        self.unless_single_office(Column::new("constituency", self.language.say("Constituency")))
+    }
+
+    fn constituency_name_column(&self) -> Column {
+        self.unless_single_office(Column::from(self.language.say("Constituency name")).name().for_people())
     }
 
     fn constituency(&self, number: u32) -> Cell {
@@ -203,8 +221,8 @@ impl TableBuilder<'_> {
         let share =
             if is_official { language.say_as("votes", "Share") } else { language.say("Share of the valid votes") };
         let mut columns = vec![
-            Column::from(language.say("Constituency name")).name().for_people(),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_name_column(),
+            self.constituency_column(),
             Column::new("position", language.say("Ballot position")),
             Column::new("name_ky", language.say("Name in Kyrgyz")).name(),
             Column::new("name_ru", language.say("Name in Russian")).name(),
@@ -219,7 +237,7 @@ impl TableBuilder<'_> {
             Column::from(language.say("Total units")).for_people(),
             Column::new("struck", language.say("Struck out")),
             Column::new("elected", language.say("Elected")),
-            Column::new("seated", language.say("Holds the seat")),
+            self.unless_single_office(Column::new("seated", language.say("Holds the seat"))),
             Column::new("second_round", language.say("In the second round")),
         ];
         let needs_majority = self.definition.needs_majority();
@@ -269,8 +287,8 @@ impl TableBuilder<'_> {
     fn constituencies(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Constituency name")).name().for_people(),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_name_column(),
+            self.constituency_column(),
             Column::new("hand_units", language.say("Units counted by hand")),
             Column::new("machine_units", language.say("Units counted by machine")),
             Column::new("units", language.say("Total units")),
@@ -306,10 +324,13 @@ impl TableBuilder<'_> {
                 row.took_part().into(),
             ]
         });
-        self.sheet(language.say("Constituencies"), columns, rows)
+        let title =
+            if is_single_office(self.definition) { language.say("Results") } else { language.say("Constituencies") };
+        self.sheet(title, columns, rows)
     }
 
     /// Builds one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
+    /// People also get rows for the remote votes, so that the sheet adds up to the results.
     fn units(&self) -> Sheet {
         let language = self.language;
         let columns = vec![
@@ -317,7 +338,7 @@ impl TableBuilder<'_> {
             Column::from(language.say("Choice on the ballot")).name().for_people(),
             Column::new("station", language.say("Station")),
             Column::new("unit", language.say("Unit")),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_column(),
             Column::new("identified", language.say("Voters identified")),
             Column::new("papers", language.say("Ballots scanned")),
             Column::new("position", language.say("Ballot position")),
@@ -356,7 +377,15 @@ impl TableBuilder<'_> {
                 rows.push(row(Some(place), machine.get(place).copied(), hand.get(place).copied()));
             }
         }
-        self.sheet(language.say_as("table", "Units"), columns, rows)
+        let mut sheet = self.sheet(language.say_as("table", "Units"), columns, rows);
+        for remote in self.remote_votes() {
+            let names =
+                [self.remote_label().into(), remote.choice, Cell::Empty, Cell::Empty, remote.constituency.into()];
+            let figures = [Cell::Empty, Cell::Empty, remote.position.into(), remote.machine.into(), remote.hand.into()];
+            let status = [Cell::Empty, remote.is_annulled.into()];
+            sheet.push_for_people(self.stamp_cells().into_iter().chain(names).chain(figures).chain(status));
+        }
+        sheet
     }
 
     fn differences(&self) -> Sheet {
@@ -365,7 +394,7 @@ impl TableBuilder<'_> {
             Column::from(language.say("Station name")).name().for_people(),
             Column::new("station", language.say("Station")),
             Column::new("unit", language.say("Unit")),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_column(),
             Column::new("votes", language.say("Votes counted differently")),
             Column::new("swap", language.say("Same ballot total")),
         ];
@@ -420,9 +449,14 @@ impl TableBuilder<'_> {
 
     fn turnout(&self) -> Sheet {
         let language = self.language;
+        let local = if is_single_office(self.definition) {
+            language.say("Voted at their own polling station")
+        } else {
+            language.say("Identified in their own constituency")
+        };
         let columns = vec![
             Column::new("hour", language.say("Hour")).name(),
-            Column::new("local", language.say("Identified in their own constituency")),
+            Column::new("local", local),
             Column::new("remote", language.say("Identified elsewhere")),
             Column::new("permille_of_roll", "").for_programs(),
             Column::new("share_hundredths", language.say("Share of the voters on the roll")),

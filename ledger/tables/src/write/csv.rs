@@ -34,7 +34,8 @@ pub(super) fn for_programs(table: &Table) -> Vec<u8> {
     let mut file = String::new();
     let columns = || table.columns.iter().enumerate().filter(|(_, column)| column.programs);
     line(&mut file, columns().map(|(_, column)| no_formula(&column.key).into_owned()), ',', "\n");
-    for row in &table.rows {
+    let rows = table.rows.iter().enumerate().filter(|(index, _)| table.rows_for_people.binary_search(index).is_err());
+    for (_, row) in rows {
         let cell = |cell: &Cell| match cell {
             Cell::Empty => String::new(),
             Cell::Text(text) | Cell::Code(text, _) => no_formula(text).into_owned(),

@@ -41,6 +41,8 @@ pub struct Table {
     language: Language,
     columns: Vec<Column>,
     rows: Vec<Vec<Cell>>,
+    /// The indexes of the rows that [`Form::Plain`] omits, in ascending order.
+    rows_for_people: Vec<usize>,
 }
 
 /// A column's names, and the output formats in which it appears.
@@ -118,7 +120,7 @@ impl Table {
         columns: impl IntoIterator<Item = impl Into<Column>>,
     ) -> Self {
         let columns = columns.into_iter().map(Into::into).collect();
-        Self { title: title.into(), language, columns, rows: Vec::new() }
+        Self { title: title.into(), language, columns, rows: Vec::new(), rows_for_people: Vec::new() }
     }
 
     /// Adds a row, padding it with empty cells or truncating it to the number of columns.
@@ -126,6 +128,13 @@ impl Table {
         let mut row: Vec<Cell> = row.into_iter().map(Into::into).collect();
         row.resize(self.columns.len(), Cell::Empty);
         self.rows.push(row);
+    }
+
+    /// Adds a row that [`Form::Plain`] omits. Use it for a row of another kind than the rest, such as a subtotal, which
+    /// would surprise a program that reads the file.
+    pub fn push_for_people(&mut self, row: impl IntoIterator<Item = impl Into<Cell>>) {
+        self.rows_for_people.push(self.rows.len());
+        self.push(row);
     }
 
     /// Returns the table's title.

@@ -72,6 +72,7 @@ impl Table {
         let mut file = self.write(form)?;
         while rows.peek().is_some() {
             self.rows.clear();
+            self.rows_for_people.clear();
             let heading_bytes = self.write(form)?.len();
             rows.by_ref().take(ROWS_MEASURED).for_each(|row| self.push(row));
             file.extend_from_slice(self.write(form)?.get(heading_bytes..).unwrap_or_default());

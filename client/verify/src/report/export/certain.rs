@@ -39,8 +39,8 @@ impl TableBuilder<'_> {
     fn build_outcomes(&self, results: &[CertainResult]) -> Sheet {
         let language = self.language;
         let columns = vec![
-            Column::from(language.say("Constituency name")).name().for_people(),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_name_column(),
+            self.constituency_column(),
             Column::new("advisory", language.say("Advisory only")),
             Column::new("remote_unproven", language.say("Includes an unproven total")),
             Column::new("outcome", language.say("Outcome")),
@@ -82,7 +82,7 @@ impl TableBuilder<'_> {
         let language = self.language;
         let columns = vec![
             Column::from(language.say("Station name")).name().for_people(),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_column(),
             Column::new("station", language.say("Station")),
             Column::new("unit", language.say("Unit")),
             Column::new("reason", language.say("Reason")),
@@ -125,7 +125,7 @@ impl TableBuilder<'_> {
             Column::new("voters", language.say("Voters who took part")),
             Column::new("turnout_hundredths", language.say("Turnout")),
             Column::new("hidden_ballots", language.say("Hidden ballots")),
-            Column::new("constituency", language.say("Constituency")),
+            self.constituency_column(),
             Column::new("position", language.say("Ballot position")),
             Column::new("hand", language.say("Votes counted by hand")),
             Column::new("share_hundredths", language.say_as("votes", "Share")),
@@ -159,6 +159,13 @@ impl TableBuilder<'_> {
                 }
             }
         }
-        self.sheet(language.say("Territories"), columns, rows)
+        let mut sheet = self.sheet(language.say("Territories"), columns, rows);
+        for remote in self.remote_votes().filter(|remote| remote.hand.is_some()) {
+            let names = [self.remote_label().into(), remote.choice];
+            let territory_figures = std::iter::repeat_n(Cell::Empty, 8);
+            let votes = [remote.constituency.into(), remote.position.into(), remote.hand.into()];
+            sheet.push_for_people(self.stamp_cells().into_iter().chain(names).chain(territory_figures).chain(votes));
+        }
+        sheet
     }
 }
