@@ -23,7 +23,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_site::admitted::Buckets;
 use tamga_site::files::MirrorFiles;
-use tamga_site::moments::{KEPT_IN_MEMORY_MAX, Moments};
+use tamga_site::moments::{COUNTING_INTERVAL_MS, KEPT_IN_MEMORY_MAX, Moments};
 use tamga_site::record_index::{Line, RecordIndex};
 use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, SeenNode};
@@ -58,6 +58,8 @@ pub struct MirrorSite {
     views: Views,
     /// The time of the last ledger entry read, in Unix milliseconds.
     last_ms: u64,
+    /// Whether a protocol has been read since the last entry that called for a snapshot.
+    has_new_protocols: bool,
 }
 
 /// The state saved to disk between updates.
@@ -100,6 +102,7 @@ impl MirrorSite {
             protocols: Arc::default(),
             views: Views::default(),
             last_ms: 0,
+            has_new_protocols: false,
         }
     }
 
@@ -167,8 +170,9 @@ impl MirrorSite {
 
     /// Indexes new entries, and returns the leaves at which the site should keep a historical snapshot.
     ///
-    /// The snapshot holds the state just before the leaf. Each leaf is paired with `false` if it starts a new hour, or
-    /// with `true` if it is a legal act or stage seal. In the latter case, the state after it is kept too.
+    /// The snapshot holds the state just before the leaf. Each leaf is paired with `false` if it starts a new hour (or
+    /// quarter of an hour, while protocols arrive), or with `true` if it is a legal act or stage seal. In the latter
+    /// case, the state after it is kept too.
     fn read(&mut self, opened: &VerifiedSource<'_>) -> Result<Vec<(u64, bool)>, MirrorError> {
         let size = opened.size();
         let mut next = self.record_index.now().size();
@@ -179,6 +183,7 @@ impl MirrorSite {
             let skipped = usize::try_from(next % TILE_WIDTH).unwrap_or(usize::MAX);
             let entries = bundle.entries.get(skipped..).unwrap_or_default();
             let last_ms = &mut self.last_ms;
+            let has_new_protocols = &mut self.has_new_protocols;
             let admitted_root = &mut self.admitted_root;
             let protocols = Arc::make_mut(&mut self.protocols);
             let opens_ms =
@@ -187,14 +192,17 @@ impl MirrorSite {
                 let decides =
                     [Kind::LegalAct, Kind::Seal].iter().any(|kind| *kind as u16 == line.kind) && line.verdict < 2;
                 let is_day = opens_ms.is_some_and(|opens_ms| line.time_ms >= opens_ms);
-                if decides || (is_day && *last_ms / HOUR_MS != line.time_ms / HOUR_MS) {
+                let interval_ms = if *has_new_protocols { COUNTING_INTERVAL_MS } else { HOUR_MS };
+                if decides || (is_day && *last_ms / interval_ms != line.time_ms / interval_ms) {
                     marks.push((line.leaf, decides));
+                    *has_new_protocols = false;
                 }
                 if line.kind == Kind::Seal as u16 && line.detail == Stage::Voting as u8 && line.verdict < 2 {
                     *admitted_root = admitted_root_of(bytes);
                 }
                 if line.kind == Kind::Protocol as u16 {
                     protocols.insert(line.leaf, bytes.to_vec());
+                    *has_new_protocols = true;
                 }
                 *last_ms = line.time_ms;
             });
@@ -265,6 +273,7 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         self.protocols = Arc::default();
         self.views = Views::with_supplements(Arc::clone(self.views.supplements()));
         self.last_ms = 0;
+        self.has_new_protocols = false;
     }
 }
 

@@ -178,7 +178,7 @@ fn without_time(page: &[u8]) -> String {
     let mut page = String::from_utf8_lossy(page).into_owned();
     for (start, end) in [
         ("<span id=\"updated\">", "</span>"),
-        ("<details class=\"share-text\">", "</details>"),
+        ("<details class=\"share-text\"", "</details>"),
         ("<section class=\"checkpoint\"", "</section>"),
     ] {
         if let Some((before, rest)) = page.clone().split_once(start) {

@@ -17,6 +17,7 @@ const PAGES = {
   day: [
     ["1-home", "", "#q"],
     ["1-results", "results", "#seats"],
+    ["1-constituency", "constituencies/1", ".ballot a"],
     ["1-station", "stations/1", "#unit-1"],
     ["2-what-is-wrong", "irregularities", "h1"],
     ["3-live", "stations", "#updated time"],

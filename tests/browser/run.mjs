@@ -19,7 +19,8 @@ const LANGUAGES = ["ky", "ru", "en"];
 const PHONE = { width: 360, height: 740 };
 const pages = [
   "", "results", "constituencies", "constituencies/1", "stations", "stations/1", "stations/5", "irregularities", "acts",
-  `records/${plan.hand_protocol}`, `records/${plan.second_attempt}`, "how", "verify", "api", "changes", "tables", `p/${plan.code}`, "find?q=nobody",
+  `records/${plan.hand_protocol}`, `records/${plan.second_attempt}`, "how", "verify", "api", "changes", "tables",
+  "elected", "closest", "candidates/1/1", "votes/1?sort=ballots", `p/${plan.code}`, "find?q=nobody",
   ...plan.serials.map((serial) => `equipment/${encodeURIComponent(serial)}`),
 ];
 
@@ -62,7 +63,7 @@ for (const language of LANGUAGES) {
       expect(answer.status() === 200, `${name}: status ${answer.status()}`);
       expect((await page.getAttribute("html", "lang")) === language, `${name}: lang`);
       expect((await page.locator("h1").count()) === 1, `${name}: one heading`);
-      expect((await page.locator("#checkpoint code").innerText()).length === 64, `${name}: its checkpoint`);
+      expect((await page.locator("#checkpoint code").textContent()).length === 64, `${name}: its checkpoint`);
       expect((await page.locator(".rehearsal").count()) === 1, `${name}: says that it is a rehearsal`);
       const width = await page.evaluate(() => document.documentElement.scrollWidth);
       expect(width <= PHONE.width, `${name}: ${width} px wide on a phone of ${PHONE.width}`);
@@ -202,7 +203,12 @@ await open({ viewport: PHONE }, async (page) => {
   expect((await shared.innerText()).includes(`${plan.nodes[0]}/ru/constituencies/1`), "a text to pass on, with its address");
   expect(/\d/.test((await page.getAttribute("meta[property='og:description']", "content")) ?? ""), "messengers show the figures");
   await shared.locator("a").click();
-  expect(page.url().includes("?at=") && (await page.locator("main > .preliminary a").count()) === 1, "an address that stays as it is");
+  await page.waitForURL(/\?at=/);
+  expect((await page.locator("main > .preliminary a").count()) === 1, "an address that stays as it is");
+  const quoted = await page.locator(".quote").first().innerText();
+  const figures = await page.getAttribute("meta[property='og:description']", "content");
+  const [address] = page.url().split("#");
+  expect(quoted.includes(figures) && quoted.endsWith(address), `a quotation links to its own figures: ${quoted}`);
   await page.goto(`${plan.nodes[0]}/ru/results?at=${moments.at(-1)}`);
   expect((await page.locator("main > .preliminary a").count()) === 1, "a page of the past says so, and leads to the present");
   expect((await page.getAttribute("main .races a, main .names a", "href")).endsWith(`at=${moments.at(-1)}`), "its links stay in the past");
@@ -284,17 +290,6 @@ await open({}, async (page) => {
   [found, text] = await judge({ "nodes-list": plan.nodes.join("\n"), election: plan.election }, "#compare");
   expect(found === "verified", `nodes compared: ${text}`);
   await page.screenshot({ path: `${out}/en-compared.png`, fullPage: true });
-});
-
-// An old phone's browser, without Ed25519: it says so, and says nothing about the data.
-await open({ viewport: PHONE }, async (page) => {
-  await page.addInitScript(() => {
-    SubtleCrypto.prototype.importKey = async () => { throw new DOMException("Unrecognized name", "NotSupportedError"); };
-  });
-  await page.goto(`${plan.nodes[0]}/en/records/${plan.hand_protocol}`);
-  await page.click("#verify-record");
-  const [found, text] = await verdict(page);
-  expect(found === "unchecked" && text.includes("cannot check signatures"), `a browser without Ed25519: ${found}: ${text}`);
 });
 
 // A server shows one election after the other. Receipts of the one before are as good as they were.

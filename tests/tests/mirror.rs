@@ -226,7 +226,7 @@ const DIFFERENT: [&str; 5] = ["href", "src", "action", "integrity", "data-events
 /// moment, which may differ on a node.
 fn alike(page: &str) -> String {
     let mut page = page.to_owned();
-    if let Some((before, rest)) = page.split_once("<details class=\"share-text\">") {
+    if let Some((before, rest)) = page.split_once("<details class=\"share-text\"") {
         page = format!("{before}{}", rest.split_once("</details>").unwrap().1);
     }
     for name in DIFFERENT {
@@ -257,7 +257,9 @@ async fn the_pages_are_those_of_a_node(story: &Story, python: &Path) {
     let sections =
         ["", "results", "constituencies", "constituencies/1", "stations", "stations/1", "acts", "irregularities"];
     for lang in ["ky", "ru", "en"] {
-        for section in sections.into_iter().chain(["tables", "verify", "find"]) {
+        for section in
+            sections.into_iter().chain(["tables", "verify", "find", "elected", "closest", "candidates/1/1", "votes/1"])
+        {
             let address = format!("/{lang}/{section}");
             // Python's server redirects a folder's name to the folder.
             let lies = format!("{}/", address.trim_end_matches('/'));

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use maud::{Markup, html};
+use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_words::say;
 
 use super::frame::PageContent;
 use super::race::{self, Race};
-use super::{Response, Scene, decisions, find, lists, words};
+use super::{CheckpointInfo, Response, Scene, decisions, find, lists, words};
 use crate::moments::Changes;
 use crate::view::{DecisionSubject, Supplement};
 
@@ -21,22 +22,23 @@ pub(super) fn page(scene: Scene) -> Response {
     let size =
         scene.parameter("since").map_or_else(|| scene.site.moments.usual(), |asked| scene.site.moments.find(asked));
     let then = size.and_then(|size| scene.site.moment(size));
+    let labels = label_moments(&scene, &moments);
     let main = html! {
         form.find method="get" action=(scene.link("changes")) {
             label for="since" { (scene.say("Since")) }
             div {
                 select #since name="since" {
-                    @for moment in moments.iter().rev() {
+                    @for (moment, label) in moments.iter().zip(&labels).rev() {
                         // The id lets the selection survive a live update of the page.
                         option id=(format!("since-{}", moment.size)) value=(moment.size) selected[size == Some(moment.size)] {
-                            (scene.lang.time(moment.sequenced_ms))
+                            (scene.lang.time(moment.sequenced_ms)) (label)
                         }
                     }
                 }
                 button type="submit" { (scene.say("Show")) }
             }
         }
-        (past_result_links(&scene, &moments))
+        (past_result_links(&scene, &moments, &labels))
         @match &then {
             None => p.note { (scene.t(words::NOT_KEPT_TEXT)) },
             Some(then) => {
@@ -71,18 +73,48 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new("changes", scene.t(words::CHANGES), main).json(&json).answer(&scene)
 }
 
+/// Returns a suffix for each snapshot's time, which names the act or stage seal that it precedes or follows. It is
+/// empty for the other snapshots.
+fn label_moments(scene: &Scene, moments: &[CheckpointInfo]) -> Vec<String> {
+    let acts = scene.view().decisions.acts.iter();
+    let mut events: Vec<(u64, String, String)> = acts
+        .map(|act| {
+            let number = &act.number;
+            let before = say!(scene, "before decision No. {number}", number);
+            (act.leaf, before, say!(scene, "after decision No. {number}", number))
+        })
+        .collect();
+    for line in lists::up_to(scene, scene.site.record_index.now().kind(Kind::Seal as u16)) {
+        let Some(stage) = Stage::from_number(line.detail).filter(|_| line.verdict < 2) else { continue };
+        let stage = scene.t(words::stage(stage));
+        let before = say!(scene, "before the “{stage}” stage was sealed", stage);
+        events.push((line.leaf, before, say!(scene, "after the “{stage}” stage was sealed", stage)));
+    }
+    events.sort_by_key(|(leaf, ..)| *leaf);
+    let covered: Vec<usize> = moments.iter().map(|one| events.partition_point(|(leaf, ..)| *leaf < one.size)).collect();
+    let label = |(index, count): (usize, &usize)| {
+        let is_after =
+            index.checked_sub(1).and_then(|previous| covered.get(previous)).is_some_and(|other| other < count);
+        let is_before = covered.get(index + 1).is_some_and(|other| other > count);
+        let after = count.checked_sub(1).and_then(|last| events.get(last)).filter(|_| is_after).map(|event| &event.2);
+        let before = events.get(*count).filter(|_| is_before).map(|event| &event.1);
+        after.into_iter().chain(before).flat_map(|text| [", ", text]).collect()
+    };
+    covered.iter().enumerate().map(label).collect()
+}
+
 /// Renders links to the results at each of the saved earlier checkpoints. Those pages never change, so they can be
 /// cited.
-fn past_result_links(scene: &Scene, moments: &[crate::CheckpointInfo]) -> Markup {
+fn past_result_links(scene: &Scene, moments: &[CheckpointInfo], labels: &[String]) -> Markup {
     html! {
         @if !moments.is_empty() && scene.at.is_none() {
             details {
                 summary { (scene.say("Earlier results")) }
                 ul.plain {
-                    @for moment in moments.iter().rev() {
+                    @for (moment, label) in moments.iter().zip(labels).rev() {
                         li {
                             a href=(scene.link(&format!("results?at={}", moment.size))) { (scene.lang.time(moment.sequenced_ms)) }
-                            " · "
+                            (label) " · "
                             a href=(scene.link(&format!("changes?since={}", moment.size))) { (scene.say("what has changed")) }
                         }
                     }

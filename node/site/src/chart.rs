@@ -20,7 +20,7 @@ const HEIGHT: u32 = 240;
 const LEFT: u32 = 44;
 const TOP: u32 = 16;
 const BOTTOM: u32 = 36;
-/// The maximum number of candidates in one chart.
+/// The maximum number of candidates in one chart, apart from any winners with fewer votes.
 const BARS_MAX: usize = 8;
 /// The number of characters of small text that fit across a chart.
 const NOTE_CHARACTERS_MAX: usize = 64;
@@ -62,7 +62,7 @@ pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> M
     html! {
         figure {
             (svg(scene, points, roll, id))
-            (table(scene, points, roll))
+            details { summary { (scene.say("Show as a table")) } (table(scene, points, roll)) }
         }
     }
 }
@@ -126,7 +126,9 @@ fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup
         svg xmlns="http://www.w3.org/2000/svg" viewBox=(format!("0 0 {width} {}", height + 66)) role="img" {
             title { (title) ". " (name) }
             style {
-                "svg{background:#fff}text{font:13px system-ui,sans-serif;fill:#1a1c1e}.bar{fill:#1f6f78}.grid{stroke:#c4cad0}"
+                "svg{background:#fff}text{font:13px system-ui,sans-serif;fill:#1a1c1e}"
+                ".bar{fill:#1d5fa8}.grid{stroke:#c4cad0}"
+                ".other{fill:#9aa7b4}.value{paint-order:stroke;stroke:#fff;stroke-width:4px}"
                 ".head{font-weight:700}.small{font-size:10px}.half{stroke:#1a1c1e;stroke-width:2}"
             }
             text.head x="8" y="18" { (title) }
@@ -191,10 +193,17 @@ pub(super) fn picture(scene: Scene) -> Response {
 /// an embedded chart has no surrounding page to explain them.
 fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String> {
     let mut notes = Vec::new();
+    if race.outlook != Outlook::Ahead {
+        notes.push(format!("✓ {}", race::heading(scene, race)));
+    }
+    if !race.by_rule.is_empty() {
+        notes.push(format!(
+            "{}: {}",
+            race.names(scene, race.by_rule.iter().copied()),
+            scene.say("under the gender quota")
+        ));
+    }
     if let Some(result) = race.certain {
-        if race.outlook != Outlook::Ahead {
-            notes.push(format!("✓ {}", race::heading(scene, race)));
-        }
         notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, result).to_owned()));
         if result.bound.total() > 0 {
             notes.push(certain::describe_bound(scene, result));
@@ -222,34 +231,36 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     let counts = &race.basis().counts;
     let mut order: Vec<(&Candidate, u64)> = race.constituency.candidates.iter().zip(counts.iter().copied()).collect();
     order.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
-    order.truncate(BARS_MAX);
+    let is_named = |position| race.outlook != Outlook::Ahead && race.is_first(position);
+    // The gender quota can elect a candidate who is far down the list.
+    let winners = order.split_off(order.len().min(BARS_MAX)).into_iter().filter(|(one, _)| is_named(one.position));
+    order.extend(winners);
     let is_struck = |candidate: &Candidate| race.row.standing.struck.contains(&candidate.position);
     let most = order.iter().filter(|(candidate, _)| !is_struck(candidate)).map(|(_, votes)| *votes).max();
     let most = most.unwrap_or(1).max(1);
     let bar_width = u64::from(WIDTH) - 16;
     let shares = ShareColumn::for_race(scene, race, race.by_hand);
     let has_half_line = scene.definition.needs_majority();
-    let has_shares = has_half_line || race.certain.is_some();
-    let notes = if has_shares { bar_notes(scene, race, &shares) } else { Vec::new() };
+    let notes = bar_notes(scene, race, &shares);
     let bars_height = order.len() as u32 * 34;
-    let is_named = |position| race.certain.is_some() && race.outlook != Outlook::Ahead && race.is_first(position);
     let drawing = html! {
         @for (line, note) in (0_u32..).zip(&notes) { text.small x="8" y=(bars_height + line * 14 + 10) { (note) } }
         @for (line, (candidate, votes)) in (0_u32..).zip(&order) {
             @let place = (candidate.position as usize).saturating_sub(1);
-            text x="8" y=(line * 34 + 14) {
+            @let is_other = race.outlook != Outlook::Ahead && !is_named(candidate.position);
+            text.head[is_named(candidate.position)] x="8" y=(line * 34 + 14) {
                 @if is_named(candidate.position) { "✓ " }
                 (scene.lang.candidate(candidate)) ": " (scene.lang.number(*votes))
-                @if has_shares { " (" (shares.format(scene, place)) ")" }
+                " (" (shares.format(scene, place)) ")"
             }
             // Only votes that count get a bar.
             @if is_struck(candidate) { text.small x="8" y=(line * 34 + 27) { (constituency::struck_out(scene)) } }
             @else if has_half_line {
                 @let width = u64::from(shares.get(place).unwrap_or(0)) * bar_width / u64::from(WHOLE);
-                rect.bar x="8" y=(line * 34 + 19) width=(width) height="6" {}
+                rect.bar.other[is_other] x="8" y=(line * 34 + 19) width=(width) height="6" {}
                 line.half x1=(WIDTH / 2) x2=(WIDTH / 2) y1=(line * 34 + 17) y2=(line * 34 + 29) {}
             }
-            @else { rect.bar x="8" y=(line * 34 + 19) width=(votes * bar_width / most) height="6" {} }
+            @else { rect.bar.other[is_other] x="8" y=(line * 34 + 19) width=(votes * bar_width / most) height="6" {} }
         }
     };
     ((WIDTH, bars_height + notes.len() as u32 * 14), drawing)

@@ -10,11 +10,11 @@ use super::frame::{PageContent, not_found};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
-    Response, Scene, certain, chart, decisions, find, is_single_office, overview, ranking, results, tables, words,
+    Response, Scene, by_station, candidate, certain, decisions, find, is_single_office, overview, ranking, results,
+    tables, turnout, words,
 };
-use crate::view::ConstituencyTurnout;
 
-/// The maximum number of candidates for whom the effect of an annulment is shown.
+/// The maximum number of candidates, and of stations in other constituencies, named in the note on an annulment.
 const SHOWN_MAX: usize = 5;
 
 /// Returns the path of a constituency's result page, without the language prefix.
@@ -32,17 +32,9 @@ pub(super) fn list(scene: Scene) -> Response {
         (overview::preliminary(&scene))
         (table(&scene))
         (tables::links(&scene, "constituencies"))
-        p.aside { (scene.t(words::TURNOUT_NOTE)) }
+        p.aside { (turnout::explain_by_constituency(&scene)) }
     };
     PageContent::new("constituencies", title, main).json("/api/v1/constituencies").answer(&scene)
-}
-
-fn turnout_of(scene: &Scene, number: u32) -> Option<&ConstituencyTurnout> {
-    scene.view().turnout.constituencies.iter().find(|row| row.constituency == number)
-}
-
-fn identified_voters(turnout: &ConstituencyTurnout) -> u64 {
-    turnout.hours.iter().map(|count| u64::from(count.local) + u64::from(count.remote)).sum()
 }
 
 fn table(scene: &Scene) -> Markup {
@@ -62,8 +54,7 @@ fn table(scene: &Scene) -> Markup {
             }
             tbody {
                 @for (constituency, row) in scene.definition.constituencies().iter().zip(&scene.view().results.constituencies) {
-                    @let turnout = turnout_of(scene, constituency.number);
-                    @let (roll, came) = turnout.map_or((0, 0), |turnout| (turnout.roll, identified_voters(turnout)));
+                    @let (came, roll) = turnout::for_constituency(scene, constituency.number);
                     tr {
                         th scope="row" {
                             a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
@@ -93,19 +84,15 @@ pub(super) fn page(scene: Scene) -> Response {
     if scene.is_single_office() {
         return results::page(scene);
     }
-    let row = scene.view().results.constituencies.iter().find(|row| row.constituency == number);
+    let race = race::from_path(&scene);
     let title = scene.lang.constituency(constituency);
-    let about = row
-        .map(|row| race::summary_line(&scene, &race::evaluate_current(&scene, constituency, row)))
-        .unwrap_or_default();
+    let about = race.as_ref().map(|race| race::summary_line(&scene, race)).unwrap_or_default();
     let main = html! {
-        p.aside { (scene.lang.title(&constituency.title)) ". " (scene.say("Seats")) ": " (constituency.seats) }
-        @if let Some(row) = row { (votes(&scene, &race::evaluate_current(&scene, constituency, row))) }
-        (stations(&scene, number))
-        @if let Some(result) = scene.supplement.certain_result(number) {
-            (overview::legal_turnout(&scene, std::slice::from_ref(result)))
+        p.crumbs { (scene.lang.title(&constituency.title)) " · " (scene.say("Seats")) ": " (constituency.seats) }
+        div.columns {
+            div { @if let Some(race) = &race { (votes(&scene, race)) } }
+            div { (turnout::constituency_section(&scene, number)) (stations(&scene, number)) }
         }
-        @if let Some(turnout) = turnout_of(&scene, number) { (turnout_section(&scene, turnout)) }
         (decisions::for_constituency(&scene, number))
     };
     let path = format!("constituencies/{number}");
@@ -113,48 +100,47 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&path, &title, main).about(about).json(&json).answer(&scene)
 }
 
-fn turnout_section(scene: &Scene, turnout: &ConstituencyTurnout) -> Markup {
-    let hours = &scene.view().turnout.hours;
-    let points = chart::points(hours, &turnout.hours, scene.published.sequenced_ms);
-    html! {
-        section aria-labelledby="turnout" {
-            h2 #turnout { (scene.t(words::TURNOUT)) }
-            (chart::turnout(scene, &points, turnout.roll, "chart"))
-            p.aside { (scene.t(words::TURNOUT_NOTE)) }
-        }
-    }
-}
-
 /// Renders a constituency's whole result: the outcome, the ranking, and the ballots that are not counted.
 pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     let row = race.row;
     html! {
-        section aria-labelledby="votes" {
-            h2.unseen #votes { (scene.t(words::RESULTS)) }
-            (race::leaders(scene, race))
-            (race::explain_quota(scene, race))
-            @if race.certain.is_none() && row.recounts().is_empty() {
-                (results::seat_rules(scene, race.constituency, row))
+        section.panel aria-labelledby="votes" {
+            @if race.outlook == Outlook::Nothing {
+                h2 #votes { (scene.say("Candidates")) }
+                (candidate::ballot(scene, race.constituency))
+                p.why { (race::heading(scene, race)) }
+            } @else {
+                h2.unseen #votes { (scene.t(words::RESULTS)) }
+                div.outcome { (race::leaders(scene, race)) }
             }
+            (race::explain_quota(scene, race))
+            @if race.certain.is_none() && row.recounts().is_empty() { (results::majority_note(scene, row)) }
             @for line in race::open_questions(scene, race) { p.why { (line) } }
             (annulment_section(scene, race))
             @if race.outlook != Outlook::Nothing {
-                (ranking::for_race(scene, race)) (tables::links(scene, "candidates"))
-            }
-            details {
-                summary {
-                    @if scene.is_single_office() { (scene.say("Machine and hand counts compared, with margins")) }
-                    @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
-                }
-                div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) {
-                    (counts(scene, race))
-                }
-                p.aside { (explain_counts(scene, race)) }
+                (ranking::for_race(scene, race))
+                p.actions { (by_station::link(scene, race.constituency.number, None)) }
+                (tables::links(scene, "candidates"))
+                (compare_counts(scene, race))
             }
         }
         (certain::uncounted_section(scene, race))
         (certain::advisory_section(scene, race))
         @if race.certain.is_some() { p { a href=(scene.link("totals")) { (scene.t(words::TOTALS)) " →" } } }
+    }
+}
+
+/// Renders a collapsed table that compares the machine count with the hand count.
+fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! {
+        details {
+            summary {
+                @if scene.is_single_office() { (scene.say("Machine and hand counts compared, with margins")) }
+                @else { (scene.say("Machine and hand counts, and the margin by which each seat was won or missed")) }
+            }
+            div.wide tabindex="0" role="region" aria-label=(scene.t(words::VOTES)) { (counts(scene, race)) }
+            p.aside { (explain_counts(scene, race)) }
+        }
     }
 }
 
@@ -188,18 +174,28 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-/// Renders a constituency's annulled stations, with candidates' votes before and after the annulment.
+/// Renders a constituency's annulled stations, with candidates' votes before and after the annulment. If disputed
+/// ballots leave the outcome open, it also cites the annulments in other constituencies, from which they may come.
 fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let lang = scene.lang;
-    let units = &race.row.standing.annulled_units;
+    let own = &race.row.standing.annulled_units;
+    let elsewhere =
+        scene.view().results.annulled.iter().filter(|unit| race.has_disputed_ballots() && !own.contains(unit));
+    let elsewhere: Vec<_> = elsewhere.take(SHOWN_MAX).collect();
     let taken = race.taken_out(scene.view());
     let most = race.constituency.candidates.iter().zip(&taken).filter(|(_, taken)| **taken > 0);
     let mut most: Vec<_> = most.map(|(one, taken)| (one, race.votes(one.position), *taken)).collect();
     most.sort_by_key(|(_, votes, taken)| std::cmp::Reverse(votes + taken));
     html! {
-        @if !units.is_empty() {
+        @if !own.is_empty() || !elsewhere.is_empty() {
             div.band {
-                @for unit in units {
+                @for unit in elsewhere {
+                    p {
+                        a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
+                        ": " (scene.t(words::ANNULLED)) ". " (decisions::annulment_citations(scene, *unit))
+                    }
+                }
+                @for unit in own {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
                         ": " (scene.say("the vote here was annulled, so its ballots are not counted")) ". "

@@ -31,15 +31,15 @@ use super::{Lang, OPENAPI, Page, PublishedState, Request, Scene, Site, assets, f
 pub use crate::compat::files::*;
 
 /// The maximum number of pages in a mirror. It keeps the pages from taking more space than the ledger's own files. A
-/// national election has about 25,000 pages of 12 KB each.
-const FILES_MAX: usize = 40_000;
+/// national election has up to 40,000 pages of about 12 KB each.
+const FILES_MAX: usize = 60_000;
 /// The site sections that a mirror omits because they need a server. Each is named by the first URL path segment after
 /// the language.
 const SERVER_ONLY_SECTIONS: [&str; 2] = ["records", "equipment"];
 /// The site sections for which a mirror also keeps a copy from each snapshot of earlier results. The downloadable
 /// tables are copied too, except the large stations table. Links from a copy to any other section lead to the current
 /// page.
-const PAST_SECTIONS: [&str; 4] = ["", "results", "constituencies", "acts"];
+const PAST_SECTIONS: [&str; 6] = ["", "results", "constituencies", "elected", "closest", "acts"];
 
 /// The API paths that a mirror also has as files, spelled as in the OpenAPI document. The rest need a server.
 const STATIC_API_PATHS: [&str; 13] = [
@@ -228,7 +228,7 @@ fn figures(latest: &PublishedState, supplement: &Supplement) -> String {
         serde_json::to_vec(&view.decisions),
         serde_json::to_vec(&view.turnout),
         serde_json::to_vec(&protocols),
-        serde_json::to_vec(&(&supplement.certain, &supplement.territories)),
+        serde_json::to_vec(&(&supplement.certain, &supplement.territories, &supplement.home_turnout)),
     ];
     digest(&values.into_iter().flatten().flatten().collect::<Vec<u8>>())
 }
@@ -333,7 +333,8 @@ impl Crawler {
                     let place = if value.starts_with("/api/") && !STATIC_API_PATHS.contains(&value) {
                         format!("{}/api", own.code())
                     } else {
-                        self.mirror_path(&value.replace("&amp;", "&"))
+                        let (link, fragment) = value.split_at(value.find('#').unwrap_or(value.len()));
+                        self.mirror_path(&link.replace("&amp;", "&")) + fragment
                     };
                     made.push_str(before);
                     made.push_str(&up);
@@ -391,7 +392,7 @@ fn strip_timestamps(page: &str) -> String {
     let mut page = page.to_owned();
     for (start, end) in [
         ("<span id=\"updated\">", "</span>"),
-        ("<details class=\"share-text\">", "</details>"),
+        ("<details class=\"share-text\"", "</details>"),
         ("<section class=\"checkpoint\"", "</section>"),
     ] {
         if let Some(from) = page.find(start)

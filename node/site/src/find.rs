@@ -12,7 +12,7 @@ use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
 use super::lang::Lang;
 use super::names::{has_number, normalise_for_search, transliterate};
-use super::{Scene, Site, constituency, is_single_office, paper, territories, words};
+use super::{Scene, Site, candidate, constituency, is_single_office, paper, territories, words};
 
 /// Search queries are truncated to this many characters.
 const LETTERS_MAX: usize = 200;
@@ -57,7 +57,8 @@ pub(super) fn page(scene: Scene) -> Response {
     }
     let found = search(&scene, &asked);
     let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..], &found.territories[..]) {
-        ([one], [], [], []) | ([], [(one, _)], [], []) => Some(constituency::path(&scene.definition, one.number)),
+        ([one], [], [], []) => Some(constituency::path(&scene.definition, one.number)),
+        ([], [(within, one)], [], []) => Some(candidate::path(within.number, one.position)),
         ([], [], [one], []) => Some(format!("stations/{}", one.number)),
         ([], [], [], [one]) => Some(format!("territories/{}", one.number)),
         _ => None,
@@ -82,7 +83,10 @@ pub(super) fn page(scene: Scene) -> Response {
             p { a href=(scene.link("stations")) { (scene.t(words::STATIONS)) " →" } }
         }
         @else if is_nothing {
-            p.note { (no_results_message(scene.lang, scene.is_single_office())) }
+            // Surnames can look like a code, but have no digit or hyphen.
+            @if paper::code_in(&asked).is_some() && asked.contains(|sign: char| sign == '-' || sign.is_ascii_digit()) {
+                p.note { (paper::explain_unknown_code(&scene)) }
+            } @else { p.note { (no_results_message(scene.lang, scene.is_single_office())) } }
             (browse(&scene))
         } @else { (render_results(&scene, &found)) }
     };
@@ -139,12 +143,12 @@ pub(super) fn places(site: &Site, lang: Lang) -> String {
         let place = constituency::path(definition, one.number);
         let is_single = is_single_office(definition);
         if !is_single {
-            add(&[&number, &one.title.ky, &one.title.ru, &one.title.en], lang.constituency(one), place.clone());
+            add(&[&number, &one.title.ky, &one.title.ru, &one.title.en], lang.constituency(one), place);
         }
         for candidate in &one.candidates {
             let name = lang.candidate(candidate);
             let shown = if is_single { name.into_owned() } else { format!("{name}, {}", lang.constituency(one)) };
-            add(&[&candidate.name_ky, &candidate.name_ru], shown, place.clone());
+            add(&[&candidate.name_ky, &candidate.name_ru], shown, candidate::path(one.number, candidate.position));
         }
     }
     for one in definition.territories() {
@@ -244,7 +248,7 @@ fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
             ul.plain {
                 @for (place, one) in found.candidates.iter().take(SHOWN_MAX) {
                     li {
-                        a href=(constituency(place)) { (lang.candidate(one)) }
+                        (candidate::link(scene, place, one.position))
                         @if !scene.is_single_office() { ", " (lang.constituency(place)) }
                     }
                 }

@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use http::{HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use tamga_platform::calendar::BishkekTime;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::lang::{Lang, Phrase};
-use super::{Scene, Site, check, encoded, files, has_rules_4, is_single_office, with_security_headers, words};
+use super::{Scene, Site, encoded, has_rules_4, is_single_office, sharing, with_security_headers, words};
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -19,13 +20,7 @@ const VERIFIER_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 
 /// At a given checkpoint, pages are the same for everyone, so a shared cache may serve them for two seconds.
 const CACHE: &str = "public, max-age=2";
 
-/// The main navigation. The remaining sections are linked from the footer.
-const SECTIONS: [(&str, Phrase); 4] = [
-    ("results", words::RESULTS),
-    ("stations", words::MY_STATION),
-    ("irregularities", words::IRREGULARITIES),
-    ("verify", words::VERIFY),
-];
+/// The sections that the footer links to in every election.
 const MORE: [(&str, Phrase); 6] = [
     ("changes", words::CHANGES),
     ("acts", words::ACTS),
@@ -90,8 +85,12 @@ impl<'a> PageContent<'a> {
                 }
             }
             (self.main)
-            @if let Some(about) = &self.about { (share(scene, self.path, self.title, about)) }
-            @if let Some(json) = self.json { p.aside { a href=(json) { (scene.t(words::AS_JSON)) } } }
+            @if self.about.is_some() || self.json.is_some() {
+                div.tools {
+                    @if let Some(about) = &self.about { (sharing::section(scene, self.path, self.title, about)) }
+                    @if let Some(json) = self.json { p.aside { a href=(json) { (scene.t(words::AS_JSON)) } } }
+                }
+            }
             (checkpoint(scene))
         };
         let about = self.about.as_deref();
@@ -110,29 +109,6 @@ impl<'a> PageContent<'a> {
     }
 }
 
-/// Renders the text for sharing a page, with figures, time and URL, and a permanent link whose figures will not change.
-fn share(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
-    let lang = scene.lang;
-    let own = check::own_address(scene);
-    let election = lang.title(&scene.site.core.trust().election().title);
-    let time = lang.clock_text(scene.published.sequenced_ms);
-    let kept =
-        if scene.at.is_some() || !files::has_past(&scene.site, path) { None } else { scene.site.moments.all().pop() };
-    html! {
-        details.share-text {
-            summary { (scene.say("Share this page")) }
-            p { (title) ". " (about) " " (election) ", " (time) ". " (own) (scene.link(path)) }
-            @if let Some(kept) = kept {
-                @let mark = if path.contains('?') { '&' } else { '?' };
-                p {
-                    (scene.say("Permanent link, whose figures will not change:")) " "
-                    a href=(format!("{}{mark}at={}", scene.link(path), kept.size)) { (lang.clock_text(kept.sequenced_ms)) }
-                }
-            }
-        }
-    }
-}
-
 fn html_response(lang: Lang, whole: String) -> Response {
     let fields = [(header::CONTENT_TYPE, "text/html; charset=utf-8"), (header::CONTENT_LANGUAGE, lang.code())];
     respond(fields, whole)
@@ -145,9 +121,8 @@ fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: Phrase, t
         p { (lang.phrase(text)) }
         @if status == StatusCode::NOT_FOUND {
             ul.plain {
-                li { a href=(format!("/{}/", lang.code())) { (lang.language().say("Home")) } }
-                @for (section, word) in SECTIONS {
-                    li { a href=(format!("/{}/{section}", lang.code())) { (lang.phrase(word)) } }
+                @for (section, name) in main_sections(site, lang) {
+                    li { a href=(format!("/{}/{section}", lang.code())) { (name) } }
                 }
             }
         }
@@ -225,7 +200,6 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
     let roll_due = site.core.is_roll_due();
     let say = |english: &'static str| lang.language().say(english);
     let address = |section: &str| format!("/{}/{section}", lang.code());
-    let current = |section: &str| (path.split('?').next() == Some(section)).then_some("page");
     html! {
         (DOCTYPE)
         html lang=(lang.code()) {
@@ -248,22 +222,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 a.skip href="#main" { (say("Skip to content")) }
                 @if election.real != 1 { p.rehearsal role="note" { (say("Rehearsal. This is not a real election.")) } }
                 @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
-                header {
-                    nav.languages aria-label=(say("Language")) {
-                        @for other in Lang::ALL {
-                            a href=(format!("/{}/{path}", other.code())) hreflang=(other.code()) lang=(other.code())
-                                aria-current=[(other == lang).then_some("true")] { (other.name()) }
-                        }
-                    }
-                    p.name { a href=(address("")) { (name) } }
-                    nav.sections aria-label=(lang.phrase(words::SECTIONS)) {
-                        ul {
-                            @for (section, word) in SECTIONS {
-                                li { a href=(address(section)) aria-current=[current(section)] { (lang.phrase(word)) } }
-                            }
-                        }
-                    }
-                }
+                (masthead(site, lang, path))
                 p.news {
                     span #updated {
                         @if let Some(time_ms) = time_ms { (lang.phrase(words::UPDATED)) " " (lang.time(*time_ms)) }
@@ -280,8 +239,8 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                 footer {
                     nav aria-label=(lang.phrase(words::MORE)) {
                         ul {
-                            @for (section, word) in footer_sections(site) {
-                                li { a href=(address(section)) { (lang.phrase(word)) } }
+                            @for (section, name) in footer_sections(site, lang) {
+                                li { a href=(address(section)) { (name) } }
                             }
                         }
                     }
@@ -293,15 +252,65 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
     }
 }
 
-/// Returns the sections that the footer links to, leaving out those that this election does not have.
-fn footer_sections(site: &Site) -> impl Iterator<Item = (&'static str, Phrase)> + use<> {
+/// Renders the header: the election's name and date, the choice of language and the main navigation.
+fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
+    let election = site.core.trust().election();
+    let day = election.official_hours.first().map(|hour| lang.date(BishkekTime::new(hour.at_ms).date()));
+    let current = |section: &str| (path.split('?').next() == Some(section)).then_some("page");
+    html! {
+        header {
+            div.identity {
+                a.name href=(format!("/{}/", lang.code())) {
+                    img src="/site/icon.svg" alt="" width="44" height="44";
+                    span {
+                        (lang.title(&election.title)) " "
+                        small { (lang.language().say("Turnout and results")) @if let Some(day) = day { " · " (day) } }
+                    }
+                }
+                nav.languages aria-label=(lang.language().say("Language")) {
+                    @for other in Lang::ALL {
+                        a href=(format!("/{}/{path}", other.code())) hreflang=(other.code()) lang=(other.code())
+                            aria-current=[(other == lang).then_some("true")] { (other.name()) }
+                    }
+                }
+            }
+            nav.sections aria-label=(lang.phrase(words::SECTIONS)) {
+                ul {
+                    @for (section, name) in main_sections(site, lang) {
+                        li { a href=(format!("/{}/{section}", lang.code())) aria-current=[current(section)] { (name) } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the paths and names of the sections in the main navigation, leaving out those that this election lacks.
+fn main_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
     let definition = Arc::clone(site.record_index.now().definition());
-    let optional = [
-        (!is_single_office(&definition)).then_some(("constituencies", words::CONSTITUENCIES)),
-        (!definition.territories().is_empty()).then_some(("territories", words::TERRITORIES)),
-        has_rules_4(site).then_some(("totals", words::TOTALS)),
+    let language = lang.language();
+    let sections = [
+        Some(("", language.say("Home"))),
+        Some(("results", lang.phrase(words::RESULTS))),
+        (!is_single_office(&definition)).then_some(("elected", language.say_as("outcome", "Elected"))),
+        (!definition.territories().is_empty()).then_some(("territories", lang.phrase(words::TERRITORIES))),
+        Some(("stations", lang.phrase(words::MY_STATION))),
+        Some(("irregularities", lang.phrase(words::IRREGULARITIES))),
+        Some(("verify", lang.phrase(words::VERIFY))),
     ];
-    optional.into_iter().flatten().chain(MORE)
+    sections.into_iter().flatten().collect()
+}
+
+/// Returns the paths and names of the sections in the footer, leaving out those that this election lacks.
+fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
+    let definition = Arc::clone(site.record_index.now().definition());
+    let has_seats = !is_single_office(&definition);
+    let optional = [
+        has_seats.then_some(("constituencies", lang.phrase(words::CONSTITUENCIES))),
+        (has_seats && !definition.needs_majority()).then_some(("closest", lang.language().say("Closest races"))),
+        has_rules_4(site).then_some(("totals", lang.phrase(words::TOTALS))),
+    ];
+    optional.into_iter().flatten().chain(MORE.map(|(section, name)| (section, lang.phrase(name)))).collect()
 }
 
 /// Returns an organisation's display name.
@@ -328,20 +337,22 @@ fn checkpoint(scene: &Scene) -> Markup {
                 Some(size) => p { strong { (scene.say("The figures on this page could not be computed for this state of the ledger, so they come from \
                      an earlier one. Entries covered:")) " " (lang.number(size.get())) } },
             }
-            dl {
-                dt { (scene.column(words::ENTRIES)) }
-                dd { (lang.number(published.checkpoint.size.get())) }
-                dt { (scene.column(words::LAST_ENTRY)) }
-                dd { (lang.time(published.sequenced_ms)) }
-                dt { (scene.column(words::SIGNED_BY)) }
-                dd { (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", ")) }
-                dt { (scene.column(words::ROOT)) }
-                dd { code { (published.checkpoint.roots.sha256) } }
+            p.signers {
+                (scene.t(words::SIGNED_BY)) " " (lang.number(signed)) " / " (lang.number(of)) ": " (names.join(", "))
             }
-            p {
-                a href="/checkpoint" { (scene.say("Signed text")) } " · "
-                a href=(scene.link("verify")) { (scene.t(words::VERIFY)) }
+            details {
+                summary { (scene.say("Technical details")) }
+                dl {
+                    dt { (scene.column(words::ENTRIES)) }
+                    dd { (lang.number(published.checkpoint.size.get())) }
+                    dt { (scene.column(words::LAST_ENTRY)) }
+                    dd { (lang.time(published.sequenced_ms)) }
+                    dt { (scene.column(words::ROOT)) }
+                    dd { code { (published.checkpoint.roots.sha256) } }
+                }
+                p { a href="/checkpoint" { (scene.say("Signed text")) } }
             }
+            p { a.button href=(scene.link("verify")) { (scene.t(words::VERIFY)) } }
         }
     }
 }

@@ -29,10 +29,14 @@
 //! | `answer`, [`body`] | a page as a response or a file; a record's body as JSON |
 //! | `lang`, `words`, `codes` | number formats, phrases, and explanations of flags and refusals, in three languages |
 //! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
-//! | `chart` | SVG charts |
+//! | `sharing` | the text and links for sharing a page |
+//! | `chart`, `map` | SVG charts; tile maps of regions and constituencies |
 //! | `race` | who is elected or leading in a constituency, what is missing, and why |
 //! | `certain` | a certain result: its outcome, the uncounted ballots and their remedies |
 //! | `ranking`, `shares` | candidates in order of votes; their shares and the base of those shares |
+//! | `vote_table`, `by_station` | tables of votes that add up to the result; results by station and by region |
+//! | `candidate`, `elected`, `closest` | a candidate's page; the list of those elected; the closest races |
+//! | `turnout` | turnout by place of voting and by home constituency |
 //! | `territories`, `totals` | the pages of regions and districts; the page of holders and releases |
 //! | `embargo`, `unit_notes` | when counts will appear; a unit's scanner, capacity and hidden ballots |
 //! | [`json`] | responses of the HTTP API that are built from a view |
@@ -59,15 +63,19 @@ pub mod admitted;
 mod answer;
 mod assets;
 pub mod body;
+mod by_station;
+mod candidate;
 mod certain;
 mod changes;
 mod chart;
 mod check;
+mod closest;
 mod codes;
 mod compat;
 mod constituency;
 mod decisions;
 pub mod download;
+mod elected;
 mod embargo;
 mod equipment;
 pub mod files;
@@ -77,6 +85,7 @@ mod hyphens;
 pub mod json;
 mod lang;
 mod lists;
+mod map;
 mod moment_files;
 pub mod moments;
 mod names;
@@ -90,6 +99,7 @@ mod record;
 pub mod record_index;
 mod results;
 mod shares;
+mod sharing;
 mod stale_pages;
 mod station;
 mod tables;
@@ -97,8 +107,10 @@ mod territories;
 #[cfg(test)]
 mod tests;
 mod totals;
+mod turnout;
 mod unit_notes;
 pub mod view;
+mod vote_table;
 mod words;
 
 pub use answer::{Response, tag_of};
@@ -137,8 +149,7 @@ pub const OPENAPI: &str = include_str!("openapi.json");
 /// A function that renders a page.
 pub type Page = fn(Scene) -> Response;
 
-/// The pages that every election has, with their routes. A name in braces is a path parameter. [`pages`] returns all
-/// pages.
+/// The core pages, with their routes. A name in braces is a path parameter. [`pages`] returns all pages.
 pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/", overview::page),
     ("/{lang}/results", results::page),
@@ -164,8 +175,12 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/api", check::api),
 ];
 
-/// The pages that only elections under rules version 4 have.
-const VERSION_4_PAGES: [(&str, Page); 3] = [
+/// The remaining pages. They are listed separately because the length of [`PAGES`] is part of its public type.
+const MORE_PAGES: [(&str, Page); 7] = [
+    ("/{lang}/elected", elected::page),
+    ("/{lang}/closest", closest::page),
+    ("/{lang}/candidates/{number}/{position}", candidate::page),
+    ("/{lang}/votes/{number}", by_station::page),
     ("/{lang}/territories", territories::list),
     ("/{lang}/territories/{number}", territories::page),
     ("/{lang}/totals", totals::page),
@@ -173,7 +188,7 @@ const VERSION_4_PAGES: [(&str, Page); 3] = [
 
 /// Returns every page with its route.
 pub fn pages() -> impl Iterator<Item = (&'static str, Page)> {
-    PAGES.into_iter().chain(VERSION_4_PAGES)
+    PAGES.into_iter().chain(MORE_PAGES)
 }
 
 /// A published checkpoint and the public figures at its size.

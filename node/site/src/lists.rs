@@ -5,14 +5,18 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage};
 use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_words::say;
 
 use super::frame::PageContent;
 use super::lang::{Lang, Phrase};
-use super::{Response, Scene, codes, words};
+use super::{Response, Scene, codes, find, station, words};
 use crate::record_index::{self, Line, Lists};
+use crate::view::UnitView;
 
 /// The number of records per page.
 const PAGE: usize = 100;
+/// The maximum number of units listed because their machine and hand counts differ.
+const DIFFERENCES_MAX: usize = 30;
 /// The kinds of record that concern the election as a whole. Legal acts are listed separately, by the `decisions`
 /// module.
 const DECISIONS: [Kind; 3] = [Kind::Election, Kind::Governance, Kind::Seal];
@@ -64,7 +68,7 @@ pub(super) fn irregularities(scene: Scene) -> Response {
              investigate, not proof of a violation.")) }
         @match only {
             Some(code) => p { a href=(scene.link("irregularities")) { "← " (title) } ": " strong { (remark(scene.lang, code)) } },
-            None => (kinds(&scene)),
+            None => { @if from == 0 { (differences(&scene)) } (kinds(&scene)) },
         }
         (table(&scene, &lines, title))
         (lag_notice(&scene, covered))
@@ -76,6 +80,50 @@ pub(super) fn irregularities(scene: Scene) -> Response {
         }
     };
     PageContent::new("irregularities", title, main).json("/api/v1/irregularities").answer(&scene)
+}
+
+/// Renders the units whose machine and hand protocols differ, largest difference first.
+fn differences(scene: &Scene) -> Markup {
+    let moved_votes = |unit: &UnitView| {
+        let pairs =
+            unit.machine.iter().zip(&unit.hand).flat_map(|(machine, hand)| machine.counts.iter().zip(&hand.counts));
+        pairs.map(|(machine, hand)| machine.abs_diff(*hand)).fold(0, u64::saturating_add)
+    };
+    let units = scene.view().units.iter().filter(|unit| station::do_counts_differ(unit));
+    let mut rows: Vec<_> = units.map(|unit| (unit.unit, moved_votes(unit))).collect();
+    rows.sort_by_key(|(_, votes)| std::cmp::Reverse(*votes));
+    html! {
+        @if !rows.is_empty() {
+            table #differences {
+                caption { (scene.say("Stations where the machine and hand counts differ")) }
+                thead {
+                    tr {
+                        th scope="col" { (scene.t(words::STATION)) }
+                        th.n scope="col" { (scene.hyphenate(scene.say("Votes counted differently"))) }
+                    }
+                }
+                tbody {
+                    @for (unit, votes) in rows.iter().take(DIFFERENCES_MAX) {
+                        tr {
+                            th scope="row" {
+                                a href=(scene.link(&format!("stations/{}", unit.station))) {
+                                    (find::station(scene, unit.station))
+                                }
+                                @if unit.is_mobile() { ", " (scene.t(words::PART)) " " (unit.unit) }
+                            }
+                            td.n { (scene.lang.number(*votes)) }
+                        }
+                    }
+                }
+            }
+            @if rows.len() > DIFFERENCES_MAX {
+                p {
+                    (say!(scene, "and {count} more", count = scene.lang.number((rows.len() - DIFFERENCES_MAX) as u64)))
+                }
+            }
+            (super::tables::links(scene, "stations"))
+        }
+    }
 }
 
 /// Counts the voters who were identified outside their station's opening hours.

@@ -1,9 +1,10 @@
 //! Moments: saved past states that people refer to, such as "the results as of 21:00" or "before the court's decision".
 //!
-//! The last checkpoint before each full hour is saved, as are those before and after each legal act and each seal. Each
-//! is saved with its figures, so that every page can be shown as it was. Moments are stored on disk (`moment_files`),
-//! and memory holds only a summary of each and the few most recently used. Simulations and mirrors keep all of them in
-//! memory.
+//! The last checkpoint before each full hour is saved, as are those before and after each legal act and each seal.
+//! While protocols arrive, so is the last one before each quarter of an hour, so that readers can quote recent figures.
+//! Each is saved with its figures, so that every page can be shown as it was. Moments are stored on disk
+//! (`moment_files`), and memory holds only a summary of each and the few most recently used. Simulations and mirrors
+//! keep all of them in memory.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -30,6 +31,8 @@ pub const KEPT_IN_MEMORY_MAX: usize = 96;
 /// count towards it. No page needs more than two snapshots.
 const OPEN_MAX: NonZeroUsize = NonZeroUsize::new(2).unwrap();
 const HOUR_MS: u64 = 3_600_000;
+/// The interval between snapshots while protocols arrive, in ms.
+pub const COUNTING_INTERVAL_MS: u64 = HOUR_MS / 4;
 /// The length of a day, in ms.
 pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
 
@@ -50,6 +53,8 @@ struct MomentIndex {
     last: Option<Arc<PublishedState>>,
     /// A summary of each saved snapshot, in ascending order of ledger size.
     moments: Vec<CheckpointInfo>,
+    /// The number of protocols in the result when a snapshot was last due.
+    protocols_saved: u32,
 }
 
 /// Counts the legal acts and stage seals that a checkpoint covers. These are the records that can change results
@@ -110,7 +115,13 @@ impl Moments {
         let Some(last) = index.last.replace(Arc::clone(next)) else { return Vec::new() };
         let hour = |published: &PublishedState| published.sequenced_ms / HOUR_MS;
         let decided = decisions(&last) != decisions(next);
-        let before = (decided || hour(&last) != hour(next)).then_some(last);
+        let quarter = |published: &PublishedState| published.sequenced_ms / COUNTING_INTERVAL_MS;
+        let protocols = last.view.results.hand_protocols.n + last.view.results.machine_protocols.n;
+        let has_counted = protocols != index.protocols_saved && quarter(&last) != quarter(next);
+        let before = (decided || has_counted || hour(&last) != hour(next)).then_some(last);
+        if before.is_some() {
+            index.protocols_saved = protocols;
+        }
         before.into_iter().chain(decided.then(|| Arc::clone(next))).collect()
     }
 

@@ -1,19 +1,21 @@
-//! The home page: the progress of the count, decided seats, the search field, the latest protocols and turnout.
+//! The home page: the progress of the count, the result, the map, the search field, turnout and the latest protocols.
 
 use maud::{Markup, html};
-use tamga_ledger::definition::Base;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
-use tamga_ledger::tally::{CertainResult, Coverage};
+use tamga_ledger::tally::Coverage;
 use tamga_words::say;
 
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};
-use super::{Response, Scene, certain, chart, embargo, find, lists, ranking, tables, territories, words};
+use super::{
+    Response, Scene, by_station, candidate, certain, closest, elected, embargo, find, lists, map, ranking, turnout,
+    words,
+};
 
 /// The number of recent protocols listed on the home page.
-const NEWEST: usize = 5;
+const NEWEST: usize = 8;
 /// The maximum number of blocked protocols that the home page links to.
 const BLOCKED_MAX: usize = 20;
 
@@ -22,35 +24,53 @@ pub(super) fn page(scene: Scene) -> Response {
     let races = race::all(&scene);
     let counting = is_counting(&scene);
     let main = html! {
-        @if counting {
-            @if let [only] = &races[..] { @if scene.is_single_office() { (single_office(&scene, only)) } }
-            (count_progress(&scene, &races))
+        div.lead { (key_figures(&scene, &races)) (find::field(&scene, "")) }
+        @if counting { (count_notes(&scene, &races)) } @else { (no_results_notice(&scene)) }
+        @match &races[..] {
+            [only] => div.columns.even { (single_result(&scene, only)) (map::regions_section(&scene)) },
+            _ if counting => {
+                div.columns.even { (elected::section(&scene, &races)) (closest::section(&scene, &races)) }
+                (map::constituency_section(&scene, &races))
+                (map::regions_section(&scene))
+            },
+            _ => div.columns.even { (constituency_links(&scene, &races)) (map::regions_section(&scene)) },
         }
-        (find::field(&scene, ""))
-        @if counting {
-            (country(&scene, &races))
-            @if let [only] = &races[..] { @if !scene.is_single_office() { (race::leaders(&scene, only)) } }
-            (newest(&scene))
-        }
-        (turnout(&scene))
-        (territories::overview_section(&scene))
-        @if !counting { (no_results_notice(&scene)) }
+        div.columns.even { (turnout::national_section(&scene)) (newest(&scene)) }
     };
     let about = summary_line(&scene, &races);
     PageContent::new("", &heading(&scene), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
-/// Renders the result of an election for a single office. It shows each candidate's vote share next to the 50 % mark,
-/// and the outcome once that is known.
-fn single_office(scene: &Scene, race: &Race<'_>) -> Markup {
+/// Renders the result of an election with one constituency, or its candidates until votes are counted.
+fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
     html! {
-        section aria-labelledby="votes" {
-            h2.unseen #votes { (scene.t(words::RESULTS)) }
-            @if race.outlook != Outlook::Ahead { div.outcome { (race::leaders(scene, race)) } }
-            @for line in race::open_questions(scene, race) { p.why { (line) } }
-            @if race.outlook != Outlook::Nothing { (ranking::for_race(scene, race)) }
-            (certain::folded_causes(scene, race))
-            p { a href=(scene.link("results")) { (scene.say("Full results")) " →" } }
+        section.panel aria-labelledby="votes" {
+            @if race.outlook == Outlook::Nothing {
+                h2 #votes { (scene.say("Candidates")) }
+                (candidate::ballot(scene, race.constituency))
+            } @else {
+                h2.unseen #votes { (scene.t(words::RESULTS)) }
+                @if race.outlook != Outlook::Ahead { div.outcome { (race::leaders(scene, race)) } }
+                (ranking::for_race(scene, race))
+                @for line in race::open_questions(scene, race) { p.why { (line) } }
+                (certain::folded_causes(scene, race))
+                p.actions {
+                    a.button href=(scene.constituency_link(race.constituency.number)) { (scene.say("Full results")) }
+                    (by_station::link(scene, race.constituency.number, None))
+                }
+            }
+        }
+    }
+}
+
+/// Renders links to the constituencies' pages, which list the candidates.
+fn constituency_links(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    html! {
+        @if !races.is_empty() {
+            section.panel aria-labelledby="country" {
+                h2 #country { a href=(scene.link("results")) { (scene.say("Candidates by constituency")) } }
+                ol.names { @for race in races { li { (race::link(scene, race)) } } }
+            }
         }
     }
 }
@@ -117,12 +137,10 @@ pub(super) fn describe_coverage(scene: &Scene, coverage: Coverage) -> String {
 /// Summarises seats and turnout in one line, for sharing.
 pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let lang = scene.lang;
-    let turnout = &scene.view().turnout;
     let figure = |count: u32| lang.number(count.into());
     let decided = figure(races.iter().map(Race::decided).sum());
     let seats = figure(races.iter().map(|race| race.constituency.seats).sum());
-    let came = turnout.nation.iter().map(|hour| u64::from(hour.local) + u64::from(hour.remote)).sum();
-    let share = lang.share(came, turnout.roll);
+    let share = lang.share(turnout::identified(&scene.view().turnout.nation), scene.view().turnout.roll);
     if let [only] = races
         && scene.is_single_office()
         && is_counting(scene)
@@ -142,28 +160,59 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     }
 }
 
-/// Renders the progress of the count, the number of decided seats, and whether the results are final.
-pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
+/// Renders the headline figures: turnout, and the progress of the day or of the count.
+pub(super) fn key_figures(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let lang = scene.lang;
-    let results = &scene.view().results;
-    let figure = |count: u32| lang.number(count.into());
+    let view = scene.view();
     let decided: u32 = races.iter().map(Race::decided).sum();
     let seats: u32 = races.iter().map(|race| race.constituency.seats).sum();
-    let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
-    let hand = results.hand_protocols;
+    let counting = is_counting(scene);
+    let hand = view.results.hand_protocols;
+    let machine = view.results.machine_protocols;
     // Only show the machine count while the hand count is incomplete.
-    let has_machine = !hand.is_complete() && (results.machine_protocols.of > 0 || !scene.has_rules_4());
+    let has_machine = counting && !hand.is_complete() && (machine.of > 0 || !scene.has_rules_4());
     let rows = [
-        Some((scene.say("Hand count protocols"), hand)),
-        has_machine.then_some((scene.say("Machine count protocols"), results.machine_protocols)),
-        (!scene.is_single_office()).then_some((scene.say("Seats decided"), Coverage { n: decided, of: seats })),
+        (!counting).then(|| (scene.say("Polling stations opened"), turnout::opened_stations(scene))),
+        counting.then_some((scene.say("Hand count protocols"), hand)),
+        has_machine.then_some((scene.say("Machine count protocols"), machine)),
+        (counting && !scene.is_single_office())
+            .then_some((scene.say("Seats decided"), Coverage { n: decided, of: seats })),
     ];
+    let voters = turnout::identified(&view.turnout.nation);
     html! {
         dl.figures {
             @for (what, coverage) in rows.into_iter().flatten() {
-                div { dt { (what) } dd { strong { (figure(coverage.n)) } " / " (figure(coverage.of)) } }
+                div {
+                    dt { (what) }
+                    dd {
+                        strong { (lang.number(coverage.n.into())) } " / " (lang.number(coverage.of.into()))
+                        (meter(coverage.n.into(), coverage.of.into()))
+                    }
+                }
+            }
+            div {
+                dt { (scene.say("Turnout, as a share of the roll")) }
+                dd { strong { (lang.share(voters, view.turnout.roll)) } (meter(voters, view.turnout.roll)) }
             }
         }
+    }
+}
+
+/// Draws a progress bar. It is decorative, because the figures are shown next to it.
+fn meter(part: u64, whole: u64) -> Markup {
+    html! {
+        svg.share viewBox=(format!("0 0 {} 1", whole.max(1))) preserveAspectRatio="none" aria-hidden="true" {
+            rect width=(part) height="1" {}
+        }
+    }
+}
+
+/// Renders notes on whether the results are final, and on the votes that they leave out.
+pub(super) fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    let lang = scene.lang;
+    let results = &scene.view().results;
+    let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
+    html! {
         (preliminary(scene))
         @if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
         @if second > 0 && !scene.is_single_office() {
@@ -191,39 +240,6 @@ pub(super) fn count_progress(scene: &Scene, races: &[Race<'_>]) -> Markup {
     }
 }
 
-/// Renders a nationwide overview: a grid that shows the status of each constituency.
-fn country(scene: &Scene, races: &[Race<'_>]) -> Markup {
-    let state = |race: &Race<'_>| match race.outlook {
-        Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
-        Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),
-        Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
-        Outlook::Ahead => ("open", scene.say("being counted")),
-        Outlook::Nothing => ("none", scene.say("nothing counted yet")),
-        Outlook::Annulled => ("void", scene.say("annulled")),
-    };
-    let mut legend: Vec<(&str, &str)> = races.iter().map(state).collect();
-    legend.sort_unstable();
-    legend.dedup();
-    html! {
-        @if races.len() > 1 {
-            section aria-labelledby="country" {
-                h2 #country { a href=(scene.link("results")) { (scene.say("Results by constituency")) } }
-                ol.country {
-                    @for race in races {
-                        @let (class, text) = state(race);
-                        @let number = race.constituency.number;
-                        li {
-                            a class=(class) href=(scene.link(&format!("constituencies/{number}")))
-                                title=(scene.lang.constituency(race.constituency)) { (number) span.unseen { ", " (text) } }
-                        }
-                    }
-                }
-                p.legend.aside { @for (class, text) in legend { span { i class=(class) {} " " (text) } " " } }
-            }
-        }
-    }
-}
-
 /// Renders the most recent protocols.
 fn newest(scene: &Scene) -> Markup {
     let (lines, covered) = {
@@ -234,9 +250,9 @@ fn newest(scene: &Scene) -> Markup {
     };
     html! {
         @if !lines.is_empty() {
-            section aria-labelledby="newest" {
+            section.panel aria-labelledby="newest" {
                 h2 #newest { (scene.say("Latest protocols")) }
-                ul.plain {
+                ul.plain.feed {
                     @for line in &lines {
                         li {
                             (scene.lang.clock(line.time_ms)) " "
@@ -252,89 +268,6 @@ fn newest(scene: &Scene) -> Markup {
             }
         }
     }
-}
-
-fn turnout(scene: &Scene) -> Markup {
-    let lang = scene.lang;
-    let turnout = &scene.view().turnout;
-    let points = chart::points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
-    let now = points.last();
-    let (total, remote) = now.map_or((0, 0), |now| (now.total(), now.remote));
-    let late = lists::count_after_hours(scene);
-    html! {
-        section aria-labelledby="turnout" {
-            h2 #turnout { (scene.t(words::TURNOUT)) }
-            p.big {
-                strong { (lang.share(total, turnout.roll)) } " "
-                @let identified = lang.number(total);
-                @let roll = lang.number(turnout.roll);
-                span { (say!(scene, "{identified} of {roll} voters on the roll", identified, roll)) }
-            }
-            p {
-                @if scene.is_single_office() { (scene.say("Voted away from their own polling station:")) }
-                @else { (scene.say("Of these, outside their own constituency:")) }
-                " " (lang.number(remote)) ". "
-                (scene.say("Polling stations opened:")) " " (lang.coverage(opened_stations(scene))) "."
-            }
-            (legal_turnout(scene, &scene.supplement.certain))
-            @if late > 0 {
-                @let many = lang.number(late);
-                p.flag {
-                    a href=(scene.link("irregularities")) {
-                        (say!(scene, "Voters recorded outside their station's opening hours: {many}", many))
-                    }
-                }
-            }
-            (chart::turnout(scene, &points, turnout.roll, "chart"))
-            (tables::links(scene, "turnout"))
-            p.aside {
-                @if scene.is_single_office() { (scene.say("Turnout counts identified voters.")) }
-                @else { (scene.t(words::TURNOUT_NOTE)) }
-            }
-        }
-    }
-}
-
-/// Returns a sentence that explains which voters the election's definition includes in turnout.
-pub(super) fn describe_turnout_base(scene: &Scene) -> &'static str {
-    match scene.definition.choices().turnout_base {
-        Base::ValidBallots => scene.say("Turnout counts the valid ballots in the protocols so far."),
-        Base::AllBallots => scene.say("Turnout counts the ballots in the protocols so far."),
-        Base::Line(_) => scene.say("Turnout counts the voters who took part, according to the protocols so far."),
-        _ => scene.say("Turnout counts identified voters."),
-    }
-}
-
-/// Renders the combined turnout of the constituencies in `results`, according to their protocols. Renders nothing if
-/// the election defines turnout as the number of identified voters.
-pub(super) fn legal_turnout(scene: &Scene, results: &[CertainResult]) -> Markup {
-    let is_from_protocols = scene.definition.choices().turnout_base != Base::IdentifiedVoters;
-    let voters: u64 = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
-    let roll: u64 = results.iter().map(|result| result.turnout.roll).sum();
-    html! {
-        @if is_from_protocols && voters > 0 {
-            p.note {
-                (say!(
-                    scene,
-                    "Turnout according to the protocols: {share} ({voters} of {roll}).",
-                    share = scene.lang.share(voters, roll),
-                    voters = scene.lang.number(voters),
-                    roll = scene.lang.number(roll)
-                ))
-                " " (describe_turnout_base(scene))
-            }
-        }
-    }
-}
-
-/// Counts the polling stations that have opened their premises. Mobile boxes, which go out the day before, are ignored.
-fn opened_stations(scene: &Scene) -> Coverage {
-    let mut opened = Coverage::default();
-    for hall in scene.view().units.iter().filter(|unit| !unit.unit.is_mobile()) {
-        opened.of += 1;
-        opened.n += u32::from(hall.status != UnitStatus::NotOpened);
-    }
-    opened
 }
 
 /// Returns whether voting has begun at any polling station or mobile box.

@@ -96,6 +96,12 @@ struct FigureRow {
     typed: Option<u64>,
 }
 
+impl FigureRow {
+    fn differs(&self) -> bool {
+        self.typed.is_some_and(|typed| typed != self.value)
+    }
+}
+
 /// Parses a typed figure, treating `1 040`, `1,040` and `01040` alike. An overflow becomes a value that matches no
 /// protocol.
 fn figure(text: &str) -> Option<u64> {
@@ -132,11 +138,10 @@ pub(super) fn page(scene: Scene) -> Response {
     let found = code_in(&asked).and_then(|code| read(&scene, &code).map(|found| (code, found)));
     let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
-    let typed = rows.iter().filter(|row| row.typed.is_some()).count() as u64;
-    let differ = rows.iter().filter(|row| row.typed.is_some_and(|typed| typed != row.value)).count() as u64;
+    let has_mismatch = rows.iter().any(FigureRow::differs);
     let main = html! {
-        (protocol_status(&scene, &found))
-        @if typed > 0 { (verdict(&scene, &code, typed, differ)) }
+        @if rows.iter().any(|row| row.typed.is_some()) { (verdict(&scene, &code, &rows)) }
+        (protocol_status(&scene, &found, has_mismatch))
         @if scene.site.is_mirror {
             // On a mirror, a script does the comparison and fills in the placeholders.
             p.note #compared role="status" data-kept hidden data-same=(match_message(&scene, "{all}"))
@@ -158,7 +163,7 @@ pub(super) fn page(scene: Scene) -> Response {
                 }
                 tbody {
                     @for row in &rows {
-                        @let other = row.typed.is_some_and(|typed| typed != row.value);
+                        @let other = row.differs();
                         tr.differs[other] {
                             th scope="row" { label for=(row.field) { (row.name) } }
                             td.n {
@@ -182,8 +187,9 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
 }
 
-/// Renders the protocol's station, and whether the protocol is in force.
-fn protocol_status(scene: &Scene, found: &PublishedProtocol) -> Markup {
+/// Renders the protocol's station, and whether the protocol is in force. If the reader's paper copy differs, it
+/// shows no green tick, which would suggest that all is well.
+fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Markup {
     let basis = ProtocolBasis::from_number(found.protocol.basis);
     // The protocol currently in force, which is either this one or its replacement.
     let in_force = scene.view().unit(found.unit).and_then(|unit| unit.protocol(basis != Some(ProtocolBasis::Machine)));
@@ -198,7 +204,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol) -> Markup {
         }
         @match in_force.filter(|protocol| protocol.leaf == found.leaf) {
             Some(protocol) if protocol.blocked => p.flag { (unit_notes::describe_block(scene, found.unit)) },
-            Some(_) if void.is_some() => p.note { (scene.say("This protocol is in the ledger.")) },
+            Some(_) if void.is_some() || has_mismatch => p.note { (scene.say("This protocol is in the ledger.")) },
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
                 (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) " "
@@ -219,8 +225,9 @@ fn mismatch_message(scene: &Scene, others: &str, all: &str) -> String {
     say!(scene, "Mismatch: the paper and the ledger differ in {others} of {all} figures.", others, all)
 }
 
-fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
-    let all = scene.lang.number(typed);
+fn verdict(scene: &Scene, code: &str, rows: &[FigureRow]) -> Markup {
+    let differ = rows.iter().filter(|row| row.differs()).count() as u64;
+    let all = scene.lang.number(rows.iter().filter(|row| row.typed.is_some()).count() as u64);
     let others = scene.lang.number(differ);
     let pairs = scene.query.iter().filter(|(name, value)| name != "at" && !value.is_empty());
     let pairs: Vec<String> =
@@ -231,6 +238,14 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
             @if differ == 0 { p { strong { "✓ " (match_message(scene, &all)) } } }
             @else {
                 p { strong { "✗ " (mismatch_message(scene, &others, &all)) } }
+                ul {
+                    @for row in rows.iter().filter(|row| row.differs()) {
+                        li {
+                            (row.name) ". " (scene.say("On the paper")) ": " (scene.lang.number(row.typed.unwrap_or(0)))
+                            ". " (scene.say("In the ledger")) ": " (scene.lang.number(row.value)) "."
+                        }
+                    }
+                }
                 p {
                     (scene.say(
                         "Check the paper again. If the figures really differ, photograph the whole protocol, \
@@ -244,6 +259,14 @@ fn verdict(scene: &Scene, code: &str, typed: u64, differ: u64) -> Markup {
     }
 }
 
+/// Returns the advice for a reader whose short code matches no protocol.
+pub(super) const fn explain_unknown_code(scene: &Scene) -> &'static str {
+    scene.say(
+        "No published protocol has this code. Check the letters and digits. A protocol appears here a few minutes \
+         after it is signed. If it is still missing after an hour, ask the polling station and tell observers.",
+    )
+}
+
 /// Renders the page for a short code that matches no published protocol. If the protocol has been announced but not yet
 /// published, the page says so.
 fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
@@ -254,13 +277,7 @@ fn unknown_code_page(scene: &Scene, asked: &str) -> Response {
         return embargo::notice_page(scene, unit, notice);
     }
     let main = html! {
-        p.note {
-            (scene.say(
-                "No published protocol has this code. Check the letters and digits. A protocol appears here a few \
-                 minutes after it is signed. If it is still missing after an hour, ask the polling station and tell \
-                 observers."
-            ))
-        }
+        p.note { (explain_unknown_code(scene)) }
         (find::field(scene, asked))
     };
     PageContent::new("find", scene.say("Unknown code"), main).missing().answer(scene)
@@ -299,7 +316,7 @@ pub(super) fn copy(scene: Scene) -> Response {
             arguments += &format!(" --line {line}={typed}");
         }
     }
-    if rows.iter().any(|row| row.typed.is_some_and(|typed| typed != row.value)) {
+    if rows.iter().any(FigureRow::differs) {
         text += &format!("\n{}\n", complaint(&scene, &code, found.unit.station));
     }
     let votes = rows.iter().filter(|row| row.code.is_none());

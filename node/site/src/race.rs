@@ -10,8 +10,12 @@ use tamga_ledger::tally::{
 use tamga_words::say;
 
 use super::certain::{describe_outcome, explain_open_outcome, folded_causes};
-use super::{Scene, lists, overview, words};
+use super::closest::{SeatLead, seat_leads};
+use super::{Scene, candidate, find, lists, overview, words};
 use crate::view::{ProtocolView, Supplement, View};
+
+/// The maximum number of annulled stations named as the source of disputed ballots.
+const DISPUTED_STATIONS_MAX: usize = 5;
 
 /// The status of a constituency's leading candidates, such as ahead, elected or in a second round.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,12 +67,7 @@ impl<'a> Race<'a> {
         let by_hand = hand.is_complete() || (hand.coverage.n > 0 && !is_machine_ahead);
         let settled = certain.and_then(settled_outlook);
         let by_hand = by_hand || settled.is_some() || certain.is_some_and(|result| !result.remote_counts.is_empty());
-        let mut counts = if by_hand { hand.counts.clone() } else { machine.counts.clone() };
-        for (count, position) in counts.iter_mut().zip(1..) {
-            if row.standing.without_seat.contains(&position) {
-                *count = 0;
-            }
-        }
+        let counts = eligible_counts(row, by_hand);
         let candidates = &constituency.candidates[..];
         let seats = constituency.seats;
         // List tied candidates in ballot order, after any who are named. This is only for display: it decides no tie.
@@ -98,7 +97,9 @@ impl<'a> Race<'a> {
             (None, Seats::Uncertain { .. }) if majority => (Outlook::Ahead, most()),
             (None, Seats::Uncertain { papers }) => {
                 let contest = Contest { candidates, counts: &counts, seats, same_sex_max };
-                (Outlook::Elected, safe_winners(&contest, *papers, given(seats, same_sex_max)))
+                // Adding or removing ballots changes the gap between two candidates by at most their number.
+                let leads = seat_leads(&contest, std::slice::from_ref(&order)).into_iter();
+                (Outlook::Elected, leads.filter(|lead| lead.votes() > *papers).map(|lead| lead.holder).collect())
             }
             (None, Seats::Incomplete) => (Outlook::Ahead, most()),
         };
@@ -130,6 +131,20 @@ impl<'a> Race<'a> {
         if self.by_hand { &self.row.hand } else { &self.row.machine }
     }
 
+    /// Returns the lead of each candidate who has a seat on the displayed count. Returns nothing if the vote is void,
+    /// or if a seat needs a majority, because a lead over another candidate does not win such a seat.
+    pub(super) fn seat_leads(&self, scene: &Scene) -> Vec<SeatLead> {
+        if self.outlook == Outlook::Annulled || scene.definition.needs_majority() {
+            return Vec::new();
+        }
+        let Constituency { candidates, seats, .. } = self.constituency;
+        let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
+        let counts = eligible_counts(self.row, self.by_hand);
+        let mut order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
+        order.sort_by_key(|position| !self.is_first(*position));
+        seat_leads(&Contest { candidates, counts: &counts, seats: *seats, same_sex_max }, &[order])
+    }
+
     /// Returns whether a candidate is elected, or `None` while that is undecided.
     pub(super) fn is_elected(&self, position: u32) -> Option<bool> {
         let named = self.is_first(position);
@@ -149,6 +164,12 @@ impl<'a> Race<'a> {
     pub(super) fn has_all_winners(&self) -> bool {
         self.certain
             .map_or_else(|| self.decided() == self.constituency.seats, |result| result.outcome == Outcome::Elected)
+    }
+
+    /// Returns whether disputed ballots leave the outcome open. Under rules version 4, the certain result explains that
+    /// instead.
+    pub(super) const fn has_disputed_ballots(&self) -> bool {
+        self.certain.is_none() && matches!(self.row.seats, Seats::Uncertain { .. })
     }
 
     /// Joins the names of the candidates at these ballot positions.
@@ -214,15 +235,19 @@ fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&Protocol
     view.unit(id)?.protocol(by_hand).filter(|protocol| !protocol.blocked)
 }
 
-/// Returns the winners whose seats are safe even though some ballots are disputed. `papers` is the number of those
-/// ballots, so a seat is safe if the winner's margin is larger than `papers`.
-fn safe_winners(contest: &Contest<'_>, papers: u64, elected: Vec<ElectedCandidate>) -> Vec<ElectedCandidate> {
-    let margins = contest.margins().unwrap_or_default();
-    let sure = |one: &ElectedCandidate| {
-        let own = margins.iter().find(|margin| margin.position == one.position && margin.elected);
-        own.and_then(|margin| margin.votes).is_some_and(|votes| votes > papers)
-    };
-    elected.into_iter().filter(sure).collect()
+/// Returns the hand or machine count, with zero for the candidates who cannot take a seat.
+fn eligible_counts(row: &ConstituencyResult, by_hand: bool) -> Vec<u64> {
+    let counts = if by_hand { &row.hand.counts } else { &row.machine.counts };
+    let eligible =
+        |(count, position): (&u64, u32)| if row.standing.without_seat.contains(&position) { 0 } else { *count };
+    counts.iter().zip(1..).map(eligible).collect()
+}
+
+/// Evaluates the result of the constituency that the path parameter `number` names.
+pub(super) fn from_path(scene: &Scene) -> Option<Race<'_>> {
+    let constituency = scene.definition.constituency(scene.segment("number").parse().ok()?)?;
+    let row = scene.view().results.constituencies.iter().find(|row| row.constituency == constituency.number)?;
+    Some(evaluate_current(scene, constituency, row))
 }
 
 /// Evaluates every constituency's result for display, in order.
@@ -322,7 +347,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
                 @for one in &race.first {
                     li {
                         span.who {
-                            @if let Some(candidate) = race.candidate(one.position) { (lang.candidate(candidate)) }
+                            (candidate::link(scene, race.constituency, one.position))
                             @if race.by_rule.contains(&one.position) {
                                 " " small { (scene.say("under the gender quota")) }
                             }
@@ -336,7 +361,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Describes who holds the seats, if legal acts have changed that since the count.
-fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
+pub(super) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     let Some(elected) = race.row.elected() else { return Vec::new() };
     let names = |positions: &[u32]| race.names(scene, positions.iter().copied());
     let standing = &race.row.standing;
@@ -352,6 +377,28 @@ fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
         statements.push(format!("{}: {}", scene.say("seat vacated, no successor yet"), names(&standing.vacant)));
     }
     statements
+}
+
+/// Names the annulled stations, which may be in other constituencies, if disputed ballots leave a seat undecided.
+fn describe_disputed(scene: &Scene, race: &Race<'_>) -> Option<String> {
+    let annulled = &scene.view().results.annulled;
+    if !race.has_disputed_ballots() || annulled.is_empty() {
+        return None;
+    }
+    let mut names: Vec<String> = Vec::new();
+    for units in annulled.chunk_by(|one, next| one.station == next.station) {
+        if names.len() == DISPUTED_STATIONS_MAX {
+            names.push("…".to_owned());
+            break;
+        }
+        names.extend(units.first().map(|unit| find::station(scene, unit.station)));
+    }
+    Some(say!(
+        scene,
+        "The disputed ballots are in the total of remote votes, and cannot be taken out of it without revealing them. \
+         Annulled stations: {stations}",
+        stations = names.join("; ")
+    ))
 }
 
 /// Returns one sentence for each part of a constituency's result that is still unknown, with the reason.
@@ -391,11 +438,13 @@ pub(super) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
                 ),
             });
         }
-        Seats::NeedsLot { .. } if recounts.is_empty() => {
-            statements.push(scene.say("Tied: to be decided by lot").to_owned())
+        Seats::NeedsLot { tied, .. } if recounts.is_empty() => {
+            statements.push(scene.say("Tied: to be decided by lot").to_owned());
+            statements.push(say!(scene, "Drawing lots: {names}", names = race.names(scene, tied.iter().copied())));
         }
         _ => {}
     }
+    statements.extend(describe_disputed(scene, race));
     statements.extend(since_elected(scene, race));
     if row.hand.is_complete() {
         return statements;
@@ -544,6 +593,16 @@ mod tests {
             (Outlook::Ahead, 0, 3),
             "nobody is sure of a seat"
         );
+    }
+
+    #[test]
+    fn a_tie_for_the_last_seat_leaves_sure_winners_named() {
+        let constituency = constituency(&[0, 1, 0, 1]);
+        let hand = basis(4, &[53, 33, 23, 23, 0, 0]);
+        let seats = Seats::Uncertain { papers: 1 };
+        let row = ConstituencyResult { constituency: 1, hand, seats, ..ConstituencyResult::default() };
+        let race = Race::new((2, false), &constituency, &row, None);
+        assert_eq!([1, 2, 3].map(|position| race.is_elected(position)), [Some(true), Some(true), None]);
     }
 
     #[test]

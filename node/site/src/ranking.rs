@@ -4,10 +4,21 @@ use std::cmp::Reverse;
 
 use maud::{Markup, html};
 use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_words::say;
 
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
-use super::{Scene, constituency, words};
+use super::vote_table::{are_visitors_joined, explain_remote, remote_label, total};
+use super::{Scene, candidate, constituency, words};
+
+/// The number of candidates' colours in the stylesheet.
+const COLOURS: u32 = 10;
+
+/// Returns the class that gives a candidate their colour. It depends on the ballot position, so it stays the same
+/// throughout the count.
+pub(super) fn colour_class(position: u32) -> String {
+    format!("k{}", position.saturating_sub(1) % COLOURS)
+}
 
 /// The figures for a table that ranks candidates by their votes.
 pub(super) struct RankingTable<'a> {
@@ -34,7 +45,7 @@ pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 impl RankingTable<'_> {
-    /// Renders the candidates in order of votes, with bars, followed by "against all" and invalid ballots.
+    /// Renders the candidates in order of votes, with bars, followed by "against all", invalid ballots and the total.
     pub(super) fn render(&self, scene: &Scene) -> Markup {
         let candidates = &self.constituency.candidates;
         let mut order: Vec<(usize, &Candidate)> = candidates.iter().enumerate().collect();
@@ -44,6 +55,7 @@ impl RankingTable<'_> {
         let marked = self.race.filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
         let against_all = scene.definition.offers_against_all().then_some((words::AGAINST_ALL, candidates.len()));
         let rest = against_all.into_iter().chain([(words::INVALID, candidates.len() + 1)]);
+        let has_colours = scene.definition.constituencies().len() == 1;
         html! {
             table.ranking {
                 caption { (self.caption) }
@@ -56,25 +68,71 @@ impl RankingTable<'_> {
                 }
                 tbody {
                     @for (place, candidate) in order {
-                        tr.elected[marked.is_some_and(|race| race.is_first(candidate.position))] {
+                        @let is_marked = marked.is_some_and(|race| race.is_first(candidate.position));
+                        @let colour = if has_colours { colour_class(candidate.position) } else { String::new() };
+                        tr class=(format!("{colour}{}", if is_marked { " elected" } else { "" })) {
                             th scope="row" {
-                                (scene.lang.candidate(candidate))
+                                (candidate::link(scene, self.constituency, candidate.position))
                                 (self.notes(scene, candidate))
                                 (self.shares.bar(place, has_half_line))
+                                (self.origin(scene, place))
                             }
                             (self.figures(scene, place))
                         }
                     }
                     @for (word, place) in rest {
-                        tr.rest { th scope="row" { (scene.t(word)) } (self.figures(scene, place)) }
+                        tr.rest {
+                            th scope="row" { (scene.t(word)) (self.origin(scene, place)) } (self.figures(scene, place))
+                        }
                     }
                 }
+                (self.totals(scene))
             }
+            @if !self.remote_counts().is_empty() { p.aside { (explain_remote(scene)) } }
             @if has_half_line || scene.has_rules_4() {
                 p.aside {
                     @if has_half_line { (self.shares.describe_majority(scene)) " " }
                     (self.shares.describe_base(scene))
                 }
+            }
+        }
+    }
+
+    /// Returns the part of the counts that comes from an opened total. Territories never include one.
+    fn remote_counts(&self) -> &[u64] {
+        self.race.map_or(&[], |race| &race.basis().remote_counts)
+    }
+
+    /// Renders how the votes at index `place` divide between the stations and the opened total, if there is one.
+    fn origin(&self, scene: &Scene, place: usize) -> Markup {
+        let Some(remote) = self.remote_counts().get(place).copied() else { return html! {} };
+        let shown = scene.lang.number(self.votes(place).saturating_sub(remote));
+        let remote = scene.lang.number(remote);
+        html! {
+            " "
+            small.origin {
+                @if are_visitors_joined(scene) { (say!(scene, "{shown} at stations + {remote} hidden", shown, remote)) }
+                @else { (say!(scene, "{shown} at stations + {remote} remote", shown, remote)) }
+            }
+        }
+    }
+
+    /// Renders the total number of ballots, preceded by its two parts if remote votes exist or are still expected.
+    fn totals(&self, scene: &Scene) -> Markup {
+        let ballots = total(self.counts);
+        let remote = total(self.remote_counts());
+        let is_pending = self.race.is_some_and(|race| !race.basis().remote_opened) && !are_visitors_joined(scene);
+        let row = |label: Markup, figure: &str| html! { tr { th scope="row" { (label) } td.n { (figure) } td {} } };
+        html! {
+            tfoot {
+                @if is_pending {
+                    (row(html! { (remote_label(scene)) " " small { (scene.say("not counted yet")) } }, "–"))
+                } @else if remote > 0 {
+                    @let shown = scene.lang.number(ballots.saturating_sub(remote));
+                    (row(html! { (scene.say("Ballots counted at stations")) }, &shown))
+                    (row(html! { (remote_label(scene)) }, &scene.lang.number(remote)))
+                }
+                (row(html! { (scene.say("Total ballots")) }, &scene.lang.number(ballots)))
             }
         }
     }

@@ -1,12 +1,11 @@
 //! The results page, which shows who wins the seats in each constituency.
 
 use maud::{Markup, html};
-use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{ConstituencyResult, Seats, SecondRound};
 
 use super::frame::PageContent;
 use super::lang::Phrase;
-use super::{Response, Scene, constituency, decisions, find, overview, race, tables, territories, words};
+use super::{Response, Scene, candidate, constituency, decisions, find, map, overview, race, tables, words};
 
 /// Serves `GET /{lang}/results`, the results page.
 pub(super) fn page(scene: Scene) -> Response {
@@ -17,8 +16,9 @@ pub(super) fn page(scene: Scene) -> Response {
         return single_office(&scene, only);
     }
     let main = html! {
-        @if overview::is_counting(&scene) { (overview::count_progress(&scene, &races)) } @else { (overview::no_results_notice(&scene)) }
-        (find::field(&scene, ""))
+        div.lead { (overview::key_figures(&scene, &races)) (find::field(&scene, "")) }
+        @if overview::is_counting(&scene) { (overview::count_notes(&scene, &races)) }
+        @else { (overview::no_results_notice(&scene)) }
         section aria-labelledby="seats" {
             h2 #seats { (scene.t(words::CONSTITUENCIES)) }
             @if overview::is_counting(&scene) {
@@ -26,7 +26,11 @@ pub(super) fn page(scene: Scene) -> Response {
                 (tables::links(&scene, "candidates"))
             } @else {
                 // The candidates are known before any vote is counted.
-                ol.names { @for race in &races { li { (race::link(&scene, race)) } } }
+                ol.races {
+                    @for race in &races {
+                        li.race { h3 { (race::link(&scene, race)) } (candidate::ballot(&scene, race.constituency)) }
+                    }
+                }
             }
         }
     };
@@ -38,46 +42,24 @@ pub(super) fn page(scene: Scene) -> Response {
 fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     let races = std::slice::from_ref(race);
     let main = html! {
-        @if overview::is_counting(scene) {
-            (overview::count_progress(scene, races))
-            (constituency::votes(scene, race))
-        } @else {
-            (overview::no_results_notice(scene))
-            h2 { (scene.say("Candidates")) }
-            ol { @for candidate in &race.constituency.candidates { li { (scene.lang.candidate(candidate)) } } }
-        }
-        (territories::overview_section(scene))
-        (find::field(scene, ""))
+        div.lead { (overview::key_figures(scene, races)) (find::field(scene, "")) }
+        @if overview::is_counting(scene) { (overview::count_notes(scene, races)) }
+        @else { (overview::no_results_notice(scene)) }
+        div.columns.even { div { (constituency::votes(scene, race)) } (map::regions_section(scene)) }
         (decisions::for_constituency(scene, race.constituency.number))
     };
     let about = overview::summary_line(scene, races);
     PageContent::new("results", scene.t(words::RESULTS), main).about(about).json("/api/v1/results").answer(scene)
 }
 
-/// Renders a note on any rule that affects who wins a seat: a second round, drawing lots or the majority requirement.
-pub(super) fn seat_rules(scene: &Scene, constituency: &Constituency, row: &ConstituencyResult) -> Markup {
-    if let Some(SecondRound { tied, took_part, .. }) = &row.standing.second_round {
-        return html! {
-            (explain_majority(scene, words::NO_MAJORITY, *took_part))
-            @if !tied.is_empty() { (lot(scene, constituency, tied)) }
-        };
-    }
-    match &row.seats {
-        Seats::Filled { .. } if scene.definition.needs_majority() => {
+/// Renders a note on whether a candidate has the majority that the seat needs. It is empty for other seats.
+pub(super) fn majority_note(scene: &Scene, row: &ConstituencyResult) -> Markup {
+    match (&row.standing.second_round, &row.seats) {
+        (Some(SecondRound { took_part, .. }), _) => explain_majority(scene, words::NO_MAJORITY, *took_part),
+        (None, Seats::Filled { .. }) if scene.definition.needs_majority() => {
             explain_majority(scene, words::MAJORITY, row.took_part())
         }
-        Seats::NeedsLot { tied, .. } => lot(scene, constituency, tied),
         _ => html! {},
-    }
-}
-
-fn lot(scene: &Scene, constituency: &Constituency, tied: &[u32]) -> Markup {
-    let name = |position: &u32| {
-        let found = constituency.candidates.iter().find(|candidate| candidate.position == *position);
-        found.map_or_else(|| "?".into(), |candidate| scene.lang.candidate(candidate))
-    };
-    html! {
-        p.flag { (scene.say("Tied: to be decided by lot")) ": " @for position in tied { (name(position)) "; " } }
     }
 }
 

@@ -56,6 +56,10 @@ impl ShareColumn {
         Self { kind, base, hundredths }
     }
 
+    pub(super) const fn kind(&self) -> BaseKind {
+        self.kind
+    }
+
     /// Returns the vote share of the ballot choice at index `place`, in hundredths of a per cent.
     pub(super) fn get(&self, place: usize) -> Option<u32> {
         self.hundredths.get(place).copied()
@@ -89,11 +93,13 @@ impl ShareColumn {
         say!(scene, "The line marks 50 %. Votes needed for a majority on this count: {needed}.", needed)
     }
 
-    /// Draws a vote share as a bar, optionally marking 50 %. The bar is decorative, because the figure is shown
-    /// next to it.
+    /// Draws a vote share as a bar, optionally marking 50 %. The largest share fills the width, unless the 50 % line
+    /// needs more. The bar is decorative, because the figure is shown next to it.
     pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Markup {
+        let shortest_scale = if has_half_line { WHOLE * 55 / 100 } else { 1 };
+        let scale = self.hundredths.iter().copied().fold(shortest_scale, u32::max);
         html! {
-            svg.share.majority[has_half_line] viewBox="0 0 10000 100" preserveAspectRatio="none" aria-hidden="true" {
+            svg.share viewBox=(format!("0 0 {scale} 100")) preserveAspectRatio="none" aria-hidden="true" {
                 rect width=(self.get(place).unwrap_or(0)) height="100" {}
                 @if has_half_line { line.half x1=(WHOLE / 2) x2=(WHOLE / 2) y1="-40" y2="140" {} }
             }

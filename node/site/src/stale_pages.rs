@@ -1,8 +1,8 @@
 //! Works out which of a mirror's pages need no re-rendering because their inputs are unchanged.
 //!
-//! Station and protocol pages make up 95% of the site, and a new checkpoint changes few of them. All other pages are
-//! rendered every time. The inputs that these pages share across stations are compared once; if any changed, every page
-//! is rendered.
+//! The pages of stations, protocols, candidates and results by station make up 98% of the site, and a new checkpoint
+//! changes few of them. All other pages are rendered every time. The inputs that these pages share are compared once;
+//! if any changed, every page is rendered.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,6 +28,8 @@ pub(super) struct ChangedStations {
     stations: BTreeSet<u32>,
     /// The station of each announced protocol, by the protocol's short code.
     announced: BTreeMap<String, u32>,
+    /// The constituencies whose result has changed, or any of whose stations has a new hand protocol.
+    constituencies: BTreeSet<u32>,
 }
 
 impl ChangedStations {
@@ -51,6 +53,7 @@ impl ChangedStations {
             && old.decisions.cases == new.decisions.cases
             && old.results.annulled == new.results.annulled
             && old.units.len() == new.units.len()
+            && lists.kind(Kind::Seal as u16).last().is_none_or(|last| last.leaf < first_new)
             && rendered.supplement.units.len() == supplement.units.len()
             && is_embargoed(before) == is_embargoed(now)
             && is_roll_due(before) == is_roll_due(now)
@@ -65,12 +68,17 @@ impl ChangedStations {
             stations.extend((old != new).then_some(new.unit.station));
             announced.extend(new.notices.iter().map(|notice| (notice.code.clone(), new.unit.station)));
         }
-        Some(Self { stations, announced })
+        let constituencies = changed_constituencies([(old, &rendered.supplement), (new, &supplement)], &lists);
+        Some(Self { stations, announced, constituencies })
     }
 
     /// Returns whether the page at `address` is unchanged.
     pub(super) fn is_unchanged(&self, address: &str, lists: &Lists) -> bool {
         let page = address.get(4..).and_then(|rest| rest.split_once('/'));
+        if let Some(("candidates" | "votes", rest)) = page {
+            let number = rest.split(['/', '?']).next().and_then(|number| number.parse().ok());
+            return number.is_some_and(|number| !self.constituencies.contains(&number));
+        }
         let station = match page {
             Some(("stations", number)) => number.parse().ok(),
             Some(("p", code)) => lists
@@ -90,6 +98,31 @@ impl ChangedStations {
 /// Returns whether a case, such as a complaint, is still open past its deadline at the checkpoint `at`.
 pub(super) fn is_late(case: &CaseView, at: &PublishedState) -> bool {
     case.open && (1..at.sequenced_ms).contains(&case.deadline_ms)
+}
+
+/// Returns the constituencies whose candidates' pages and results by station differ between two states. Turnout is
+/// ignored, because those pages do not show it, and it changes with every identification.
+fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> BTreeSet<u32> {
+    let [(old, old_supplement), (new, new_supplement)] = states;
+    let has_changed = |number: &u32| {
+        let [old, new] = states.map(|(view, supplement)| {
+            let row = view.results.constituencies.iter().find(|row| row.constituency == *number);
+            let certain = supplement.certain_result(*number);
+            (
+                row,
+                certain.map(|one| {
+                    (one.outcome, &one.elected, &one.advancing, &one.contenders, one.second_round, one.base)
+                }),
+            )
+        });
+        old != new
+    };
+    let units = old.units.iter().zip(&new.units).filter(|(old, new)| !Arc::ptr_eq(old, new) && old.hand != new.hand);
+    let unused = old_supplement.units.iter().zip(&new_supplement.units).filter(|(old, new)| old.unused != new.unused);
+    let units = units.map(|(_, new)| new.unit).chain(unused.map(|(_, new)| new.unit));
+    let definition = lists.definition();
+    let results = definition.constituencies().iter().map(|one| one.number).filter(has_changed);
+    units.map(|unit| definition.shown_constituency(unit.station)).chain(results).collect()
 }
 
 fn changed_stations(old: &View, new: &View, first_new: u64, lists: &Lists) -> BTreeSet<u32> {

@@ -11,8 +11,8 @@ use tamga_ledger::tally::ConstituencyResult;
 use super::frame::{PageContent, not_found};
 use super::lang::{Lang, Phrase};
 use super::{
-    Response, Scene, constituency, decisions, embargo, equipment, find, hyphens, lists, race, tables, territories,
-    unit_notes, words,
+    Response, Scene, by_station, constituency, decisions, embargo, equipment, find, hyphens, lists, race, tables,
+    territories, unit_notes, words,
 };
 use crate::view::{ActView, ProtocolView, Scanner, UnitView};
 
@@ -39,6 +39,7 @@ pub(super) fn list(scene: Scene) -> Response {
         constituency.map(|only| format!("constituency={}&", only.number)),
         territory.map(|only| format!("territory={}&", only.number)),
     ];
+    let single = scene.definition.constituencies().first().filter(|_| scene.is_single_office());
     let of_same: String = filters.into_iter().flatten().collect();
     let main = html! {
         @match constituency {
@@ -48,6 +49,9 @@ pub(super) fn list(scene: Scene) -> Response {
             None => (find::field(&scene, "")),
         }
         @if let Some(only) = territory { p { "← " (territories::link(&scene, only)) } }
+        @if let Some(only) = constituency.or(single) {
+            p.actions { (by_station::link(&scene, only.number, territory.map(|only| only.number))) }
+        }
         @if here.is_empty() { p.note { (scene.say("There is no station with this number or a higher one.")) } }
         @else { (table(&scene, &here)) (tables::links(&scene, "stations")) }
         p.pages {
@@ -176,8 +180,10 @@ pub(super) fn page(scene: Scene) -> Response {
                 }
             }
         }
-        (about(&scene, station))
-        @for unit in units_of(&scene, number) { (unit_section(&scene, station, unit)) }
+        div.columns {
+            div.side.panel { (about(&scene, station)) }
+            div { @for unit in units_of(&scene, number) { (unit_section(&scene, station, unit)) } }
+        }
         (equipment::for_station(&scene, number, units_of(&scene, number)))
         (decisions::for_station(&scene, number, scene.definition.shown_constituency(number)))
         (lists::for_station(&scene, number))
@@ -315,16 +321,20 @@ fn leaders(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-/// Renders a note that the hand count prevails, if it differs from the machine count.
-fn difference_note(scene: &Scene, unit: &UnitView) -> Markup {
-    let differ = unit.machine.as_ref().zip(unit.hand.as_ref()).is_some_and(|(machine, hand)| {
+/// Returns whether a unit's machine and hand protocols differ in a count or a line.
+pub(super) fn do_counts_differ(unit: &UnitView) -> bool {
+    unit.machine.as_ref().zip(unit.hand.as_ref()).is_some_and(|(machine, hand)| {
         let is_other = |line: &LineValue| hand.lines.iter().any(|one| one.code == line.code && one.value != line.value);
         // Counts are hidden if there are too few ballots.
         let are_shown = !machine.counts.is_empty() && !hand.counts.is_empty();
         (are_shown && machine.counts != hand.counts) || machine.lines.iter().any(is_other)
-    });
+    })
+}
+
+/// Renders a note that the hand count prevails, if it differs from the machine count.
+fn difference_note(scene: &Scene, unit: &UnitView) -> Markup {
     html! {
-        @if differ && annulment_reason(scene, unit).is_none() {
+        @if do_counts_differ(unit) && annulment_reason(scene, unit).is_none() {
             p.why.strong { (scene.say("The machine count and the hand count differ here. The hand count prevails.")) }
         }
     }

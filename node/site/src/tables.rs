@@ -4,6 +4,7 @@ mod territories;
 
 use http::header;
 use maud::{Markup, PreEscaped, html};
+use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::iso_utc;
@@ -14,8 +15,10 @@ use super::download::TableFile;
 use super::frame::{PageContent, not_found, server_error};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
+use super::vote_table::{remote_label, total};
 use super::{
-    Scene, certain, chart, check, constituency, decisions, files, find, lists, station, with_security_headers, words,
+    Scene, certain, chart, check, constituency, decisions, files, find, lists, station, turnout, with_security_headers,
+    words,
 };
 
 /// The maximum number of legal acts in the Atom feed. The same limit applies to protocols.
@@ -39,6 +42,7 @@ pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
     match name {
         "candidates" => language.say("Votes for all candidates"),
         "stations" => language.say("Votes for all candidates, by station"),
+        "constituencies" if scene.is_single_office() => scene.t(words::RESULTS),
         "constituencies" => scene.t(words::CONSTITUENCIES),
         "territories" => language.say("Turnout by territory"),
         "territory-votes" => language.say("Votes by territory"),
@@ -86,11 +90,11 @@ pub(super) fn file(scene: Scene) -> Response {
     let races = race::all(&scene);
     let written = match name {
         "candidates" => candidates(&scene, &races).write(form),
-        "stations" => stations(&scene).write_streaming(form, station_rows(&scene)),
+        "stations" => stations(&scene).write_streaming(form, station_rows(&scene).chain(remote_rows(&scene, &races))),
         "constituencies" => constituencies(&scene, &races).write(form),
         "territories" => territories::turnout(&scene).write(form),
         "territory-votes" => territories::votes(&scene).write(form),
-        "turnout" => turnout(&scene).write(form),
+        "turnout" => hourly_turnout(&scene).write(form),
         "acts" => acts(&scene).write(form),
         _ => return not_found(&scene),
     };
@@ -103,7 +107,11 @@ pub(super) fn file(scene: Scene) -> Response {
 }
 
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
-    let columns = columns.iter().map(|(key, title)| Column::new(key, *title));
+    let columns = columns.iter().map(|(key, title)| match *key {
+        // Downloads are only written in the forms for people, so this leaves the column out.
+        "constituency" | "constituency_title" if scene.is_single_office() => Column::new(key, *title).for_programs(),
+        _ => Column::new(key, *title),
+    });
     // Every row states the ledger size, without which its figures cannot be verified.
     let proof = Column::new("size", scene.say("State of the ledger")).proof();
     Table::new(title(scene, name), scene.lang.language(), columns.chain([proof]))
@@ -154,12 +162,16 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("machine_protocols", scene.say("Machine count protocols")),
         ("protocols", scene.say("Total protocols")),
         ("struck", constituency::struck_out(scene)),
+        ("hand_at_stations", scene.say("Ballots counted at stations")),
+        ("hand_remote", remote_label(scene)),
     ];
     let mut table = new(scene, "candidates", &[&columns[..], &outcome_columns(scene)].concat());
     for race in races {
         let parts = ShareColumn::for_race(scene, race, true);
         for (place, (position, name)) in scene.lang.count_labels(&race.constituency.candidates).enumerate() {
             let votes = |basis| race::votes_at(basis, place).map_or(Cell::Empty, number);
+            let remote = race.row.hand.remote_counts.get(place).copied();
+            let at_stations = race::votes_at(&race.row.hand, place).map(|all| all.saturating_sub(remote.unwrap_or(0)));
             table.push(
                 [
                     number(race.constituency.number.into()),
@@ -174,6 +186,8 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
                     number(race.row.machine.coverage.n.into()),
                     number(race.row.hand.coverage.of.into()),
                     Cell::Flag(position.is_some_and(|position| race.row.standing.struck.contains(&position))),
+                    at_stations.map_or(Cell::Empty, number),
+                    remote.map_or(Cell::Empty, number),
                 ]
                 .into_iter()
                 .chain(outcome_cells(scene, race))
@@ -184,7 +198,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     table
 }
 
-/// Builds the header of the stations table. [`station_rows`] produces its rows.
+/// Builds the header of the stations table. [`station_rows`] and [`remote_rows`] produce its rows.
 fn stations(scene: &Scene) -> Table {
     let columns = [
         ("station", "№"),
@@ -195,7 +209,7 @@ fn stations(scene: &Scene) -> Table {
         ("hand", scene.t(words::HAND)),
         ("machine", scene.t(words::MACHINE)),
         ("annulled", scene.t(words::ANNULLED)),
-        // Without these two columns, sums over the table would not match the results.
+        // Without these columns, sums over the table would not match the results.
         ("blocked", scene.say("the hand count is not included in the totals")),
         ("struck", constituency::struck_out(scene)),
     ];
@@ -206,8 +220,9 @@ fn stations(scene: &Scene) -> Table {
 
 /// Returns the names of a station's region and innermost territory, or nothing if the definition has no territories.
 fn station_territories(scene: &Scene, station: u32) -> Vec<Cell> {
-    let territories = [scene.definition.region_of(station), scene.definition.territory_of(station)];
-    territories.into_iter().flatten().map(|one| Cell::Text(scene.lang.title(&one.title).to_owned())).collect()
+    let name = |territory: Option<&Territory>| Cell::from(territory.map(|one| scene.lang.title(&one.title)));
+    let names = [scene.definition.region_of(station), scene.definition.territory_of(station)].map(name);
+    names.into_iter().filter(|_| !scene.definition.territories().is_empty()).collect()
 }
 
 /// Yields the rows of the stations table, one for each combination of unit and candidate. They are built lazily,
@@ -219,7 +234,8 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     });
     units.flat_map(move |(unit, station, constituency)| {
         let annulled = station::annulment_reason(scene, unit).is_some();
-        let blocked = station::is_excluded(unit);
+        let is_recounted = scene.has_rules_4() && scene.view().results.awaiting_recount.contains(&unit.unit);
+        let blocked = station::is_excluded(unit) || is_recounted;
         let struck = race::struck_positions(scene.view(), constituency.number);
         let station_title = scene.lang.station(station);
         let constituency_title = scene.constituency_name(constituency);
@@ -245,6 +261,31 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     })
 }
 
+/// Yields the stations table's rows for the opened totals, without which its sums would fall short of the results.
+fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Item = Vec<Cell>> {
+    let has_total =
+        |race: &&Race<'_>| !race.row.hand.remote_counts.is_empty() || !race.row.machine.remote_counts.is_empty();
+    races.iter().filter(has_total).flat_map(move |race| {
+        let standing = &race.row.standing;
+        scene.lang.count_labels(&race.constituency.candidates).enumerate().map(move |(place, (position, name))| {
+            let cells = [
+                Cell::Empty,
+                remote_label(scene).into(),
+                Cell::Empty,
+                Cell::Text(scene.constituency_name(race.constituency)),
+                Cell::Text(name),
+                race.row.hand.remote_counts.get(place).copied().map_or(Cell::Empty, number),
+                race.row.machine.remote_counts.get(place).copied().map_or(Cell::Empty, number),
+                Cell::Flag(!standing.annulled_by.is_empty()),
+                Cell::Flag(false),
+                Cell::Flag(position.is_some_and(|position| standing.struck.contains(&position))),
+            ];
+            // No station has the number 0, so the territory columns stay empty.
+            cells.into_iter().chain(station_territories(scene, 0)).chain([size(scene)]).collect()
+        })
+    })
+}
+
 fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
     let columns = [
         ("constituency", "№"),
@@ -254,14 +295,21 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("hand_protocols", scene.say("Hand count protocols")),
         ("machine_protocols", scene.say("Machine count protocols")),
         ("protocols", scene.say("Total protocols")),
-        ("first", scene.say("Seat winners")),
+        ("first", if scene.is_single_office() { scene.say("Winner") } else { scene.say("Seat winners") }),
+        ("home_local", scene.say("Voted at their own polling station")),
+        ("home_remote", scene.say("Voted at another polling station")),
+        ("ballots_at_stations", scene.say("Ballots counted at stations")),
+        ("remote_ballots", remote_label(scene)),
+        ("ballots", scene.say("Total ballots")),
     ];
     let mut table = new(scene, "constituencies", &[&columns[..], &outcome_columns(scene)].concat());
     for race in races {
-        let turnout =
-            scene.view().turnout.constituencies.iter().find(|row| row.constituency == race.constituency.number);
-        let came =
-            turnout.map_or(0, |row| row.hours.iter().map(|hour| u64::from(hour.local) + u64::from(hour.remote)).sum());
+        let (came, roll) = turnout::for_constituency(scene, race.constituency.number);
+        let home = turnout::by_home(scene, race.constituency.number);
+        let hand = &race.row.hand;
+        let ballots = total(&hand.counts);
+        let remote = total(&hand.remote_counts);
+        let counted = |figure: u64| if ballots > 0 { number(figure) } else { Cell::Empty };
         let elected = race.first.iter().filter(|_| race.outlook == Outlook::Elected);
         let names: Vec<String> = elected
             .filter_map(|one| race.candidate(one.position))
@@ -271,12 +319,17 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
             [
                 number(race.constituency.number.into()),
                 Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
-                number(turnout.map_or(0, |row| row.roll)),
+                number(roll),
                 number(came),
                 number(race.row.hand.coverage.n.into()),
                 number(race.row.machine.coverage.n.into()),
                 number(race.row.hand.coverage.of.into()),
                 Cell::Text(names.join(", ")),
+                home.map_or(Cell::Empty, |home| number(home.local)),
+                home.map_or(Cell::Empty, |home| number(home.remote)),
+                counted(ballots.saturating_sub(remote)),
+                if hand.remote_opened { counted(remote) } else { Cell::Empty },
+                counted(ballots),
             ]
             .into_iter()
             .chain(outcome_cells(scene, race))
@@ -286,7 +339,7 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
     table
 }
 
-fn turnout(scene: &Scene) -> Table {
+fn hourly_turnout(scene: &Scene) -> Table {
     let columns = [
         ("hour", scene.t(words::HOUR)),
         ("identified", scene.t(words::IDENTIFIED)),

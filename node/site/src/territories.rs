@@ -11,14 +11,21 @@ use tamga_words::say;
 use super::frame::{PageContent, not_found};
 use super::ranking::RankingTable;
 use super::shares::ShareColumn;
-use super::{Response, Scene, decisions, embargo, overview, race, tables, words};
+use super::vote_table::VoteTable;
+use super::{Response, Scene, by_station, decisions, embargo, map, overview, race, tables, turnout, words};
 
 /// Serves `GET /{lang}/territories`, the list of regions.
 pub(super) fn list(scene: Scene) -> Response {
     if scene.definition.territories().is_empty() {
         return not_found(&scene);
     }
+    let races = race::all(&scene);
     let main = html! {
+        (map::territory_tiles(&scene, &regions(&scene).collect::<Vec<_>>()))
+        @if let [only] = &races[..] {
+            (by_station::regions_section(&scene, &VoteTable::with_leaders(&scene, only, None)))
+        }
+        h2 { (scene.t(words::TURNOUT)) }
         (table(&scene, scene.t(words::TERRITORIES), regions(&scene)))
         (notes(&scene))
         (downloads(&scene))
@@ -35,11 +42,19 @@ pub(super) fn page(scene: Scene) -> Response {
     let number = territory.number;
     let districts: Vec<&Territory> = scene.definition.districts_of(number).collect();
     let main = html! {
-        p {
+        p.crumbs {
             a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) }
             @if let Some(region) = scene.definition.territory(territory.parent) { " › " (link(&scene, region)) }
         }
-        @if let Some(result) = scene.supplement.territory(number) { (figures(&scene, result)) }
+        @if let Some(result) = scene.supplement.territory(number) {
+            (figures(&scene, result))
+            div.columns.even {
+                @for shown in result.constituencies.iter().filter(|shown| has_votes(shown)) {
+                    (ranking(&scene, number, shown))
+                }
+                @if !districts.is_empty() { div.panel { (map::territory_tiles(&scene, &districts)) } }
+            }
+        }
         (notes(&scene))
         @if !districts.is_empty() {
             section aria-labelledby="districts" {
@@ -57,25 +72,13 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&path, scene.lang.title(&territory.title), main).json(&json).answer(&scene)
 }
 
-/// Renders the table of regions for the home page. It is empty if the definition has no territories.
-pub(super) fn overview_section(scene: &Scene) -> Markup {
-    html! {
-        @if !scene.definition.territories().is_empty() {
-            section aria-labelledby="regions" {
-                h2 #regions { a href=(scene.link("territories")) { (scene.t(words::TERRITORIES)) } }
-                (table(scene, scene.t(words::TERRITORIES), regions(scene)))
-                (notes(scene))
-            }
-        }
-    }
-}
-
 /// Renders a territory's name as a link to its page.
 pub(super) fn link(scene: &Scene, territory: &Territory) -> Markup {
     html! { a href=(scene.link(&format!("territories/{}", territory.number))) { (scene.lang.title(&territory.title)) } }
 }
 
-fn regions(scene: &Scene) -> impl Iterator<Item = &Territory> {
+/// Returns the top-level territories.
+pub(super) fn regions(scene: &Scene) -> impl Iterator<Item = &Territory> {
     scene.definition.territories().iter().filter(|territory| territory.is_region())
 }
 
@@ -96,18 +99,18 @@ fn notes(scene: &Scene) -> Markup {
                  because subtracting one total from another could reveal them."
             ))
             " " (scene.say("Voters from other stations count towards the turnout of the territory where they voted."))
-            " " (overview::describe_turnout_base(scene))
+            " " (turnout::describe_base(scene))
         }
     }
 }
 
-fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String {
+/// Formats a territory's turnout as a percentage, or a dash if it has none.
+pub(super) fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String {
     result.turnout.hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
 }
 
 fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
     let lang = scene.lang;
-    let counted: Vec<&TerritoryCounts> = result.constituencies.iter().filter(|shown| has_votes(shown)).collect();
     html! {
         p {
             (say!(
@@ -120,11 +123,10 @@ fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
             br;
             (overview::describe_coverage(scene, result.protocols))
         }
-        @if counted.is_empty() {
+        @if !result.constituencies.iter().any(has_votes) {
             p.note { (scene.say("No count has been published yet.")) }
             (embargo::for_election(scene))
         }
-        @for shown in counted { (ranking(scene, shown)) }
         @if result.hidden_ballots > 0 {
             p {
                 (say!(
@@ -141,7 +143,7 @@ fn has_votes(shown: &TerritoryCounts) -> bool {
     shown.counts.iter().any(|count| *count > 0)
 }
 
-fn ranking(scene: &Scene, shown: &TerritoryCounts) -> Markup {
+fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Markup {
     let Some(constituency) = scene.definition.constituency(shown.constituency) else { return html! {} };
     let ranking = RankingTable {
         caption: scene.say("Votes counted by hand, without hidden ballots"),
@@ -151,24 +153,31 @@ fn ranking(scene: &Scene, shown: &TerritoryCounts) -> Markup {
         race: None,
     };
     html! {
-        @if !scene.is_single_office() {
-            h2 { a href=(scene.constituency_link(constituency.number)) { (scene.lang.constituency(constituency)) } }
+        div.panel {
+            @if !scene.is_single_office() {
+                h2 { a href=(scene.constituency_link(constituency.number)) { (scene.lang.constituency(constituency)) } }
+            }
+            (ranking.render(scene))
+            p.actions { (by_station::link(scene, constituency.number, Some(territory))) }
         }
-        (ranking.render(scene))
     }
 }
 
-/// Names the candidates with the most published votes in a territory, and their vote count. Disqualified candidates are
-/// left out.
-fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
-    let [shown] = &result.constituencies[..] else { return None };
+/// Returns the candidates with the most published votes in a territory, and their vote count. Disqualified candidates
+/// are left out. Returns `None` if nothing is counted there, or if the election has several constituencies.
+pub(super) fn leaders<'a>(scene: &'a Scene, result: &TerritoryResult) -> Option<(Vec<&'a Candidate>, u64)> {
+    let ([shown], [_]) = (&result.constituencies[..], scene.definition.constituencies()) else { return None };
     let struck = race::struck_positions(scene.view(), shown.constituency);
     let candidates = scene.definition.constituency(shown.constituency)?.candidates.iter();
     let running: Vec<(&Candidate, &u64)> =
         candidates.zip(&shown.counts).filter(|(candidate, _)| !struck.contains(&candidate.position)).collect();
     let most = running.iter().map(|(_, votes)| **votes).max().filter(|most| *most > 0)?;
-    let leaders = running.iter().filter(|(_, votes)| **votes == most);
-    let names: Vec<_> = leaders.map(|(candidate, _)| scene.lang.candidate(candidate)).collect();
+    Some((running.iter().filter(|(_, votes)| **votes == most).map(|(candidate, _)| *candidate).collect(), most))
+}
+
+fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
+    let (leaders, most) = leaders(scene, result)?;
+    let names: Vec<_> = leaders.iter().map(|candidate| scene.lang.candidate(candidate)).collect();
     Some(format!("{} ({})", names.join(", "), scene.lang.number(most)))
 }
 

@@ -1,6 +1,9 @@
 //! Tests that render whole pages of a small ledger, as nodes and mirrors do.
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod browser;
+mod national;
+mod results;
 mod version_4;
 
 use std::convert::Infallible;

@@ -49,6 +49,10 @@ fn is_cacheable_parameter(route: &str, name: &str, value: &str) -> bool {
         ("/{lang}/stations" | "/api/v1/stations", "constituency") | ("/{lang}/irregularities", "what") => {
             number.is_some_and(|number| number < 1_000)
         }
+        // These pages answer 404, which is not cached, unless the territory, column or page exists.
+        ("/{lang}/votes/{number}" | "/{lang}/candidates/{number}/{position}", "territory" | "sort" | "page") => {
+            number.is_some() || ["votes", "share", "ballots"].contains(&value)
+        }
         // A size that is not a kept moment gets 404, which is not cached.
         ("/{lang}/changes" | "/api/v1/changes", "since") => number.is_some() || is_full_hour(value),
         (_, "at") if route.starts_with("/{lang}/") => number.is_some() || is_full_hour(value),
@@ -82,6 +86,8 @@ mod tests {
             ("/{lang}/results", "/ru/results?at=2025-11-30T15:00:01Z", false),
             ("/{lang}/results", "/ru/results?constituency=3", false),
             ("/{lang}/stations", "/ru/stations?constituency=3&at=21:00", true),
+            ("/{lang}/votes/{number}", "/ru/votes/1?territory=2&sort=ballots&page=3", true),
+            ("/{lang}/votes/{number}", "/ru/votes/1?page=03", false),
             ("/{lang}/find", "/ru/find?q=anything", false),
         ] {
             assert_eq!(is_canonical(route, &Uri::from_static(address)), expected, "{address}");

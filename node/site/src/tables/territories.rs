@@ -1,4 +1,4 @@
-//! The downloadable tables by territory. Like the pages, they hold shown counts only.
+//! The downloadable tables by territory. A territory has only shown counts; opened totals get rows of their own.
 
 use tamga_ledger::definition::Territory;
 use tamga_ledger::tally::TerritoryResult;
@@ -6,6 +6,7 @@ use tamga_tables::write::{Cell, Table};
 
 use super::{new, number, size};
 use crate::shares::ShareColumn;
+use crate::vote_table::remote_label;
 use crate::{Scene, constituency, race, words};
 
 /// Returns each territory with its figures.
@@ -61,7 +62,7 @@ pub(super) fn votes(scene: &Scene) -> Table {
     let columns = [
         ("constituency", scene.t(words::CONSTITUENCY)),
         ("name", scene.t(words::CANDIDATE)),
-        ("hand", scene.say("Votes counted by hand, without hidden ballots")),
+        ("hand", scene.say("Votes counted by hand")),
         ("share", heading.unwrap_or_else(|| scene.t(words::SHARE_OF_VALID))),
         ("hand_protocols", scene.say("Hand count protocols")),
         ("protocols", scene.say("Total protocols")),
@@ -87,6 +88,24 @@ pub(super) fn votes(scene: &Scene) -> Table {
                 ];
                 table.push(territory_cells(scene, territory).into_iter().chain(figures));
             }
+        }
+    }
+    for row in scene.view().results.constituencies.iter().filter(|_| first.is_some()) {
+        let Some(constituency) = scene.definition.constituency(row.constituency) else { continue };
+        for ((position, name), votes) in scene.lang.count_labels(&constituency.candidates).zip(&row.hand.remote_counts)
+        {
+            let place = [Cell::Empty, remote_label(scene).into(), Cell::Empty];
+            let figures = [
+                Cell::Text(scene.constituency_name(constituency)),
+                Cell::Text(name),
+                number(*votes),
+                Cell::Empty,
+                Cell::Empty,
+                Cell::Empty,
+                Cell::Flag(position.is_some_and(|position| row.standing.struck.contains(&position))),
+                size(scene),
+            ];
+            table.push(place.into_iter().chain(figures));
         }
     }
     table

@@ -1,10 +1,7 @@
 //! Pages and JSON of elections under rules version 4.
-//!
-//! If `TAMGA_SITE_PAGES` names a folder, some tests write their mirrors there, for inspection in a browser.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value;
@@ -25,34 +22,34 @@ use crate::moments::Moments;
 use crate::view::Views;
 use crate::{OPENAPI, PublishedState, Site, json};
 
-const NO_BALLOTS: [(u32, [u64; 5]); 1] = [(2, [0; 5])];
+pub(super) const NO_BALLOTS: [(u32, [u64; 5]); 1] = [(2, [0; 5])];
 
 /// A test election whose figures are computed incrementally, as on a node, so that stale caches are detected.
-struct Election {
+pub(super) struct Election {
     plan: Plan4,
-    world: World,
+    pub(super) world: World,
     views: Views,
     mirror: MirrorFiles,
     mirrored: BTreeMap<String, String>,
 }
 
 impl Election {
-    fn open(plan: Plan4) -> Self {
+    pub(super) fn open(plan: Plan4) -> Self {
         let world = World::open_4(&plan, &[1, 2, 3, 4]);
         Self { plan, world, views: Views::default(), mirror: MirrorFiles::default(), mirrored: BTreeMap::new() }
     }
 
-    fn site(&self) -> (Arc<Site>, Arc<PublishedState>) {
+    pub(super) fn site(&self) -> (Arc<Site>, Arc<PublishedState>) {
         build_site(&self.plan.election(), &self.world, &self.views)
     }
 
-    fn page(&self, address: &str) -> String {
+    pub(super) fn page(&self, address: &str) -> String {
         let (site, latest) = self.site();
         read(&site, latest, address)
     }
 
     #[track_caller]
-    fn assert_page(&self, address: &str, present: &[&str], absent: &[&str]) {
+    pub(super) fn assert_page(&self, address: &str, present: &[&str], absent: &[&str]) {
         let page = self.page(address).replace('\u{a0}', " ");
         present.iter().for_each(|text| assert!(page.contains(text), "{address} lacks {text:?}: {page}"));
         absent.iter().for_each(|text| assert!(!page.contains(text), "{address} has {text:?}: {page}"));
@@ -68,18 +65,8 @@ impl Election {
         self.mirror.write(&site, &latest, "https://site.example", put).unwrap();
     }
 
-    fn save_pages(&mut self, name: &str) {
-        let Some(folder) = std::env::var_os("TAMGA_SITE_PAGES") else { return };
-        self.update_mirror();
-        for (file, text) in &self.mirrored {
-            let path = Path::new(&folder).join(name).join(file);
-            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, text).unwrap();
-        }
-    }
-
     /// Closes the four stations, each with its ballots for constituency 1, and records the Voting seal.
-    fn close(&mut self, ballots: [u64; 4]) {
+    pub(super) fn close(&mut self, ballots: [u64; 4]) {
         for (station, ballots) in (1..).zip(ballots) {
             self.world.close_4(station, [ballots, 0]);
         }
@@ -118,7 +105,7 @@ fn count(election: &mut Election, station: u32, counts: [u64; 5]) {
 
 /// Builds a parliamentary election in which stations 1 to 3 have been counted. Station 4 has ten uncounted ballots for
 /// constituency 1. They could change who wins the second seat there, but not the first.
-fn parliamentary_evening() -> Election {
+pub(super) fn parliamentary_evening() -> Election {
     let mut plan = Plan4::new();
     plan.extra.without_scanner = vec![unit(2)];
     plan.extra.territories = presidential_plan().extra.territories;
@@ -132,7 +119,7 @@ fn parliamentary_evening() -> Election {
     election
 }
 
-const REMOTE: [(u32, [u64; 5]); 2] = [(1, [1, 0, 9, 0, 0]), (2, [0; 5])];
+pub(super) const REMOTE: [(u32, [u64; 5]); 2] = [(1, [1, 0, 9, 0, 0]), (2, [0; 5])];
 
 #[test]
 fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
@@ -142,7 +129,6 @@ fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
     let missing = ["No hand protocol", "href=\"/en/stations/4\">№ 4</a>", "or two organisations transcribe it."];
     election.assert_page("results", &missing, &[]);
     assert_eq!(election.page("constituencies/1").matches("✓").count(), 1);
-    election.save_pages("parliament");
 
     assert!(election.world.file_protocol(4, &protocol_4(4, &[], &REMOTE)).is_accepted());
     election.assert_page("constituencies/1", &["Hidden counts are not proven", "files a new proof"], &[]);
@@ -167,7 +153,6 @@ fn seats_are_named_one_by_one_and_the_open_one_names_its_cause() {
     // The opened total stays out of every territory.
     election.assert_page("territories/1", &["<td class=\"n\">3</td>", "Hidden ballots are left out"], &[">12<", "✓"]);
     election.assert_page("territories/4", &["counted only in the national total: 10"], &[">9<"]);
-    election.save_pages("parliament-opened");
     assert_json_is_documented(&election);
 }
 
@@ -195,12 +180,10 @@ fn the_home_page_shows_the_half_line_and_then_the_winner() {
     let line = ["class=\"half\"", "majority on this count: 11.", "all ballots, including invalid ones (20)", "80.00 %"];
     election.assert_page("", &line, &["Winner", "✓"]);
     election.assert_page("chart/1.svg", &["class=\"half\"", "80.00 %", "Not decided"], &["✓"]);
-    election.save_pages("president-counting");
     count(&mut election, 2, [16, 2, 1, 0, 1]);
     count(&mut election, 3, [16, 2, 1, 0, 1]);
     election.assert_page("", &["Winner", "✓ elected", "cannot change the outcome"], &["All votes have been counted"]);
     election.assert_page("results", &["Uncounted ballots cannot change this outcome", "№ 4"], &["Remedy"]);
-    election.save_pages("president-winner");
 
     election.update_mirror();
     let is_for_programs = |file: &str| ["en/api", "en/verify", "en/how"].iter().any(|page| file.starts_with(page));
@@ -208,6 +191,10 @@ fn the_home_page_shows_the_half_line_and_then_the_winner() {
     for (file, page) in pages.filter(|(file, _)| !is_for_programs(file)) {
         let page = page.to_lowercase();
         assert!(!page.contains("constituenc") && !page.contains("seat"), "{file}: {page}");
+    }
+    for name in crate::tables::NAMES {
+        let table = election.page(&format!("tables/{name}.csv")).to_lowercase();
+        assert!(!table.contains("constituenc") && !table.contains("seat"), "{name}: {table}");
     }
 }
 
@@ -220,7 +207,6 @@ fn two_go_on_to_the_second_round_unless_the_election_fails() {
     assert_eq!(election.page("").matches("advances to the second round").count(), 2);
     // Station 4 has no constituency of its own, but it shows the ballot that everybody has.
     election.assert_page("stations/4", &["Most votes here"], &[]);
-    election.save_pages("president-second-round");
 
     (1..=3).for_each(|station| count(&mut election, station, [2, 1, 1, 16, 0]));
     for address in ["", "results", "chart/1.svg", "tables/candidates.csv"] {
@@ -288,7 +274,6 @@ fn results_appear_as_stations_close_and_an_announced_code_says_when() {
     election.assert_page(&address, &["after the embargo ends at 2025-11-30 15:15"], &["Unknown code"]);
     election.update_mirror();
     assert!(election.mirrored[&file].contains("after the embargo ends"));
-    election.save_pages("president-embargo");
 
     // A record of another station moves the time past the embargo.
     election.world.time_ms = extended_ms;

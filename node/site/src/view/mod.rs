@@ -20,7 +20,7 @@ mod unit_details;
 pub use compute::Views;
 pub use decisions::{ActView, CaseView, DecisionSubject, Decisions, TableView, Unequal};
 pub use equipment::{PieceView, UnitEquipment};
-pub use supplement::{HolderView, HoldersView, ReleaseStage, ReleaseView, Supplement, TotalView};
+pub use supplement::{HolderView, HoldersView, HomeTurnout, ReleaseStage, ReleaseView, Supplement, TotalView};
 pub use supplements::Supplements;
 pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};
 

@@ -39,6 +39,21 @@ pub struct Supplement {
     pub last_embargo_ms: Option<u64>,
     /// The details of all units, in ascending order. Empty before rules version 4.
     pub units: Vec<Arc<UnitDetailsView>>,
+    /// Each constituency's turnout among the voters on its own roll, wherever they voted. It is empty until the Voting
+    /// seal, because updating it live would reveal where each visitor lives, and empty before rules version 4.
+    pub home_turnout: Vec<HomeTurnout>,
+}
+
+/// The identified voters who are on the roll of one constituency.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HomeTurnout {
+    /// The constituency's number.
+    pub constituency: u32,
+    /// The number of voters identified at their own polling station.
+    pub local: u64,
+    /// The number of voters identified at any other station.
+    pub remote: u64,
 }
 
 /// The holders, who open the totals of hidden cells.
@@ -125,6 +140,7 @@ impl Supplement {
             totals: constituencies.iter().map(|one| describe_total(state, one.number)).collect(),
             last_embargo_ms: Some(state.embargo_end_ms(Scope::Election, state.time_ms())),
             units: describe_units(state, legal, previous),
+            home_turnout: compute_home_turnout(state, previous),
         }
     }
 
@@ -177,6 +193,24 @@ fn compute_certain(state: &State, legal: &Legal) -> Vec<CertainResult> {
     let mut results = certain_results_under(state, legal);
     results.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
     results
+}
+
+fn compute_home_turnout(state: &State, previous: &Supplement) -> Vec<HomeTurnout> {
+    if state.seal(Stage::Voting).is_none() {
+        return Vec::new();
+    }
+    // Nobody is admitted after the seal.
+    if !previous.home_turnout.is_empty() {
+        return previous.home_turnout.clone();
+    }
+    let definition = state.definition();
+    let turnout = |constituency: u32| {
+        let admitted: u64 = definition.units().filter_map(|unit| state.admitted_voters(unit, constituency)).sum();
+        let own = definition.units().filter(|unit| definition.shown_constituency(unit.station) == constituency);
+        let local: u64 = own.filter_map(|unit| state.unit(unit)).map(|unit| u64::from(unit.identified_local)).sum();
+        HomeTurnout { constituency, local, remote: admitted.saturating_sub(local) }
+    };
+    definition.constituencies().iter().map(|one| turnout(one.number)).collect()
 }
 
 fn check_territorial_tables(state: &State, legal: &Legal) -> Vec<(u32, TableView)> {

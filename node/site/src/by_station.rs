@@ -1,0 +1,267 @@
+//! A constituency's hand count by polling station and by region. The server sorts the rows, so no script is needed.
+//!
+//! A page reads each unit once and renders at most [`PAGE_ROWS`] stations, however many the election has.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use maud::{Markup, html};
+use tamga_ledger::definition::Territory;
+use tamga_ledger::kinds::Station;
+use tamga_words::say;
+
+use super::frame::{PageContent, not_found};
+use super::race::{self, Race};
+use super::vote_table::{self, Column, VoteTable, add};
+use super::{Response, Scene, tables, territories, words};
+use crate::view::UnitView;
+
+/// The number of stations on one page.
+const PAGE_ROWS: usize = 100;
+
+/// The reader's choice of stations, order and page.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct StationQuery<'a> {
+    /// The page's path, without the language prefix and the query.
+    path: &'a str,
+    territory: Option<&'a Territory>,
+    /// The column to sort by, largest first. `None` sorts by station number.
+    sort: Option<Column>,
+    /// The page number, from 1.
+    page: usize,
+}
+
+impl<'a> StationQuery<'a> {
+    /// Reads the query parameters. Returns `None` if one is invalid, so that made-up addresses get a 404 and stay out
+    /// of caches.
+    pub(super) fn parse(scene: &'a Scene, path: &'a str, table: &VoteTable<'_>) -> Option<Self> {
+        let territory = match scene.parameter("territory") {
+            Some(number) => Some(scene.definition.territory(number.parse().ok()?)?),
+            None => None,
+        };
+        let sort = match scene.parameter("sort") {
+            Some(key) => Some(*table.columns.iter().find(|column| column.sort_key().as_deref() == Some(key))?),
+            None => None,
+        };
+        let page = scene.parameter("page").map_or(Some(1), |page| page.parse().ok().filter(|page| *page > 0))?;
+        Some(Self { path, territory, sort, page })
+    }
+
+    /// Returns the path and query that select these stations, this order and this page.
+    pub(super) fn current_path(&self) -> String {
+        let parameters = [
+            self.territory.map(|territory| format!("territory={}", territory.number)),
+            self.sort.and_then(Column::sort_key).map(|key| format!("sort={key}")),
+            (self.page > 1).then(|| format!("page={}", self.page)),
+        ];
+        let query = parameters.into_iter().flatten().collect::<Vec<_>>().join("&");
+        if query.is_empty() { self.path.to_owned() } else { format!("{}?{query}", self.path) }
+    }
+
+    fn link(&self, scene: &Scene) -> String {
+        format!("{}#stations", scene.link(&self.current_path()))
+    }
+}
+
+/// A station's contribution to its constituency's hand count.
+struct StationCount<'a> {
+    station: &'a Station,
+    /// The sum of the shown counts of the units that are in the result. Empty if there are none.
+    counts: Vec<u64>,
+    /// Why at least one of the station's units adds nothing to `counts`.
+    omission: Option<&'static str>,
+}
+
+/// Returns a unit's shown counts if they are part of the result, and otherwise the reason why they are not.
+fn counted<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'static str> {
+    let results = &scene.view().results;
+    let is_unused = || scene.supplement.unit(unit.unit).is_some_and(|details| details.unused);
+    match &unit.hand {
+        _ if results.annulled.binary_search(&unit.unit).is_ok() => Err(scene.t(words::ANNULLED)),
+        None if is_unused() => Ok(&[]),
+        None => Err(scene.say("not counted yet")),
+        Some(hand) if hand.blocked => Err(scene.say("the hand count is not included in the totals")),
+        // Before version 4, the old protocol stays in the result until the recount replaces it.
+        Some(_) if scene.has_rules_4() && results.awaiting_recount.binary_search(&unit.unit).is_ok() => {
+            Err(scene.say("being recounted"))
+        }
+        Some(hand) if hand.counts.is_empty() => Err(scene.say("too few ballots to show")),
+        Some(hand) => Ok(&hand.counts),
+    }
+}
+
+/// Returns the counts of every station that publishes this constituency's counts, in order of number.
+fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = StationCount<'_>> {
+    let stations = scene.view().units.chunk_by(|one, next| one.unit.station == next.unit.station);
+    stations.filter_map(move |units: &[Arc<UnitView>]| {
+        let number = units.first()?.unit.station;
+        let is_shown = scene.definition.shown_constituency(number) == constituency;
+        let station = is_shown.then(|| scene.definition.station(number))??;
+        let mut row = StationCount { station, counts: Vec::new(), omission: None };
+        for unit in units {
+            match counted(scene, unit) {
+                Ok(counts) => add(&mut row.counts, counts),
+                Err(reason) => row.omission = row.omission.or(Some(reason)),
+            }
+        }
+        Some(row)
+    })
+}
+
+/// Renders a link to the results by station, for a whole constituency or for its stations in one territory. It is
+/// empty until a hand protocol has been counted.
+pub(super) fn link(scene: &Scene, constituency: u32, territory: Option<u32>) -> Markup {
+    let query = territory.map(|number| format!("?territory={number}")).unwrap_or_default();
+    let mut rows = scene.view().results.constituencies.iter();
+    html! {
+        @if rows.any(|row| row.constituency == constituency && row.hand.coverage.n > 0) {
+            a.button href=(scene.link(&format!("votes/{constituency}{query}"))) { (scene.say("Results by station")) }
+        }
+    }
+}
+
+/// Serves `GET /{lang}/votes/{number}?territory=&sort=&page=`, a constituency's results by polling station.
+pub(super) fn page(scene: Scene) -> Response {
+    let Some(race) = race::from_path(&scene) else { return not_found(&scene) };
+    let sorted_place = scene.parameter("sort").and_then(|position| position.parse::<usize>().ok()?.checked_sub(1));
+    let table = VoteTable::with_leaders(&scene, &race, sorted_place);
+    let path = format!("votes/{}", race.constituency.number);
+    let Some(query) = StationQuery::parse(&scene, &path, &table) else { return not_found(&scene) };
+    let Some(stations) = section(&scene, &table, &query) else { return not_found(&scene) };
+    let main = html! {
+        p.crumbs {
+            (race::link(&scene, &race))
+            @if let Some(territory) = query.territory { " › " (territories::link(&scene, territory)) }
+        }
+        (stations)
+        p.aside {
+            (scene.say(
+                "“All other ballots” covers the remaining candidates, votes against all and invalid ballots. Each \
+                 candidate's page lists their votes at every station."
+            ))
+        }
+        (tables::links(&scene, "stations"))
+    };
+    PageContent::new(&query.current_path(), scene.say("Results by station"), main).answer(&scene)
+}
+
+/// Renders one page of a table by station. Returns `None` if there is no such page.
+pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Option<Markup> {
+    let is_selected = |row: &StationCount<'_>| {
+        query.territory.is_none_or(|only| scene.definition.territory_contains(only.number, row.station.number))
+    };
+    let (mut rows, unselected): (Vec<_>, Vec<_>) =
+        station_counts(scene, table.race.constituency.number).partition(is_selected);
+    if let Some(column) = query.sort {
+        rows.sort_by_cached_key(|row| Reverse(table.value(column, &row.counts)));
+    }
+    let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
+    let start = (query.page <= pages).then(|| (query.page - 1) * PAGE_ROWS)?;
+    let listed: Vec<StationCount<'_>> = rows.drain(start..rows.len().min(start + PAGE_ROWS)).collect();
+    let mut unlisted = Vec::new();
+    rows.iter().chain(&unselected).for_each(|row| add(&mut unlisted, &row.counts));
+    Some(html! {
+        section aria-labelledby="stations" {
+            h2 #stations { (scene.t(words::STATIONS)) }
+            @if table.race.row.hand.coverage.n == 0 { p { (scene.say("No hand count has been published yet.")) } }
+            @else {
+                div.wide tabindex="0" role="region" aria-label=(scene.say("Results by station")) {
+                    table.sums {
+                        caption { (scene.say("Votes counted by hand")) }
+                        (sortable_head(scene, table, query))
+                        tbody { @for row in &listed { (table.row(scene, &station_label(scene, row), &row.counts)) } }
+                        (table.footer(scene, &unlisted))
+                    }
+                }
+                (page_links(scene, query.page, pages, |page| StationQuery { page, ..*query }.link(scene)))
+                (remote_note(scene, table.race))
+            }
+        }
+    })
+}
+
+fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Markup {
+    let link = |sort| StationQuery { sort, page: 1, ..*query }.link(scene);
+    html! {
+        thead {
+            tr {
+                th scope="col" aria-sort=[query.sort.is_none().then_some("ascending")] {
+                    a href=(link(None)) { (scene.t(words::STATION)) }
+                }
+                @for column in table.columns.iter().copied() {
+                    th.n scope="col" aria-sort=[(query.sort == Some(column)).then_some("descending")] {
+                        @if column.sort_key().is_some() {
+                            a href=(link(Some(column))) { (table.heading(scene, column)) }
+                        }
+                        @else { (table.heading(scene, column)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn station_label(scene: &Scene, row: &StationCount<'_>) -> Markup {
+    html! {
+        a href=(scene.link(&format!("stations/{}", row.station.number))) { (scene.lang.station(row.station)) }
+        @if let Some(reason) = row.omission {
+            " " small { @if !row.counts.is_empty() { (scene.say("In part")) ": " } (reason) }
+        }
+    }
+}
+
+/// Renders the links between the pages of a long table. `address` returns the address of a page, numbered from 1.
+pub(super) fn page_links(scene: &Scene, page: usize, pages: usize, address: impl Fn(usize) -> String) -> Markup {
+    let link = |page: usize, text: &str| html! { a href=(address(page)) { (text) } };
+    html! {
+        @if pages > 1 {
+            nav.pages aria-label=(scene.say("Pages of the table")) {
+                @if page > 1 { (link(1, scene.say("First page"))) " " (link(page - 1, scene.say("Previous page"))) }
+                " " span { (say!(scene, "Page {page} of {pages}", page, pages)) } " "
+                @if page < pages { (link(page + 1, scene.say("Next page"))) " " (link(pages, scene.say("Last page"))) }
+            }
+        }
+    }
+}
+
+fn remote_note(scene: &Scene, race: &Race<'_>) -> Markup {
+    html! { @if !race.row.hand.remote_counts.is_empty() { p.aside { (vote_table::explain_remote(scene)) } } }
+}
+
+/// Renders a table of votes by region. It is empty unless the constituency has counted votes in several regions.
+pub(super) fn regions_section(scene: &Scene, table: &VoteTable<'_>) -> Markup {
+    let hand = &table.race.row.hand;
+    let counts_in = |region: &Territory| {
+        let shown = &scene.supplement.territory(region.number)?.constituencies;
+        shown.iter().find(|shown| shown.constituency == table.race.constituency.number).map(|shown| &shown.counts[..])
+    };
+    let rows: Vec<_> = territories::regions(scene).filter_map(|region| Some((region, counts_in(region)?))).collect();
+    let mut listed = hand.remote_counts.clone();
+    rows.iter().for_each(|(_, counts)| add(&mut listed, counts));
+    let unlisted: Vec<u64> = hand.counts.iter().zip(&listed).map(|(all, listed)| all.saturating_sub(*listed)).collect();
+    html! {
+        @if rows.len() > 1 && hand.coverage.n > 0 {
+            section aria-labelledby="region-votes" {
+                h2 #region-votes { (scene.say("By region")) }
+                div.wide tabindex="0" role="region" aria-label=(scene.say("Votes by territory")) {
+                    table.sums {
+                        caption { (scene.say("Votes counted by hand")) }
+                        thead {
+                            tr {
+                                th scope="col" { (scene.say("Region")) }
+                                @for column in &table.columns { th.n scope="col" { (table.heading(scene, *column)) } }
+                            }
+                        }
+                        tbody {
+                            @for (region, counts) in rows {
+                                @let counts = if vote_table::total(counts) > 0 { counts } else { &[] };
+                                (table.row(scene, &territories::link(scene, region), counts))
+                            }
+                        }
+                        (table.footer(scene, &unlisted))
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! A candidate's page: their result, and their votes in each region and at each polling station.
+
+use maud::{Markup, html};
+use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_words::say;
+
+use super::by_station::{self, StationQuery};
+use super::frame::{PageContent, not_found};
+use super::race::{self, Outlook, Race};
+use super::ranking::colour_class;
+use super::shares::ShareColumn;
+use super::vote_table::{Column, VoteTable};
+use super::{Response, Scene, constituency, words};
+
+/// Returns the path of a candidate's page, without the language prefix.
+pub(super) fn path(constituency: u32, position: u32) -> String {
+    format!("candidates/{constituency}/{position}")
+}
+
+/// Renders the name of the candidate at this ballot position as a link to their page.
+pub(super) fn link(scene: &Scene, constituency: &Constituency, position: u32) -> Markup {
+    html! {
+        @if let Some(candidate) = constituency.candidates.iter().find(|one| one.position == position) {
+            a href=(scene.link(&path(constituency.number, position))) { (scene.lang.candidate(candidate)) }
+        }
+    }
+}
+
+/// Renders a constituency's candidates in ballot order. Pages show this list until votes are counted.
+pub(super) fn ballot(scene: &Scene, constituency: &Constituency) -> Markup {
+    let struck = race::struck_positions(scene.view(), constituency.number);
+    html! {
+        ol.ballot {
+            @for candidate in &constituency.candidates {
+                li class=[scene.is_single_office().then(|| colour_class(candidate.position))] {
+                    span.position { (candidate.position) } " "
+                    span {
+                        (link(scene, constituency, candidate.position))
+                        @if struck.contains(&candidate.position) { " " small { (constituency::struck_out(scene)) } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Serves `GET /{lang}/candidates/{number}/{position}?sort=&page=`. `number` is that of the constituency.
+pub(super) fn page(scene: Scene) -> Response {
+    let found = race::from_path(&scene).and_then(|race| {
+        let candidate = race.candidate(scene.segment("position").parse().ok()?)?;
+        Some((race, candidate))
+    });
+    let Some((race, candidate)) = found else { return not_found(&scene) };
+    let place = (candidate.position as usize).saturating_sub(1);
+    let table = VoteTable::new(&scene, &race, vec![Column::Votes(place), Column::Share(place)]);
+    let own_path = path(race.constituency.number, candidate.position);
+    let Some(query) = StationQuery::parse(&scene, &own_path, &table) else { return not_found(&scene) };
+    let Some(stations) = by_station::section(&scene, &table, &query) else { return not_found(&scene) };
+    let main = html! {
+        p.crumbs { (race::link(&scene, &race)) " · " (scene.say("Ballot position")) " " (candidate.position) }
+        @if race.outlook == Outlook::Nothing {
+            p.note { (race::heading(&scene, &race)) }
+            h2 { (scene.say("Candidates")) }
+            (ballot(&scene, race.constituency))
+        } @else {
+            (result(&scene, &race, candidate))
+            div.columns.even { (by_station::regions_section(&scene, &table)) (stations) }
+        }
+    };
+    let title = scene.lang.candidate(candidate);
+    let about = match race.outlook {
+        Outlook::Nothing => format!("{}.", race::heading(&scene, &race)),
+        _ => {
+            let votes = scene.lang.number(race.votes(candidate.position));
+            format!("{}: {votes}.", constituency::count_caption(&scene, race.by_hand))
+        }
+    };
+    PageContent::new(&query.current_path(), &title, main).about(about).json("/api/v1/results").answer(&scene)
+}
+
+/// Returns the candidate's status and its class, or `None` if there is nothing to say yet.
+fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str, String)> {
+    if race.row.standing.struck.contains(&position) {
+        return Some(("flag", constituency::struck_out(scene).to_owned()));
+    }
+    match (race.outlook, race.is_elected(position)) {
+        (Outlook::Annulled, _) => Some(("flag", race::heading(scene, race).to_owned())),
+        (_, Some(true)) => Some(("sure", format!("✓ {}", race::elected_label(scene)))),
+        (Outlook::SecondRound, _) if race.is_first(position) => {
+            Some(("sure", scene.say("advances to the second round").to_owned()))
+        }
+        (_, Some(false)) => Some(("", scene.say("not elected").to_owned())),
+        _ => None,
+    }
+}
+
+fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
+    let lang = scene.lang;
+    let position = candidate.position;
+    let votes = race.votes(position);
+    let shares = ShareColumn::for_race(scene, race, race.by_hand);
+    let struck = &race.row.standing.struck;
+    let running = || race.constituency.candidates.iter().filter(|one| !struck.contains(&one.position));
+    let rank = 1 + running().filter(|one| race.votes(one.position) > votes).count();
+    let lead = race.seat_leads(scene).into_iter().find(|lead| lead.holder.position == position);
+    html! {
+        @if let Some((class, status)) = status(scene, race, position) {
+            p class=(format!("badge {class}")) { (status) }
+        }
+        dl.figures {
+            div { dt { (constituency::count_caption(scene, race.by_hand)) } dd { strong { (lang.number(votes)) } } }
+            @if !struck.contains(&position) {
+                div {
+                    dt { (shares.heading(scene)) }
+                    dd { strong { (shares.format(scene, (position as usize).saturating_sub(1))) } }
+                }
+                div { dt { (scene.say("Rank by votes")) } dd { strong { (rank) } " / " (running().count()) } }
+            }
+            @if let Some((lead, challenger)) = lead.as_ref().and_then(|lead| Some((lead, lead.challenger.as_ref()?))) {
+                @let name = race.names(scene, std::iter::once(challenger.position));
+                div { dt { (say!(scene, "Lead over {name}", name)) } dd { strong { (lang.number(lead.votes())) } } }
+            }
+        }
+        @if race.by_rule.contains(&position) || race.passed_over.contains(&position) {
+            (race::explain_quota(scene, race))
+        }
+        @for line in race::open_questions(scene, race) { p.why { (line) } }
+        p { a href=(scene.constituency_link(race.constituency.number)) { (scene.t(words::RESULTS)) " →" } }
+    }
+}

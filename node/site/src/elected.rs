@@ -1,0 +1,175 @@
+//! The list of elected candidates, and the chart of seats.
+
+use std::f64::consts::PI;
+use std::fmt::Write as _;
+
+use maud::{Markup, html};
+use tamga_ledger::kinds::Candidate;
+
+use super::frame::PageContent;
+use super::race::{self, Outlook, Race};
+use super::shares::ShareColumn;
+use super::{Response, Scene, candidate, overview, results, tables, words};
+
+/// The largest number of seats that the chart draws.
+const CHART_SEATS_MAX: u32 = 600;
+/// The radius of the chart's outer row of seats. The inner row has 40 % of it.
+const RADIUS: f64 = 200.0;
+
+/// Returns the elected candidates of a constituency, in order of votes.
+fn winners<'a>(race: &'a Race<'_>) -> impl Iterator<Item = &'a Candidate> {
+    race.first.iter().filter(|_| race.outlook == Outlook::Elected).filter_map(|one| race.candidate(one.position))
+}
+
+/// Serves `GET /{lang}/elected`, the list of candidates whose seats are decided.
+pub(super) fn page(scene: Scene) -> Response {
+    if scene.is_single_office() {
+        return results::page(scene);
+    }
+    let races = race::all(&scene);
+    let is_counting = overview::is_counting(&scene);
+    let open: Vec<&Race<'_>> = races.iter().filter(|race| is_counting && !race.has_all_winners()).collect();
+    let main = html! {
+        @if is_counting { (overview::preliminary(&scene)) } @else { (overview::no_results_notice(&scene)) }
+        div.columns {
+            div.side.panel { (seat_chart(&scene, &races)) }
+            div {
+                @if races.iter().any(|race| race.decided() > 0) {
+                    (table(&scene, &races))
+                    (tables::links(&scene, "candidates"))
+                } @else { p { (scene.say("No seat has been decided yet.")) } }
+                @for race in &races {
+                    @for change in race::since_elected(&scene, race) {
+                        p.why { (race::link(&scene, race)) ": " (change) }
+                    }
+                }
+            }
+        }
+        @if !open.is_empty() {
+            section aria-labelledby="open" {
+                h2 #open { (scene.say("Constituencies with unfilled seats")) }
+                ol.names { @for race in open { li { (race::link(&scene, race)) } } }
+            }
+        }
+    };
+    let about = overview::summary_line(&scene, &races);
+    PageContent::new("elected", scene.say("Elected candidates"), main)
+        .about(about)
+        .json("/api/v1/results")
+        .answer(&scene)
+}
+
+fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    let heading = races.first().map_or("", |race| ShareColumn::for_race(scene, race, true).heading(scene));
+    html! {
+        table.winners {
+            caption.unseen { (scene.say("Elected candidates")) }
+            thead {
+                tr {
+                    th scope="col" { (scene.t(words::CANDIDATE)) }
+                    th.n scope="col" { (scene.t(words::VOTES)) }
+                    th.n scope="col" { (scene.hyphenate(heading)) }
+                }
+            }
+            @for race in races.iter().filter(|race| race.decided() > 0) {
+                @let shares = ShareColumn::for_race(scene, race, true);
+                tbody {
+                    tr { th.group scope="rowgroup" colspan="3" { (race::link(scene, race)) } }
+                    @for winner in winners(race) {
+                        tr {
+                            th scope="row" {
+                                (candidate::link(scene, race.constituency, winner.position))
+                                @if race.by_rule.contains(&winner.position) {
+                                    " " small { (scene.say("under the gender quota")) }
+                                }
+                            }
+                            td.n { (scene.lang.number(race.votes(winner.position))) }
+                            td.n { (shares.format(scene, (winner.position as usize).saturating_sub(1))) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Renders the chart of seats as a section of the home page.
+pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    html! {
+        section.panel aria-labelledby="elected" {
+            h2 #elected { a href=(scene.link("elected")) { (scene.say("Elected candidates")) } }
+            (seat_chart(scene, races))
+        }
+    }
+}
+
+/// Renders a semicircle with a dot for each seat, and a legend with the numbers of women, men and unfilled seats.
+fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    let seats = races.iter().map(|race| race.constituency.seats).fold(0, u32::saturating_add);
+    let decided: u32 = races.iter().map(Race::decided).sum();
+    let women = races.iter().flat_map(winners).filter(|winner| winner.sex == 1).count() as u32;
+    let groups = [
+        ("women", scene.say("Women"), women),
+        ("men", scene.say("Men"), decided.saturating_sub(women)),
+        ("unfilled", scene.say("Not filled"), seats.saturating_sub(decided)),
+    ];
+    let (dots, diameter) = arrange_seats(if seats <= CHART_SEATS_MAX { seats } else { 0 });
+    let mut dots = dots.into_iter();
+    html! {
+        @if dots.len() > 0 {
+            // The legend has the same figures.
+            svg.chamber viewBox="-230 -230 460 260" stroke-width=(diameter) aria-hidden="true" {
+                @for (class, _, count) in groups {
+                    // A line of length zero with round caps is the shortest way to write a dot.
+                    @let path = dots.by_ref().take(count as usize).fold(String::new(), |mut path, (x, y)| {
+                        let _ = write!(path, "M{x} {y}h0");
+                        path
+                    });
+                    @if count > 0 { path class=(class) d=(path) {} }
+                }
+                text y="4" text-anchor="middle" { (decided) "/" (seats) }
+            }
+        }
+        ul.legend {
+            @for (class, label, count) in groups {
+                li { i class=(class) {} " " (label) ": " strong { (scene.lang.number(count.into())) } }
+            }
+        }
+    }
+}
+
+/// Returns the centres of the dots from left to right, relative to the centre of the semicircle, and their diameter.
+fn arrange_seats(seats: u32) -> (Vec<(i32, i32)>, i32) {
+    let rows = (f64::from(seats) / 4.0).sqrt().ceil().max(1.0) as u32;
+    let spacing = RADIUS * 0.6 / f64::from(rows.max(3) - 1);
+    let radius = |row: u32| RADIUS - spacing * f64::from(row);
+    let mut dots: Vec<(f64, f64)> = Vec::new();
+    for row in 0..rows {
+        // Each row takes a share of the remaining seats in proportion to its length.
+        let remaining = f64::from(seats) - dots.len() as f64;
+        let here = (remaining * radius(row) / (row..rows).map(radius).sum::<f64>()).round() as u32;
+        let angle = |seat: u32| if here > 1 { PI * f64::from(seat) / f64::from(here - 1) } else { PI / 2.0 };
+        dots.extend((0..here).map(|seat| (angle(seat), radius(row))));
+    }
+    dots.sort_by(|one, other| one.0.total_cmp(&other.0));
+    let centre =
+        |(angle, radius): (f64, f64)| ((-radius * angle.cos()).round() as i32, (-radius * angle.sin()).round() as i32);
+    (dots.into_iter().map(centre).collect(), (spacing * 0.7) as i32)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_seat_gets_a_dot_that_overlaps_no_other() {
+        for seats in [0, 1, 2, 4, 5, 17, 30, 90, 120, CHART_SEATS_MAX] {
+            let (dots, diameter) = arrange_seats(seats);
+            assert_eq!(dots.len(), seats as usize);
+            for (index, (x, y)) in dots.iter().enumerate() {
+                let is_clear = |other: &(i32, i32)| (x - other.0).pow(2) + (y - other.1).pow(2) >= diameter.pow(2);
+                assert!(dots[..index].iter().all(is_clear), "{seats} seats");
+            }
+        }
+    }
+}

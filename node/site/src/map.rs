@@ -1,0 +1,181 @@
+//! Tile maps: the regions, laid out on the grid that the definition gives, and the constituencies.
+//!
+//! The Content Security Policy forbids inline styles, so a tile's position and colour are classes in `site.css`.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+use tamga_ledger::definition::Territory;
+use tamga_ledger::kinds::Candidate;
+use tamga_ledger::tally::{TerritoryResult, WHOLE};
+
+use super::race::{Outlook, Race};
+use super::ranking::colour_class;
+use super::shares::ShareColumn;
+use super::{Scene, territories, words};
+
+/// The number of columns and of rows for which the stylesheet has classes.
+const GRID_MAX: usize = 8;
+/// The number of candidates' names that fit on a constituency's tile.
+const NAMES_MAX: usize = 3;
+
+/// Returns each territory's column and row, from 1, after removing empty columns and rows. Returns `None` if a
+/// territory has no position, two share one, or the grid is too large. The tiles then follow each other in order.
+fn lay_out(territories: &[&Territory]) -> Option<Vec<(usize, usize)>> {
+    let tiles: Vec<(u8, u8)> = territories.iter().map(|one| one.tile_position()).collect::<Option<_>>()?;
+    let columns: BTreeSet<u8> = tiles.iter().map(|(column, _)| *column).collect();
+    let rows: BTreeSet<u8> = tiles.iter().map(|(_, row)| *row).collect();
+    let are_distinct = tiles.iter().collect::<BTreeSet<_>>().len() == tiles.len();
+    let place = |(column, row): &(u8, u8)| (columns.range(..=column).count(), rows.range(..=row).count());
+    (are_distinct && columns.len() <= GRID_MAX && rows.len() <= GRID_MAX).then(|| tiles.iter().map(place).collect())
+}
+
+/// Renders the map of regions as a section. It is empty if the definition has no territories.
+pub(super) fn regions_section(scene: &Scene) -> Markup {
+    let regions: Vec<&Territory> = territories::regions(scene).collect();
+    html! {
+        @if !regions.is_empty() {
+            section.panel aria-labelledby="regions" {
+                h2 #regions { a href=(scene.link("territories")) { (scene.say("By region")) } }
+                (territory_tiles(scene, &regions))
+            }
+        }
+    }
+}
+
+/// Renders a map of territories. If the whole country has one ballot and some votes are counted, each tile shows the
+/// leading candidate. Otherwise it shows the turnout.
+pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Markup {
+    let grid = lay_out(territories);
+    let results = || territories.iter().map(|one| scene.supplement.territory(one.number));
+    let has_leaders = results().flatten().any(|result| territories::leaders(scene, result).is_some());
+    let first = results().flatten().find_map(|result| result.constituencies.first());
+    html! {
+        ul.map.placed[grid.is_some()] {
+            @for (index, (territory, result)) in territories.iter().zip(results()).enumerate() {
+                @let place = grid.as_ref().and_then(|grid| grid.get(index));
+                @let tile = match result {
+                    Some(result) if has_leaders => leader_tile(scene, result),
+                    Some(result) => turnout_tile(scene, result),
+                    None => Tile::default(),
+                };
+                li class=[place.map(|(column, row)| format!("x{column} y{row}"))] {
+                    a class=(tile.class) href=(scene.link(&format!("territories/{}", territory.number))) {
+                        span.place { (scene.hyphenate(scene.lang.title(&territory.title))) } " "
+                        strong { (tile.figure) } " "
+                        span.caption { (tile.caption) }
+                    }
+                }
+            }
+        }
+        p.aside {
+            @if let Some(shown) = first.filter(|_| has_leaders) {
+                (scene.say("Each tile shows who has the most votes there. A strong colour means more than 50 %.")) " "
+                (ShareColumn::new(shown.base, &shown.shares).heading(scene)) "."
+            } @else {
+                (scene.t(words::TURNOUT)) ". " (scene.t(words::SHARE_OF_ROLL)) "."
+            }
+        }
+    }
+}
+
+/// The content of a territory's tile, apart from its name.
+#[derive(Default)]
+struct Tile {
+    class: String,
+    figure: String,
+    caption: String,
+}
+
+fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
+    let Some((leaders, _)) = territories::leaders(scene, result) else {
+        return Tile { caption: scene.hyphenate(scene.say("nothing counted yet")), ..Tile::default() };
+    };
+    let share_of = |candidate: &Candidate| {
+        let shown = result.constituencies.first()?;
+        ShareColumn::new(shown.base, &shown.shares).get((candidate.position as usize).checked_sub(1)?)
+    };
+    let share = leaders.first().and_then(|first| share_of(first));
+    let figure = share.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share));
+    let [leader] = leaders[..] else {
+        return Tile { figure, caption: scene.hyphenate(scene.say("Tied for first place")), ..Tile::default() };
+    };
+    let shade = if share.is_some_and(|share| share > WHOLE / 2) { "solid" } else { "tint" };
+    let class = format!("{shade} {}", colour_class(leader.position));
+    Tile { class, figure, caption: scene.hyphenate(&scene.lang.candidate(leader)) }
+}
+
+fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
+    let class = match result.turnout.hundredths {
+        Some(share) if share > WHOLE / 2 => "solid",
+        Some(1..) => "tint",
+        _ => "",
+    };
+    Tile { class: class.to_owned(), figure: territories::format_turnout(scene, result), caption: String::new() }
+}
+
+/// Returns the class and the label for the state of a constituency's count.
+pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'static str) {
+    match race.outlook {
+        Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
+        Outlook::Elected | Outlook::SecondRound => ("part", scene.say("partly decided")),
+        Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
+        Outlook::Annulled => ("void", scene.say("annulled")),
+        Outlook::Ahead if race.row.hand.is_complete() => ("open", scene.say("counted, but not decided")),
+        Outlook::Ahead => ("open", scene.say("being counted")),
+        Outlook::Nothing => ("none", scene.say("nothing counted yet")),
+    }
+}
+
+/// Renders one tile for each constituency, with the state of its count and its elected or leading candidates.
+pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup {
+    html! {
+        section aria-labelledby="country" {
+            h2 #country { a href=(scene.link("results")) { (scene.say("Results by constituency")) } }
+            ol.country {
+                @for race in races {
+                    @let (class, status) = race_status(scene, race);
+                    li class=(class) {
+                        a href=(scene.constituency_link(race.constituency.number)) {
+                            (scene.lang.constituency(race.constituency))
+                        }
+                        small.sentence { (status) }
+                        @for one in race.first.iter().take(NAMES_MAX) {
+                            span {
+                                @if race.outlook == Outlook::Elected { "✓ " }
+                                (race.names(scene, std::iter::once(one.position)))
+                            }
+                        }
+                        @if race.first.len() > NAMES_MAX { span { "…" } }
+                    }
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tamga_test_election::title;
+
+    use super::*;
+
+    fn positions(tiles: &[&[u8]]) -> Option<Vec<(usize, usize)>> {
+        let territory = |tile: &&[u8]| {
+            let mut territory = Territory::new(1, 0, title("region"), Vec::new());
+            territory.tile = tile.to_vec();
+            territory
+        };
+        let territories: Vec<Territory> = tiles.iter().map(territory).collect();
+        lay_out(&territories.iter().collect::<Vec<_>>())
+    }
+
+    #[test]
+    fn tiles_keep_their_arrangement_unless_it_cannot_be_drawn() {
+        assert_eq!(positions(&[&[3, 0], &[200, 0], &[0, 9]]), Some(vec![(2, 1), (3, 1), (1, 2)]));
+        assert_eq!(positions(&[&[0, 0], &[]]), None, "a tile without a position");
+        assert_eq!(positions(&[&[1, 1], &[1, 1]]), None, "one tile would cover the other");
+        let wide: Vec<[u8; 2]> = (0..9).map(|column| [column, 0]).collect();
+        assert_eq!(positions(&wide.iter().map(|tile| &tile[..]).collect::<Vec<_>>()), None);
+    }
+}

@@ -1,0 +1,183 @@
+//! A table of hand-counted votes by place, whose rows visibly add up to a constituency's result.
+//!
+//! Every table ends with the remote votes and the total. It uses only counts that are public by themselves (stations'
+//! shown counts and opened totals), so no difference between its figures reveals a hidden cell.
+
+use std::cmp::Reverse;
+
+use maud::{Markup, html};
+use tamga_ledger::definition::VisitorCounts;
+use tamga_ledger::tally::{BaseKind, share};
+
+use super::Scene;
+use super::race::Race;
+use super::shares::ShareColumn;
+
+/// The number of candidates who get a column of their own in a table of all candidates.
+const CANDIDATE_COLUMNS_MAX: usize = 5;
+
+/// A column of figures. An index refers to a constituency's counts, and is one less than the ballot position.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Column {
+    /// One candidate's votes, headed "Votes".
+    Votes(usize),
+    /// One candidate's share.
+    Share(usize),
+    /// One candidate's votes, headed by their name.
+    Candidate(usize),
+    /// All ballots that no `Candidate` column shows.
+    Others,
+    /// All ballots.
+    Ballots,
+}
+
+impl Column {
+    /// Returns the value of the `sort` parameter that sorts by this column, or `None` if it cannot be sorted by.
+    pub(super) fn sort_key(self) -> Option<String> {
+        match self {
+            Self::Votes(_) => Some("votes".to_owned()),
+            Self::Share(_) => Some("share".to_owned()),
+            Self::Candidate(place) => Some((place + 1).to_string()),
+            Self::Ballots => Some("ballots".to_owned()),
+            Self::Others => None,
+        }
+    }
+}
+
+/// Adds `counts` to `sum`, position by position.
+pub(super) fn add(sum: &mut Vec<u64>, counts: &[u64]) {
+    sum.resize(sum.len().max(counts.len()), 0);
+    sum.iter_mut().zip(counts).for_each(|(sum, count)| *sum = sum.saturating_add(*count));
+}
+
+/// Returns the sum of `counts`.
+pub(super) fn total(counts: &[u64]) -> u64 {
+    counts.iter().copied().fold(0, u64::saturating_add)
+}
+
+/// Returns whether stations count their visitors' ballots together with the others. Only the ballots of very small
+/// units are hidden then.
+pub(super) fn are_visitors_joined(scene: &Scene) -> bool {
+    scene.definition.choices().visitor_counts == VisitorCounts::Joined
+}
+
+/// Returns the label for the votes that come from an opened total and not from any station's published counts.
+pub(super) fn remote_label(scene: &Scene) -> &'static str {
+    if are_visitors_joined(scene) { scene.say("Hidden ballots") } else { scene.say("Remote votes") }
+}
+
+/// Returns a sentence that explains the row which [`remote_label`] names.
+pub(super) fn explain_remote(scene: &Scene) -> &'static str {
+    if are_visitors_joined(scene) {
+        scene.say(
+            "Hidden ballots come from stations and mobile boxes with too few voters to publish a count. Only their \
+             total is public.",
+        )
+    } else {
+        scene.say(
+            "Remote votes were cast at other polling stations, or at places with too few voters to publish a count. \
+             Only their total is public, to keep each vote secret.",
+        )
+    }
+}
+
+/// The columns of a table of votes, and the constituency that it is about.
+pub(super) struct VoteTable<'a> {
+    pub(super) race: &'a Race<'a>,
+    pub(super) columns: Vec<Column>,
+    /// Whether shares are of the valid votes. Otherwise they are of all ballots, because the other bases that a
+    /// definition may choose do not exist for every row.
+    has_valid_base: bool,
+}
+
+impl<'a> VoteTable<'a> {
+    pub(super) fn new(scene: &Scene, race: &'a Race<'a>, columns: Vec<Column>) -> Self {
+        let has_valid_base = ShareColumn::for_race(scene, race, true).kind() == BaseKind::ValidBallots;
+        Self { race, columns, has_valid_base }
+    }
+
+    /// Creates a table with columns for the leading candidates, all other ballots and the total. The candidate at
+    /// index `required` gets a column even if they are not among the leaders.
+    pub(super) fn with_leaders(scene: &Scene, race: &'a Race<'a>, required: Option<usize>) -> Self {
+        let votes = |place: &usize| Reverse(race.row.hand.counts.get(*place).copied());
+        let mut places: Vec<usize> = (0..race.constituency.candidates.len()).collect();
+        places.sort_by_key(|place| (Some(*place) != required, votes(place)));
+        places.truncate(CANDIDATE_COLUMNS_MAX);
+        places.sort_by_key(|place| (votes(place), *place));
+        let columns = places.into_iter().map(Column::Candidate).chain([Column::Others, Column::Ballots]);
+        Self::new(scene, race, columns.collect())
+    }
+
+    /// Returns a column's figure for a row with these counts, or `None` if it has none. Shares are in hundredths of a
+    /// per cent.
+    pub(super) fn value(&self, column: Column, counts: &[u64]) -> Option<u64> {
+        let ballots = (!counts.is_empty()).then(|| total(counts))?;
+        let struck = &self.race.row.standing.struck;
+        let votes = |place: usize| counts.get(place).copied();
+        match column {
+            Column::Votes(place) | Column::Candidate(place) => votes(place),
+            Column::Share(place) if struck.contains(&(place as u32 + 1)) => None,
+            Column::Share(place) => {
+                let void = struck.iter().filter_map(|position| votes((*position as usize).checked_sub(1)?));
+                let void = void.chain(counts.last().copied()).fold(0, u64::saturating_add);
+                let base = if self.has_valid_base { ballots.saturating_sub(void) } else { ballots };
+                share(votes(place)?, base).ok().map(u64::from)
+            }
+            Column::Others => {
+                let shown = |column: &Column| if let Column::Candidate(place) = column { votes(*place) } else { None };
+                Some(self.columns.iter().filter_map(shown).fold(ballots, u64::saturating_sub))
+            }
+            Column::Ballots => Some(ballots),
+        }
+    }
+
+    /// Returns a column's heading.
+    pub(super) fn heading(&self, scene: &Scene, column: Column) -> String {
+        scene.hyphenate(match column {
+            Column::Candidate(place) => {
+                let position = place as u32 + 1;
+                let name = self.race.names(scene, std::iter::once(position));
+                let is_struck = self.race.row.standing.struck.contains(&position);
+                return if is_struck { format!("{name} ({})", super::constituency::struck_out(scene)) } else { name };
+            }
+            Column::Votes(_) => scene.say("Votes"),
+            Column::Share(_) if self.has_valid_base => scene.say("Share of the valid votes"),
+            Column::Share(_) => scene.say("Share of all ballots"),
+            Column::Others => scene.say("All other ballots"),
+            Column::Ballots => scene.say("Total ballots"),
+        })
+    }
+
+    /// Renders one row. `counts` is empty if the place has no counted votes.
+    pub(super) fn row(&self, scene: &Scene, label: &Markup, counts: &[u64]) -> Markup {
+        let format = |column: Column, value: u64| match (column, u32::try_from(value)) {
+            (Column::Share(_), Ok(hundredths)) => scene.lang.hundredths(hundredths),
+            _ => scene.lang.number(value),
+        };
+        html! {
+            tr {
+                th scope="row" { (label) }
+                @for column in &self.columns {
+                    td.n {
+                        (self.value(*column, counts).map_or_else(|| "–".to_owned(), |value| format(*column, value)))
+                    }
+                }
+            }
+        }
+    }
+
+    /// Renders the rows that lead from the listed places to the constituency's total. `unlisted` is the sum of the
+    /// stations that the table leaves out.
+    pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Markup {
+        let hand = &self.race.row.hand;
+        let is_pending = !hand.remote_opened && !are_visitors_joined(scene);
+        let remote = html! { (remote_label(scene)) @if is_pending { " " small { (scene.say("not counted yet")) } } };
+        html! {
+            tfoot {
+                @if total(unlisted) > 0 { (self.row(scene, &html! { (scene.say("All other stations")) }, unlisted)) }
+                @if is_pending || !hand.remote_counts.is_empty() { (self.row(scene, &remote, &hand.remote_counts)) }
+                (self.row(scene, &html! { (scene.say("Total")) }, &hand.counts))
+            }
+        }
+    }
+}
